@@ -50,7 +50,7 @@ export class ArchivedSnapshots {
    * @param found the index of the newest snapshot up to `lastIndex` that has a manifest
    * @param newest the index of the newest snapshot, according to the head
    */
-  async lostAfter(found: number, lastIndex: number, newest: number): Promise<string | undefined> {
+  async describeLostSnapshot(found: number, lastIndex: number, newest: number): Promise<string | undefined> {
     let expected = newest;
     try {
       for await (const index of this.indexes()) {

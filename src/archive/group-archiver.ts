@@ -23,7 +23,7 @@ export class GroupArchiver {
   archivedIndex = 0;
   private readonly uploader: GroupUploader;
   /** When the last successful upload of the log began, or this node became the leader. */
-  private currentAt: number;
+  private upToDateAt: number;
   private uploadedAt = -Infinity;
   private checkedAt = -Infinity;
   /** The log's byte counter at the last upload. */
@@ -45,7 +45,7 @@ export class GroupArchiver {
       }));
     const source = { firstAvailableIndex, read, streams, snapshots, attachments };
     this.uploader = new GroupUploader(log, source, options.uploader);
-    this.currentAt = options.now();
+    this.upToDateAt = options.now();
   }
 
   /**
@@ -62,21 +62,21 @@ export class GroupArchiver {
 
   /** How long ago the archive was last up to date, or this node became the leader. It is 0 on a follower. */
   get lagMs(): number {
-    return this.isLeader && this.isBehind ? this.options.now() - this.currentAt : 0;
+    return this.isLeader && this.isBehind ? this.options.now() - this.upToDateAt : 0;
   }
 
   /** Returns the jobs that are due. Call this about once a second. */
   dueJobs(): readonly ArchiveJob[] {
     const { intervalMs, hasRetention, now } = this.options;
     const { id, log, snapshots } = this.group;
-    if (!this.isLeader || !this.isBehind) this.currentAt = now();
+    if (!this.isLeader || !this.isBehind) this.upToDateAt = now();
     if (!this.isLeader) {
       this.uploadedAt = -Infinity;
       const hasFullSegments = hasRetention && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
       return hasFullSegments && now() - this.checkedAt >= intervalMs ? ['head'] : [];
     }
     // The head of an idle ledger partition is renewed too, because a restore must know that nothing is missing from it.
-    const isTime = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
+    const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
     const isLarge = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
     // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives them,
@@ -84,7 +84,7 @@ export class GroupArchiver {
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
     return [
-      ...(isTime || isLarge || isBeforeSnapshot ? (['log'] as const) : []),
+      ...(isIntervalOver || isLarge || isBeforeSnapshot ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
     ];
   }
@@ -104,7 +104,7 @@ export class GroupArchiver {
     // `time`.
     await replica.linearizable(BARRIER_TIMEOUT_MS);
     await this.uploadApplied(head, time);
-    this.uploadedAt = this.currentAt = startedAt;
+    this.uploadedAt = this.upToDateAt = startedAt;
     this.bytesAtUpload = bytes;
   }
 

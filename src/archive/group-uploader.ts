@@ -76,9 +76,9 @@ export class GroupUploader {
       if (next <= lastIndex) head = await this.uploadObject(head, next, lastIndex);
       if (!head) return;
       next = head.last.index + 1;
-      const completeTo = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
+      const newCompleteUntil = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
       const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
-      head = { ...head, completeUntil: completeTo, snapshotIndex, ...(next > lastIndex && { streams }) };
+      head = { ...head, completeUntil: newCompleteUntil, snapshotIndex, ...(next > lastIndex && { streams }) };
       this.uploader.onStored(await this.log.writeHead(head));
       yield head.last.index;
     } while (next <= lastIndex);

@@ -32,7 +32,7 @@ export interface ArchivedEntry {
 }
 
 export interface LogObject {
-  readonly neededBefore: readonly SeenOffset[];
+  readonly earlierDependencies: readonly SeenOffset[];
   readonly entries: readonly [ArchivedEntry, ...ArchivedEntry[]];
 }
 
@@ -55,8 +55,8 @@ export function parseLogObjectName(name: string): LogObjectName | undefined {
   return { firstIndex: Number(first), lastIndex: Number(last), nextOffset: Number(offset), lastTime: Number(time) };
 }
 
-export function encodeLogObjectStart(neededBefore: readonly SeenOffset[]): Buffer[] {
-  const json = Buffer.from(JSON.stringify(neededBefore));
+export function encodeLogObjectStart(earlierDependencies: readonly SeenOffset[]): Buffer[] {
+  const json = Buffer.from(JSON.stringify(earlierDependencies));
   const padded = Buffer.concat([json, Buffer.alloc(-json.length & 3, ' ')]);
   return [words(padded.length), padded];
 }
@@ -78,7 +78,7 @@ export function decodeLogObject(content: Buffer, name: LogObjectName, group: num
     return content.subarray(at, (at += length));
   };
   const word = (): number => take(4).readUInt32LE(0);
-  const neededBefore = SEEN_OFFSETS.parse(JSON.parse(take(word()).toString('utf8')));
+  const earlierDependencies = SEEN_OFFSETS.parse(JSON.parse(take(word()).toString('utf8')));
   const entries: ArchivedEntry[] = [];
   while (at < content.length) {
     const batch = take(readHeader(content, at).length);
@@ -94,7 +94,7 @@ export function decodeLogObject(content: Buffer, name: LogObjectName, group: num
   if (first?.header.index !== name.firstIndex || entries.at(-1)?.header.index !== name.lastIndex) {
     throw new Error('it does not have the entries that its name promises');
   }
-  return { neededBefore, entries: [first, ...rest] };
+  return { earlierDependencies, entries: [first, ...rest] };
 }
 
 /** Returns the entry with an outcome row for each of its records. */

@@ -75,9 +75,10 @@ export class NodeArchiver {
   private archiveOf(group: number, localStart: () => LogBoundary): GroupArchive {
     const archived = new ArchivedHistory(this.logOf(group), localStart, this.cache);
     const logAndRethrow = (error: unknown): never => {
-      const why = errorText(error);
-      if (why !== this.lastReadFailure) this.options.events.warn({ group, why }, 'the archive cannot be read');
-      this.lastReadFailure = why;
+      const reason = errorText(error);
+      if (reason !== this.lastReadFailure)
+        this.options.events.warn({ group, why: reason }, 'the archive cannot be read');
+      this.lastReadFailure = reason;
       throw error;
     };
     const history: GroupHistory = {
@@ -184,9 +185,9 @@ export class NodeArchiver {
   private failed({ group }: GroupArchiver, job: JobState, error: unknown): void {
     const { events, intervalMs, now } = this.options;
     if (this.stopped.signal.aborted) return;
-    const why = errorText(error);
-    if (job.failure === undefined) events.warn({ group: group.id, why }, 'archiving failed; trying again');
-    job.failure = why;
+    const reason = errorText(error);
+    if (job.failure === undefined) events.warn({ group: group.id, why: reason }, 'archiving failed; trying again');
+    job.failure = reason;
     job.retryAt = now() + Math.min(intervalMs, MAX_RETRY_DELAY_MS);
     this.failures += 1;
   }

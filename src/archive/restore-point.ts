@@ -7,7 +7,7 @@ import { type ArchivedLog, type Head } from './archived-log';
 import { type LogObjectName } from './log-object';
 
 /** The exclusive end of a restore: a log time in microseconds, or a record of a ledger partition. */
-export type Until = { readonly time: number } | { readonly partition: number; readonly offset: number };
+export type RestoreLimit = { readonly time: number } | { readonly partition: number; readonly offset: number };
 
 export interface ArchivedGroup {
   readonly log: ArchivedLog;
@@ -20,7 +20,10 @@ export function timeText(micros: number): string {
 }
 
 /** Returns the log time before which entries are restored. An entry is restored completely or not at all. */
-export async function timeLimit(partitions: readonly ArchivedGroup[], until: Until | undefined): Promise<number> {
+export async function timeLimit(
+  partitions: readonly ArchivedGroup[],
+  until: RestoreLimit | undefined,
+): Promise<number> {
   if (!until) return Infinity;
   const limit = 'time' in until ? until.time : await timeOfOffset(partitions, until.partition, until.offset);
   for (const { log, head } of partitions) {
@@ -105,9 +108,9 @@ async function lastDependents(
 ): Promise<PartitionLog> {
   const end = ends[partition] as PartitionEnd;
   if (end.lastIndex < head.first.index) return { ...end, dependents: [] };
-  const { entries, neededBefore } = await log.load(await log.objectWith(end.lastIndex, head.last.index));
+  const { entries, earlierDependencies } = await log.load(await log.objectWith(end.lastIndex, head.last.index));
   const isKept = (seen: SeenOffset): boolean => seen.nextOffset <= (ends[seen.partition]?.nextOffset ?? 0);
-  if (neededBefore.every(isKept))
+  if (earlierDependencies.every(isKept))
     return { ...end, dependents: entries.flatMap(({ batch }) => dependentEntry(batch) ?? []) };
   const { index, baseOffset } = entries[0].header;
   return { lastIndex: index - 1, nextOffset: baseOffset, dependents: [] };

@@ -10,7 +10,7 @@ import { ArchiveError } from './archive-error';
 import { ArchivedLog, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
-import { type ArchivedGroup, consistentEnds, endBefore, timeLimit, timeText, type Until } from './restore-point';
+import { type ArchivedGroup, consistentEnds, endBefore, timeLimit, timeText, type RestoreLimit } from './restore-point';
 
 /** The snapshot and the range of the log that are restored for one group. */
 export interface GroupPlan extends ArchivedGroup {
@@ -61,7 +61,7 @@ export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
 export async function planRestore(
   archive: Archive,
   clusterId: string,
-  until: Until | undefined,
+  until: RestoreLimit | undefined,
   acceptedLoss: readonly number[] = [],
 ): Promise<RestorePlan> {
   const open = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
@@ -111,7 +111,7 @@ async function planGroup({ log, head }: ArchivedGroup, end: PartitionEnd): Promi
   const snapshots = new ArchivedSnapshots(log);
   const snapshot = await snapshots.newest(end.lastIndex);
   const snapshotIndex = snapshot?.last.index ?? 0;
-  const warning = await snapshots.lostAfter(snapshotIndex, end.lastIndex, head.snapshotIndex);
+  const warning = await snapshots.describeLostSnapshot(snapshotIndex, end.lastIndex, head.snapshotIndex);
   // A stream that was created just before the restore point may have no entry yet.
   const hasState = end.lastIndex > 0 || log.group >= FIRST_STREAM_GROUP;
   if (hasState && snapshotIndex + 1 >= head.first.index) return { log, head, end, snapshot, warning };

@@ -111,17 +111,18 @@ class GroupVerifier {
   private async verifyLog(): Promise<number> {
     const { log, head } = this;
     let objects = 0;
-    let covered = head && head.first.index - 1;
+    let lastCoveredIndex = head && head.first.index - 1;
     for await (const name of log.objects(0)) {
       objects += 1;
-      const next = (covered ?? Infinity) + 1;
+      const next = (lastCoveredIndex ?? Infinity) + 1;
       // An overlapping object that is listed later may close the gap.
       if (name.firstIndex > next) await this.check(async () => this.verifyObject(await log.objectWith(next)));
       await this.check(() => this.verifyObject(name));
-      covered = Math.max(covered ?? 0, name.lastIndex);
-      this.observer.onProgress(covered, head?.last.index ?? 0, `group ${log.group}`);
+      lastCoveredIndex = Math.max(lastCoveredIndex ?? 0, name.lastIndex);
+      this.observer.onProgress(lastCoveredIndex, head?.last.index ?? 0, `group ${log.group}`);
     }
-    if (head && (covered ?? 0) < head.last.index) this.report(log.missing((covered ?? 0) + 1, head.last.index));
+    if (head && (lastCoveredIndex ?? 0) < head.last.index)
+      this.report(log.missing((lastCoveredIndex ?? 0) + 1, head.last.index));
     return objects;
   }
 

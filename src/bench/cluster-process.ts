@@ -179,16 +179,16 @@ async function createNodes(
   const tls = await Promise.all(
     certificates ? addresses.map((_, i) => certificates.addNode(`node-${i + 1}`, [], CERTIFICATE_DAYS)) : [],
   );
-  return addresses.map((own, i) => {
+  return addresses.map((nodeAddresses, i) => {
     const url = options.databases?.[i] ?? database;
     const flags = [...(url === 'embedded' ? [] : ['--database-url', url]), ...(options.flags ?? [])];
     if (i >= options.nodes - (options.nonVoters ?? 0)) flags.push('--non-voter');
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
-    const others = addresses.filter((candidate) => candidate !== own).map((candidate) => candidate.gossip);
+    const others = addresses.filter((candidate) => candidate !== nodeAddresses).map((candidate) => candidate.gossip);
     const join = ['--start-join-addrs', others.join(',')];
     const first = i === 0 ? ['--bootstrap'] : ['--start-join-addrs', addresses[0]!.gossip];
     const joining = { first, again: others.length > 0 ? join : [] };
-    return new NodeProcess(`node-${i + 1}`, own, folder, flags, joining, credentials);
+    return new NodeProcess(`node-${i + 1}`, nodeAddresses, folder, flags, joining, credentials);
   });
 }
 

@@ -114,17 +114,17 @@ export class NodeProcess {
   }
 
   /** Polls until `condition` is true. Rejects if the process ends or the time is up before that. */
-  async until(what: string, timeoutMs: number, condition: () => Promise<boolean>): Promise<void> {
+  async until(description: string, timeoutMs: number, condition: () => Promise<boolean>): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     while (!(await condition())) {
       if (!this.child) {
         const { code, signal } = await this.ended;
         throw new Error(
-          this.withLogTail(`${this.name} ended (status ${code}, signal ${signal}) while waiting for ${what}.`),
+          this.withLogTail(`${this.name} ended (status ${code}, signal ${signal}) while waiting for ${description}.`),
         );
       }
       if (performance.now() > deadline) {
-        throw new Error(this.withLogTail(`Waited more than ${timeoutMs} ms for ${what}.`));
+        throw new Error(this.withLogTail(`Waited more than ${timeoutMs} ms for ${description}.`));
       }
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }

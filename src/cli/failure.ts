@@ -61,10 +61,10 @@ function failureOfCall(error: LedgerError): Failure {
   const { code, id, message, outcomeUnknown, reason } = error;
   if (reason === ClientReason.INVALID_ARGUMENT) return { line: message, exitCode: ExitCode.USAGE };
   const retryHint = outcomeUnknown && id !== undefined ? ` ${retryAdvice(id)}` : '';
-  const noCluster = (code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED') && !REJECTED_READ_REASONS.has(reason);
+  const isUnreachable = (code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED') && !REJECTED_READ_REASONS.has(reason);
   return {
     line: `${reason.toLowerCase()}: ${message}${retryHint}`,
-    exitCode: noCluster ? ExitCode.NO_CLUSTER : ExitCode.REFUSED,
+    exitCode: isUnreachable ? ExitCode.NO_CLUSTER : ExitCode.REFUSED,
   };
 }
 

@@ -71,8 +71,8 @@ export class ApiServers {
     return this.admission;
   }
 
-  private readonly logUnexpectedError = (error: unknown, where: string): void => {
-    this.events.error({ err: error, where }, 'unexpected error; the caller got INTERNAL');
+  private readonly logUnexpectedError = (error: unknown, location: string): void => {
+    this.events.error({ err: error, where: location }, 'unexpected error; the caller got INTERNAL');
   };
 }
 

@@ -3,7 +3,7 @@ import { Gauge, type Registry } from 'prom-client';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 
 const SAMPLE_INTERVAL_MS = 250;
-const NANOS_PER_MILLI = 1e6;
+const NANOS_PER_MS = 1e6;
 const NANOS_PER_SECOND = 1e9;
 
 type Histogram = ReturnType<typeof createHistogram>;
@@ -33,7 +33,7 @@ export function addEventLoopLag(registry: Registry): () => void {
   let last = performance.now();
   const sample = (): void => {
     const now = performance.now();
-    lags.record(Math.max(1, Math.round((now - last - SAMPLE_INTERVAL_MS) * NANOS_PER_MILLI)));
+    lags.record(Math.max(1, Math.round((now - last - SAMPLE_INTERVAL_MS) * NANOS_PER_MS)));
     last = now;
   };
   const stop = maintenanceTimers.every(SAMPLE_INTERVAL_MS, sample);

@@ -122,7 +122,7 @@ export class LedgerNode {
       projection: () => this.projection,
       archive: () => this.archiver?.status(),
       gossip: () => this.gossip,
-      certificateEnds: () => this.certificates?.ends() ?? [],
+      certificateExpiries: () => this.certificates?.ends() ?? [],
       callsRefused: () => this.apiServers.refused(),
       writeTimes: () => this.backend.ledger.writeTimes,
       webhookPosts: () => this.webhooks?.posts ?? new Map(),
@@ -233,13 +233,13 @@ export class LedgerNode {
     // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
     await this.starting?.catch(() => undefined);
     await this.archiver?.beginStop();
-    const others = this.groups?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
+    const groupHandovers = this.groups?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
     try {
       await this.group?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
     } catch (error) {
       this.events.warn({ err: error }, 'leadership was not handed over; the others will elect a leader');
     }
-    await others;
+    await groupHandovers;
     this.backend.beginStop();
     await this.lifecycle.stop();
     this.metrics.close();
@@ -337,8 +337,10 @@ export class LedgerNode {
       }),
       save: (adoption) => data.joinCluster(adoption),
       onRemoved: () => this.removed(),
-      introductionDetails: (asker) =>
-        data.clusterId === '' ? { begins: this.entry?.begins } : memberDetails(asker, configuration(), data.founding),
+      introductionDetails: (requester) =>
+        data.clusterId === ''
+          ? { begins: this.entry?.begins }
+          : memberDetails(requester, configuration(), data.founding),
     }).serve(rpc.transport);
   }
 

@@ -7,9 +7,9 @@ import type { GroupMetrics, MetricsSource } from './metrics';
 import type { NodeProjection } from './projection';
 
 /** The metrics that the node provides directly, without any computation here. */
-type DirectValue = 'archive' | 'cluster' | 'certificateEnds' | 'callsRefused' | 'writeTimes' | 'webhookPosts';
+type PassThroughMetric = 'archive' | 'cluster' | 'certificateExpiries' | 'callsRefused' | 'writeTimes' | 'webhookPosts';
 
-interface MeasuredParts extends Pick<MetricsSource, DirectValue> {
+interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {
   readonly group: () => GroupRuntime | undefined;
   /** The groups other than group 0. */
   readonly others: () => Pick<NodeGroups, 'all' | 'get'> | undefined;
@@ -19,7 +19,7 @@ interface MeasuredParts extends Pick<MetricsSource, DirectValue> {
 }
 
 /** Creates the MetricsSource, which reads each value from the component that maintains it. */
-export function metricsSource(parts: MeasuredParts): MetricsSource {
+export function metricsSource(parts: MetricsInputs): MetricsSource {
   const { group, others, ledgerPartitions, projection, gossip, ...directValues } = parts;
   return {
     ...directValues,

@@ -24,7 +24,7 @@ export interface MetricsSource {
   /** Number of webhook requests since the node started, by webhook name. */
   webhookPosts(): ReadonlyMap<string, PostCounts>;
   /** The expiry time of the certificates in each file. */
-  certificateEnds(): readonly CertificateExpiry[];
+  certificateExpiries(): readonly CertificateExpiry[];
   /** Number of calls refused because of the caller's identity, permissions or quotas, by reason. */
   callsRefused(): ReadonlyMap<string, number>;
   /** Number of dropped datagrams and messages by reason. */
@@ -158,7 +158,7 @@ export class NodeMetrics {
       'ledger_certificate_expiry_timestamp_seconds',
       'When the first certificate in a file expires, in seconds since the Unix epoch.',
       ['file'],
-      () => source.certificateEnds().map(({ file, expiresAt }) => [{ file }, expiresAt / 1_000]),
+      () => source.certificateExpiries().map(({ file, expiresAt }) => [{ file }, expiresAt / 1_000]),
     );
     this.addCounts(
       'ledger_calls_refused_total',

@@ -17,7 +17,7 @@ type FillDemo = (address: string) => Promise<void>;
  * @returns the exit status
  */
 export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): Promise<number> {
-  letHeapGrow();
+  reduceFullCollections();
   const config = initialConfig.dev
     ? { ...initialConfig, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) }
     : initialConfig;
@@ -108,6 +108,6 @@ const HEAP_GROWING_PERCENT = 400;
  * collection every few batches, which uses a quarter of the CPU time of a fully loaded node. With this setting, full
  * collections are five times less frequent, and peak memory stays the same.
  */
-function letHeapGrow(): void {
+function reduceFullCollections(): void {
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
 }

@@ -124,8 +124,8 @@ class Dump {
       yield* await this.records(header, bytes);
     } catch (error) {
       if (!(error instanceof ChunkFormatError)) throw error;
-      const what = `The payload of entry ${header.index} is not a sequence of records: ${error.message}`;
-      yield { kind: 'note', file: this.file, position, what };
+      const description = `The payload of entry ${header.index} is not a sequence of records: ${error.message}`;
+      yield { kind: 'note', file: this.file, position, what: description };
     }
   }
 
@@ -169,8 +169,8 @@ class Dump {
     for (let next = firstCorruptOutcome(rows, firstOffset); next >= 0; next = firstCorruptOutcome(rows, firstOffset)) {
       rows.fill(0, next * OUTCOME_ROW_BYTES, (next + 1) * OUTCOME_ROW_BYTES);
       const offset = firstOffset + next;
-      const what = `The outcome of the record at offset ${offset} is damaged.`;
-      findings.push({ kind: 'damage', ...this.outcomes.locate(offset), what });
+      const description = `The outcome of the record at offset ${offset} is damaged.`;
+      findings.push({ kind: 'damage', ...this.outcomes.locate(offset), what: description });
     }
     return findings;
   }

@@ -42,8 +42,8 @@ export async function findConsistentEnds(
     const lastIndex = ends[group]?.lastIndex ?? 0;
     const last = logs[group]?.lastIndex ?? 0;
     if (lastIndex === last) continue;
-    const what = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they depend on entries that this node does not have.`;
-    report({ kind: 'note', file: join(groupFolder(dataDir, group), 'log'), position: 0, what });
+    const description = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they depend on entries that this node does not have.`;
+    report({ kind: 'note', file: join(groupFolder(dataDir, group), 'log'), position: 0, what: description });
   }
   return ends.map(({ lastIndex }) => lastIndex);
 }

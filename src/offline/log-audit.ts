@@ -40,14 +40,14 @@ export async function listSegments(files: FileSystem, directory: string): Promis
   const findings: Finding[] = [];
   const lostIndex = recordedLoss(names);
   if (lostIndex !== undefined) {
-    const what = `An earlier start cut off entries up to ${lostIndex} that may have been acknowledged, and the node has not got them back from a leader yet.`;
-    findings.push({ kind: 'note', file: directory, position: 0, what });
+    const description = `An earlier start cut off entries up to ${lostIndex} that may have been acknowledged, and the node has not got them back from a leader yet.`;
+    findings.push({ kind: 'note', file: directory, position: 0, what: description });
   }
   if (names.includes(RESET_MARKER_FILE)) {
     const path = join(directory, RESET_MARKER_FILE);
-    const what =
+    const description =
       'A crash interrupted the replacement of the log after a snapshot was installed; the next start completes it. The old segments are not read.';
-    findings.push({ kind: 'note', file: path, position: 0, what });
+    findings.push({ kind: 'note', file: path, position: 0, what: description });
     return { segments: [await statSegment(files, path, await readResetSegmentIndex(files, path))], findings };
   }
   const segments: SegmentFileInfo[] = [];
@@ -132,8 +132,8 @@ async function auditSegmentHeader(
     throw new LogVersionError(`${segment.path} was written by a newer program; use that program.`);
   if (header === 'damaged') return { ...at, what: 'The header of the segment cannot be read.' };
   if (header.group === group && header.before.index === segment.firstIndex - 1) return header;
-  const what = `The header names group ${header.group} and first entry ${header.before.index + 1}, which do not match the path of the file.`;
-  return { ...at, what };
+  const description = `The header names group ${header.group} and first entry ${header.before.index + 1}, which do not match the path of the file.`;
+  return { ...at, what: description };
 }
 
 function boundaryFor({ firstIndex }: SegmentFileInfo, end: LogBoundary | undefined): LogBoundary | undefined {
@@ -151,8 +151,8 @@ function checkHashChain(
   if (!before || !end || end.index !== before.index || expected !== segment.firstIndex) return undefined;
   if (end.hash.equals(before.hash) && end.nextOffset === before.nextOffset && end.term === before.term)
     return undefined;
-  const what = `The segment does not continue the hash chain of the previous segment after entry ${before.index}.`;
-  return { kind: 'damage', file: segment.path, position: 0, what };
+  const description = `The segment does not continue the hash chain of the previous segment after entry ${before.index}.`;
+  return { kind: 'damage', file: segment.path, position: 0, what: description };
 }
 
 /** Reads the segment's id from its first flush mark, for use if the header is damaged. */

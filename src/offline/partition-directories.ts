@@ -26,9 +26,9 @@ export async function groupDirectories(
       throw new StartupError(`${directory} does not belong to the same cluster as ${dataDir}`, 1);
     for (const group of await groupsWithLog(files, directory, stable.groups)) {
       const earlier = found.get(group);
-      const isBetter =
+      const isPreferred =
         earlier === undefined || (group !== FIRST_GROUP && (await isNewer(files, group, directory, earlier)));
-      if (isBetter) found.set(group, directory);
+      if (isPreferred) found.set(group, directory);
     }
   }
   const missing = Array.from({ length: identity?.partitions ?? 0 }, (_, group) => group).filter(
@@ -49,9 +49,9 @@ export async function partitionsElsewhere(files: FileSystem, dataDir: string, pa
 }
 
 /** Whether the log in `directory` is more up to date than the one in `other`, as Raft compares logs in an election. */
-async function isNewer(files: FileSystem, group: number, directory: string, other: string): Promise<boolean> {
-  const [one, another] = [await lastEntry(files, directory, group), await lastEntry(files, other, group)];
-  return (one.term - another.term || one.index - another.index) > 0;
+async function isNewer(files: FileSystem, group: number, directory: string, otherDirectory: string): Promise<boolean> {
+  const [last, otherLast] = [await lastEntry(files, directory, group), await lastEntry(files, otherDirectory, group)];
+  return (last.term - otherLast.term || last.index - otherLast.index) > 0;
 }
 
 async function lastEntry(files: FileSystem, dataDir: string, group: number): Promise<{ term: number; index: number }> {

@@ -169,8 +169,8 @@ export class Replay {
       if (!durable && isAllZero(stored, at, end)) continue;
       const offset = header.baseOffset + row;
       const missing = countMissingRows(stored, derived, at);
-      const others = missing > 1 ? `, like those of the next ${missing - 1}` : '';
-      const description = missing > 0 ? `is missing${others}` : 'differs from a replay of the log';
+      const laterRowsNote = missing > 1 ? `, like those of the next ${missing - 1}` : '';
+      const description = missing > 0 ? `is missing${laterRowsNote}` : 'differs from a replay of the log';
       row += Math.max(0, missing - 1);
       this.options.report({
         kind: 'damage',
@@ -186,8 +186,8 @@ export class Replay {
       if (meta.index !== header.index) continue;
       const nextOffset = header.baseOffset + header.count;
       if (meta.term === header.term && meta.nextOffset === nextOffset && meta.hash.equals(header.hash)) continue;
-      const what = `Entry ${meta.index} in the snapshot differs from that entry in the log (${this.file}, byte ${position}).`;
-      this.options.report({ kind: 'damage', file: path, position: 0, what });
+      const description = `Entry ${meta.index} in the snapshot differs from that entry in the log (${this.file}, byte ${position}).`;
+      this.options.report({ kind: 'damage', file: path, position: 0, what: description });
     }
   }
 
@@ -196,18 +196,18 @@ export class Replay {
     for (const { path, meta, stateHash, logTreeRoot } of this.options.snapshots) {
       if (meta.index !== index) continue;
       if (machine.hash() === stateHash && machine.logTreeRoot === logTreeRoot) continue;
-      const what = `Its state differs from a replay of the log up to entry ${index}.`;
-      this.options.report({ kind: 'damage', file: path, position: 0, what });
+      const description = `Its state differs from a replay of the log up to entry ${index}.`;
+      this.options.report({ kind: 'damage', file: path, position: 0, what: description });
     }
   }
 
-  private reportDamage(position: number, what: string, index?: number): void {
+  private reportDamage(position: number, description: string, index?: number): void {
     const entries = index === undefined ? {} : { fromIndex: index, toIndex: index };
-    this.options.report({ kind: 'damage', file: this.file, position, what, ...entries });
+    this.options.report({ kind: 'damage', file: this.file, position, what: description, ...entries });
   }
 
-  private reportNote(what: string): void {
-    this.options.report({ kind: 'note', file: this.file, position: 0, what });
+  private reportNote(description: string): void {
+    this.options.report({ kind: 'note', file: this.file, position: 0, what: description });
   }
 }
 

@@ -38,10 +38,10 @@ export class SealAudit {
         const seal = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
         // The seal may have reached this node before the last transfers of another partition did.
         const mayBeBehind = parts.includes(undefined) || partitions.some((partition) => partition?.isSettling);
-        const what = mayBeBehind
+        const description = mayBeBehind
           ? `${seal} was not confirmed, because this node lacks a partition or has unfinished transfers between partitions.`
           : `${seal} does not match the closing balances that follow from the log.`;
-        report({ kind: mayBeBehind ? 'note' : 'damage', file, position: 0, what });
+        report({ kind: mayBeBehind ? 'note' : 'damage', file, position: 0, what: description });
       }
     }
   }

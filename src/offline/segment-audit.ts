@@ -37,8 +37,8 @@ type SegmentItem = AuditedBatch | Finding;
 
 /** Describes why the bytes at the current position are invalid. */
 interface Defect {
-  readonly kind: 'fault';
-  readonly what: string;
+  readonly kind: 'defect';
+  readonly description: string;
 }
 
 interface AuditedSegment {
@@ -100,9 +100,9 @@ export class SegmentAudit {
       if (next === 'mark') {
         const mark = await this.readNextMark();
         if (mark === 'none') return undefined;
-        if (mark?.kind === 'fault') return mark.what;
+        if (mark?.kind === 'defect') return mark.description;
         if (mark) yield mark;
-      } else if (next.kind === 'fault') return next.what;
+      } else if (next.kind === 'defect') return next.description;
       else yield next;
     }
   }
@@ -189,8 +189,8 @@ export class SegmentAudit {
       const description = `${defect ?? 'The data after the last intact entry cannot be read.'} It was complete before and may have been acknowledged; the next start cuts it off.`;
       return this.damage(position, description, end.index + 1, tailResult.lostAcknowledged);
     }
-    const what = `${bytes} bytes of a write that a crash or power failure interrupted. They were never acknowledged; the next start cuts them off.`;
-    return { kind: 'torn', file: segment.file.path, position, what };
+    const explanation = `${bytes} bytes of a write that a crash or power failure interrupted. They were never acknowledged; the next start cuts them off.`;
+    return { kind: 'torn', file: segment.file.path, position, what: explanation };
   }
 
   /** Reports damage and moves to the next intact batch. */
@@ -232,9 +232,9 @@ export class SegmentAudit {
     return { finding, continues: true };
   }
 
-  private damage(position: number, what: string, fromIndex?: number, toIndex?: number): Finding {
+  private damage(position: number, description: string, fromIndex?: number, toIndex?: number): Finding {
     const entries = fromIndex === undefined || toIndex === undefined ? {} : { fromIndex, toIndex };
-    return { kind: 'damage', file: this.segment.file.path, position, what, ...entries };
+    return { kind: 'damage', file: this.segment.file.path, position, what: description, ...entries };
   }
 
   /** Throws if the batch has a valid checksum but an unknown format, which means that a newer version wrote it. */
@@ -250,8 +250,8 @@ export class SegmentAudit {
   }
 }
 
-function defect(what: string): Defect {
-  return { kind: 'fault', what };
+function defect(description: string): Defect {
+  return { kind: 'defect', description };
 }
 
 /** Reconstructs the entry before a batch, as far as that is possible from the batch's own header. */

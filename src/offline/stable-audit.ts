@@ -65,9 +65,11 @@ export async function auditStable(
 }
 
 async function auditDatabaseFiles(files: FileSystem, directory: string, report: OnFinding): Promise<void> {
-  for (const { kind, file, position, what } of await auditLevel(files, directory)) {
-    if (kind === 'damage') report({ kind: 'damage', file, position, what: `${what} It is a file of the database.` });
-    else report({ kind: 'torn', file, position, what: `${what} If no crash interrupted a write, it is damaged.` });
+  for (const { kind, file, position, what: description } of await auditLevel(files, directory)) {
+    if (kind === 'damage')
+      report({ kind: 'damage', file, position, what: `${description} It is a file of the database.` });
+    else
+      report({ kind: 'torn', file, position, what: `${description} If no crash interrupted a write, it is damaged.` });
   }
 }
 
@@ -93,7 +95,8 @@ async function readCopy(dataDir: string, copy: string, group: number, report: On
     return NO_RECORDS;
   }
   try {
-    for (const what of store.damage) report({ kind: 'damage', file, position: 0, what: `Damaged: ${what}.` });
+    for (const description of store.damage)
+      report({ kind: 'damage', file, position: 0, what: `Damaged: ${description}.` });
     const groups = store.groups();
     const hasGroup = groups.includes(group);
     return {
@@ -118,14 +121,14 @@ async function auditVote(
 ): Promise<void> {
   const position = await firstDamagedSlot(files, path);
   if (vote?.kind === 'doubtful') {
-    const what = `This node no longer knows how it voted: ${vote.why}.`;
-    report({ kind: 'damage', file: path, position: position ?? 0, what });
+    const description = `This node no longer knows how it voted: ${vote.why}.`;
+    report({ kind: 'damage', file: path, position: position ?? 0, what: description });
   } else if (position !== undefined && vote === undefined) {
     report({ kind: 'damage', file: path, position, what: 'A slot of the vote file is damaged.' });
   } else if (position !== undefined) {
-    const what =
+    const description =
       'A slot of the vote file is torn. The database has the vote that was being written, and the next start writes it again.';
-    report({ kind: 'torn', file: path, position, what });
+    report({ kind: 'torn', file: path, position, what: description });
   }
 }
 

@@ -152,9 +152,9 @@ class GroupVerifier {
     this.options.onFinding(finding);
   }
 
-  private reportProgress(bytes: number, what: string): void {
+  private reportProgress(bytes: number, description: string): void {
     this.doneBytes += bytes;
-    this.options.onProgress(Math.min(this.doneBytes, this.totalBytes), this.totalBytes, what);
+    this.options.onProgress(Math.min(this.doneBytes, this.totalBytes), this.totalBytes, description);
   }
 
   private async snapshots(
@@ -182,15 +182,15 @@ class GroupVerifier {
     directory: string,
   ): void {
     if (!pointer || pointer.index === 0 || snapshotFiles.some(({ index }) => index >= pointer.index)) return;
-    const what = `The newest snapshot is ${pointer.file}, but there is no such file.`;
-    this.report({ kind: 'damage', file: join(directory, pointer.file), position: 0, what });
+    const description = `The newest snapshot is ${pointer.file}, but there is no such file.`;
+    this.report({ kind: 'damage', file: join(directory, pointer.file), position: 0, what: description });
   }
 
   /** Reports a missing log as damage, unless the node was stopped during its first start. */
   private reportNoLog(file: string, { identity, pointer }: StableRecords): void {
     const isNew = identity?.clusterId === '' || pointer === undefined || pointer.index === 0;
-    const what = 'The log has no segments.';
-    this.report({ kind: isNew ? 'note' : 'damage', file, position: 0, what });
+    const description = 'The log has no segments.';
+    this.report({ kind: isNew ? 'note' : 'damage', file, position: 0, what: description });
   }
 
   private async verifyLog(
@@ -240,12 +240,12 @@ class GroupVerifier {
   private checkEnd(file: string, { logEnd, loss }: StableRecords, snapshots: readonly VerifiedSnapshot[]): void {
     const end = Math.max(this.lastIndex, snapshots.at(-1)?.meta.index ?? 0);
     if (logEnd && logEnd.index > end) {
-      const what = `The log ended with entry ${logEnd.index} when it was closed, but now ends with entry ${end}.`;
-      this.report({ kind: 'damage', file, position: 0, what, fromIndex: end + 1, toIndex: logEnd.index });
+      const description = `The log ended with entry ${logEnd.index} when it was closed, but now ends with entry ${end}.`;
+      this.report({ kind: 'damage', file, position: 0, what: description, fromIndex: end + 1, toIndex: logEnd.index });
     }
     if (!loss) return;
-    const what = `This node may have lost acknowledged entries up to ${loss.index}, and has not got them back from a leader yet.`;
-    this.report({ kind: 'note', file, position: 0, what });
+    const description = `This node may have lost acknowledged entries up to ${loss.index}, and has not got them back from a leader yet.`;
+    this.report({ kind: 'note', file, position: 0, what: description });
   }
 
   /** Checks that a snapshot covers the dropped entries, if the start of the log was dropped. */
@@ -254,7 +254,7 @@ class GroupVerifier {
     if (!first || first.firstIndex === 1) return;
     const newest = snapshots.at(-1)?.meta.index ?? 0;
     if (newest >= first.firstIndex - 1) return;
-    const what = `The log begins with entry ${first.firstIndex}, and no readable snapshot covers what comes before it.`;
-    this.report({ kind: 'damage', file: first.path, position: 0, what });
+    const description = `The log begins with entry ${first.firstIndex}, and no readable snapshot covers what comes before it.`;
+    this.report({ kind: 'damage', file: first.path, position: 0, what: description });
   }
 }

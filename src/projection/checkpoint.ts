@@ -118,12 +118,13 @@ export async function claimCheckpoint(
   transaction: Transaction,
   { clusterId, group, projector }: ProjectorIdentity,
 ): Promise<{ checkpoint: Checkpoint; epoch: string }> {
-  const foreign = await transaction.query('SELECT cluster_id FROM ledger.checkpoint WHERE cluster_id <> $1 LIMIT 1', [
-    clusterId,
-  ]);
-  if (foreign.rows[0]) {
+  const otherClusters = await transaction.query(
+    'SELECT cluster_id FROM ledger.checkpoint WHERE cluster_id <> $1 LIMIT 1',
+    [clusterId],
+  );
+  if (otherClusters.rows[0]) {
     throw new Error(
-      `The database holds the rows of cluster ${foreign.rows[0]['cluster_id']}, this node is of cluster ${clusterId}: ` +
+      `The database holds the rows of cluster ${otherClusters.rows[0]['cluster_id']}, this node is of cluster ${clusterId}: ` +
         `give it another database, or remove the schema "ledger" from this one.`,
     );
   }

@@ -19,11 +19,11 @@ function interrupt(): void {
   });
 }
 
-parentPort?.on('message', (isOn: boolean) => {
+parentPort?.on('message', (isEnabled: boolean) => {
   clearTimeout(timer);
   const ended = session;
   session = undefined;
   ended?.disconnect();
-  if (isOn) timer = setTimeout(interrupt, intervalMs);
+  if (isEnabled) timer = setTimeout(interrupt, intervalMs);
 });
 parentPort?.postMessage('ready');

@@ -44,8 +44,8 @@ export class PendingReads {
   }
 
   /** Cancels all reads because the process is stopping or has exited. */
-  failAll(why: string): void {
-    for (const number of [...this.reads.keys()]) this.fail(number, new ReadRefusedError('unavailable', why));
+  failAll(reason: string): void {
+    for (const number of [...this.reads.keys()]) this.fail(number, new ReadRefusedError('unavailable', reason));
   }
 
   private fail(number: number, error: ReadRefusedError): void {

@@ -142,7 +142,7 @@ function clientFor(
  * free session.
  */
 async function open(client: Client, requiresChannelBinding: boolean, timeout: number): Promise<PostgresConnection> {
-  const abort = (why: string): unknown => client.connection.stream.destroy(new Error(why));
+  const abort = (reason: string): unknown => client.connection.stream.destroy(new Error(reason));
   const timer = setTimeout(() => abort(`no answer within ${timeout / 1000} s`), timeout);
   try {
     if (requiresChannelBinding) requireChannelBinding(client, abort);
@@ -167,7 +167,7 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
  * Aborts the connection unless the server offers channel binding. Otherwise the driver would send the password to a
  * server that has not proved that it owns the certificate.
  */
-function requireChannelBinding({ connection }: Client, abort: (why: string) => unknown): void {
+function requireChannelBinding({ connection }: Client, abort: (reason: string) => unknown): void {
   let isOffered = false;
   const check = (): void => {
     if (!isOffered) abort('the server does not offer channel_binding=require');

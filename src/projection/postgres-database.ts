@@ -75,7 +75,7 @@ export class PostgresDatabase implements Database {
   readonly isPooled: boolean;
   private readonly client: PostgresConnection['client'];
   private readonly beginSql: string;
-  private lost: Error | undefined;
+  private connectionError: Error | undefined;
 
   private constructor(
     { client, isPooled, isStandby }: PostgresConnection,
@@ -86,8 +86,8 @@ export class PostgresDatabase implements Database {
     this.isPooled = isPooled;
     const access = isStandby ? 'READ ONLY' : 'READ WRITE';
     this.beginSql = `BEGIN ISOLATION LEVEL READ COMMITTED ${access};${isPooled ? setStatements('LOCAL', settings) : ''}`;
-    client.on('error', (error) => (this.lost ??= error));
-    client.on('end', () => (this.lost ??= new Error('the server ended the connection')));
+    client.on('error', (error) => (this.connectionError ??= error));
+    client.on('end', () => (this.connectionError ??= new Error('the server ended the connection')));
   }
 
   /**
@@ -116,7 +116,7 @@ export class PostgresDatabase implements Database {
 
   /** True if the connection is known to be unusable. This does not contact the server. */
   get isLost(): boolean {
-    return this.lost !== undefined;
+    return this.connectionError !== undefined;
   }
 
   query(sql: string, parameters: readonly (string | null)[] = []): Promise<QueryResult> {
@@ -216,16 +216,16 @@ export class PostgresDatabase implements Database {
     } catch (error) {
       if (error instanceof StatementError) throw error;
       if (error instanceof DatabaseError && !SESSION_ENDING_CODES.test(error.code ?? '')) throw error;
-      this.lost ??= asError(error);
+      this.connectionError ??= asError(error);
       throw new DatabaseLostError(`The connection to Postgres is lost: ${errorMessageOf(error)}.`, { cause: error });
     } finally {
       clearTimeout(timer);
     }
   }
 
-  private destroyConnection(why: string): void {
-    this.lost ??= new Error(why);
-    this.client.connection.stream.destroy(new Error(why));
+  private destroyConnection(reason: string): void {
+    this.connectionError ??= new Error(reason);
+    this.client.connection.stream.destroy(new Error(reason));
   }
 }
 

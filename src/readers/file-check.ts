@@ -87,14 +87,14 @@ export class FileCheck {
   private rejectJoinedRows({ bytes, line }: InputRecord, rowError: string | undefined, columns: number): void {
     if (!bytes.includes(LINE_FEED)) return;
     const { separator = ',' } = this.options.table?.layout ?? {};
-    const [first = '', ...others] = bytes.toString('utf8').split('\n');
+    const [first = '', ...laterLines] = bytes.toString('utf8').split('\n');
     const width = (text: string): number => text.split(separator).length;
-    const isOneRow = rowError === undefined && width(first) + width(others.at(-1) ?? '') - 1 === columns;
+    const isOneRow = rowError === undefined && width(first) + width(laterLines.at(-1) ?? '') - 1 === columns;
     if (isOneRow) return;
-    const looksJoined = others.every((text) => width(text) > 1 && width(text) === width(first));
+    const looksJoined = laterLines.every((text) => width(text) > 1 && width(text) === width(first));
     const isBroken = rowError !== undefined && typeof csvFields(bytes.toString('utf8'), separator) === 'string';
     if (!looksJoined && !isBroken) return;
-    const problem = `a quote in line ${line} spans ${others.length} more lines`;
+    const problem = `a quote in line ${line} spans ${laterLines.length} more lines`;
     const advice =
       'close or remove it, or add --quotes none (quotes are ordinary text) or --quotes csv (it is one multi-line field)';
     throw new UsageError(`import: ${problem}: ${advice}`);

@@ -40,7 +40,7 @@ export type VerbatimIds = Readonly<Partial<Record<'id' | 'pendingId' | 'reverses
 /** Describes where the id of a statement row comes from. */
 export interface RowOrigin {
   /** The account that the statement belongs to. */
-  readonly own: string;
+  readonly ownAccount: string;
   /** Whether the id comes from the file. */
   readonly hasBankId: boolean;
   readonly hasContentId: boolean;

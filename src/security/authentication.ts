@@ -66,10 +66,10 @@ export class Authentication {
     return { caller: find(), revalidate: find };
   }
 
-  private requireCredentials({ by, fault }: ConnectionCaller): void {
+  private requireCredentials({ by, certificateError }: ConnectionCaller): void {
     if (by !== 'none' || !this.options.isRequired()) return;
-    if (fault !== undefined) {
-      const message = `The certificate of the client is refused: ${fault}.`;
+    if (certificateError !== undefined) {
+      const message = `The certificate of the client is refused: ${certificateError}.`;
       throw new RefusedError('CERTIFICATE_REFUSED', message);
     }
     const message = this.options.tls

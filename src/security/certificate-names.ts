@@ -16,8 +16,8 @@ export function commonNameOf(certificate: PeerCertificate): string | undefined {
 /** The URI among the subject alternative names, such as a SPIFFE ID. Undefined if there is none, or several. */
 export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefined {
   // Splitting at commas is safe: Node.js writes a name with a comma or a quote as a JSON string, and escapes the comma.
-  const [name, ...others] = subjectaltname.split(', ').filter((entry) => entry.startsWith('URI:'));
-  if (name === undefined || others.length > 0) return undefined;
+  const [name, ...extraUris] = subjectaltname.split(', ').filter((entry) => entry.startsWith('URI:'));
+  if (name === undefined || extraUris.length > 0) return undefined;
   const text = name.slice('URI:'.length);
   const uri = text.startsWith('"') ? (JSON.parse(text) as string) : text;
   return URI.test(uri) ? uri : undefined;
@@ -28,8 +28,12 @@ export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefi
  * that issues URIs usually signs for many services, so the rest of the URI must be the same as in this node's own
  * certificate.
  */
-export function identifiesNode(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): boolean {
+export function identifiesNode(
+  certificate: PeerCertificate,
+  nodeName: string,
+  ownCertificate: PeerCertificate,
+): boolean {
   if (commonNameOf(certificate) === nodeName) return true;
-  const prefix = uriOf(own)?.match(/^[^/]+\/\/[^/]+\/(?:.*\/)?/)?.[0];
+  const prefix = uriOf(ownCertificate)?.match(/^[^/]+\/\/[^/]+\/(?:.*\/)?/)?.[0];
   return prefix !== undefined && uriOf(certificate) === `${prefix}${nodeName}`;
 }

@@ -9,7 +9,7 @@ import { describeTlsError } from './tls-errors';
 export interface ConnectionCaller extends Caller {
   readonly encrypted: boolean;
   /** Why the client's certificate was not accepted. Undefined if it is valid or the client presented none. */
-  readonly fault?: string;
+  readonly certificateError?: string;
 }
 
 /** Returns the caller that a connection's client certificate identifies. Call it after the TLS handshake. */
@@ -19,16 +19,16 @@ export function callerOfCertificate(socket: Duplex): ConnectionCaller {
   // Node.js returns an empty object if the client presented no certificate.
   if (Object.keys(certificate).length === 0) return { ...ANONYMOUS, encrypted: true };
   if (!socket.authorized) {
-    const fault = describeTlsError(socket.authorizationError);
-    return { ...ANONYMOUS, encrypted: true, fault };
+    const certificateError = describeTlsError(socket.authorizationError);
+    return { ...ANONYMOUS, encrypted: true, certificateError };
   }
   const subject = commonNameOf(certificate) ?? uriOf(certificate);
   if (subject === undefined) {
-    const fault = 'it has neither exactly one common name nor exactly one URI as subject alternative name';
-    return { ...ANONYMOUS, encrypted: true, fault };
+    const certificateError = 'it has neither exactly one common name nor exactly one URI as subject alternative name';
+    return { ...ANONYMOUS, encrypted: true, certificateError };
   }
   if (Buffer.byteLength(subject) > SUBJECT_MAX_BYTES) {
-    return { ...ANONYMOUS, encrypted: true, fault: `its name is longer than ${SUBJECT_MAX_BYTES} bytes` };
+    return { ...ANONYMOUS, encrypted: true, certificateError: `its name is longer than ${SUBJECT_MAX_BYTES} bytes` };
   }
   return { subject, by: 'certificate', encrypted: true };
 }

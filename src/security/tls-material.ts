@@ -134,14 +134,14 @@ function checkKey(leaf: X509Certificate, pem: Buffer, fail: (reason: string) => 
  * Returns why a certificate does not authenticate its holder as the named node, or undefined if it does. The
  * certificate must name the node and allow both server and client authentication. A client certificate allows only the
  * latter, so it is never accepted from a peer, even if one authority signs both kinds.
- * @param own this node's own certificate
+ * @param ownCertificate this node's own certificate
  */
 export function peerCertificateProblem(
   certificate: PeerCertificate,
   nodeName: string,
-  own: PeerCertificate,
+  ownCertificate: PeerCertificate,
 ): string | undefined {
-  if (!identifiesNode(certificate, nodeName, own)) {
+  if (!identifiesNode(certificate, nodeName, ownCertificate)) {
     const name = commonNameOf(certificate);
     const uri = name === undefined ? uriOf(certificate) : undefined;
     const rule = uri === undefined ? '' : ' (the URIs of nodes differ only in their last segment, which is the name)';

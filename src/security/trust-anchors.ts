@@ -17,7 +17,7 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 /** The certificates in a PEM file, in their order. Throws if one of them is damaged. */
 export function certificatesIn(pem: Buffer): X509Certificate[] {
-  return [...pem.toString('latin1').matchAll(CERTIFICATE)].map(([one]) => new X509Certificate(one));
+  return [...pem.toString('latin1').matchAll(CERTIFICATE)].map(([block]) => new X509Certificate(block));
 }
 
 export function isIssuedBy(child: X509Certificate, issuer: X509Certificate): boolean {

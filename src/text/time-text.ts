@@ -168,7 +168,7 @@ export function timeInsteadOfOffset(
 ): string | undefined {
   if (!point || !('offset' in point) || point.offset <= last + 1) return undefined;
   const digits = String(point.offset);
-  if (LIKE_INFINITY.test(digits)) return undefined;
+  if (NO_LIMIT_NUMBER.test(digits)) return undefined;
   // `--to 2000` is a reasonable way to ask for the first 2000 records.
   const guess = end === 'from' ? guessTimeFromDigits(digits) : guessTimeFromLongDigits(digits);
   const isPast = guess !== undefined && (calendarMicros(guess) ?? 0) <= nowMs * MICROS_PER_MS;
@@ -176,7 +176,7 @@ export function timeInsteadOfOffset(
 }
 
 /** Numbers that people commonly use to mean "no limit". */
-const LIKE_INFINITY = /^(?:9+|\d+0{6})$/;
+const NO_LIMIT_NUMBER = /^(?:9+|\d+0{6})$/;
 
 /** Returns the date in UTC, as in `2026-12-31`. */
 export function dateText(micros: number): string {

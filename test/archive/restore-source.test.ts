@@ -16,7 +16,7 @@ import { Writable } from 'node:stream';
 import { Archive } from '../../src/archive/archive';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { planRestore, type RestorePlan, RestoreSource } from '../../src/archive/restore-source';
-import { type Until } from '../../src/archive/restore-point';
+import { type RestoreLimit } from '../../src/archive/restore-point';
 import { type ArchiveRestoreOptions, restoreFromArchive } from '../../src/cli/offline/archive-restore';
 import { printArchiveCheck } from '../../src/cli/offline/archive-verify';
 import { Printer } from '../../src/cli/offline/printer';
@@ -109,7 +109,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 async function withRestored(
   path: string,
-  until: Until | undefined,
+  until: RestoreLimit | undefined,
   work: (client: LedgerClient, plan: RestorePlan) => Promise<void>,
   givenUp: readonly number[] = [],
 ): Promise<void> {

@@ -33,7 +33,7 @@ class Source implements MetricsSource {
   disk = (): { full: boolean; freeBytes: number } | undefined => this.room;
   writeTimes = () => ({ bounds: [0.5, 1], counts: new Float64Array([3, 0, 2]), sum: 7.5 });
   cluster = () => ({ id: 'c1', name: 'prod' });
-  certificateEnds = () => [{ file: 'node.crt', expiresAt: 1_700_000_000_000 }];
+  certificateExpiries = () => [{ file: 'node.crt', expiresAt: 1_700_000_000_000 }];
   callsRefused = () => new Map([['NOT_PERMITTED', 2]]);
   webhookPosts = () => new Map([['shop', { done: 5, failed: 1 }]]);
   gossipDropped = () => new Map([['foreign_cluster', 9]]);

@@ -18,7 +18,7 @@ export interface BucketLocation {
 
 export type ArchiveLocation = FolderLocation | BucketLocation;
 
-const FORMS = 'write a folder, or s3://bucket/prefix with an optional ?endpoint=URL&region=NAME';
+const USAGE_HINT = 'write a folder, or s3://bucket/prefix with an optional ?endpoint=URL&region=NAME';
 const BUCKET = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 const PREFIX = /^([\w-][\w.-]*\/)*$/;
 
@@ -32,12 +32,12 @@ export function hasScheme(text: string): boolean {
  * a secret.
  */
 export function parseArchiveUrl(text: string): ArchiveLocation | string {
-  if (text.trim() === '') return FORMS;
+  if (text.trim() === '') return USAGE_HINT;
   if (!hasScheme(text)) return { kind: 'folder', path: resolve(text) };
-  if (!URL.canParse(text)) return `it is not a URL: ${FORMS}`;
+  if (!URL.canParse(text)) return `it is not a URL: ${USAGE_HINT}`;
   const url = new URL(text);
   if (url.protocol === 's3:') return parseBucketUrl(url);
-  if (url.protocol !== 'file:') return `the scheme ${url.protocol} is not supported: ${FORMS}`;
+  if (url.protocol !== 'file:') return `the scheme ${url.protocol} is not supported: ${USAGE_HINT}`;
   if (url.host !== '' || url.search !== '' || url.hash !== '') return 'a folder is written file:///path/to/folder';
   return { kind: 'folder', path: fileURLToPath(url) };
 }
@@ -46,12 +46,12 @@ function parseBucketUrl(url: URL): BucketLocation | string {
   if (url.username !== '' || url.password !== '') {
     return 'credentials do not belong in the URL: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
   }
-  if (!BUCKET.test(url.host) || url.hash !== '') return `it does not name a bucket: ${FORMS}`;
+  if (!BUCKET.test(url.host) || url.hash !== '') return `it does not name a bucket: ${USAGE_HINT}`;
   const path = url.pathname.replace(/^\/|\/$/g, '');
   const prefix = path === '' ? '' : `${path}/`;
   if (!PREFIX.test(prefix)) return 'the prefix may have letters, digits, "_", "-", "." and "/"';
   const unknown = [...url.searchParams.keys()].find((name) => name !== 'endpoint' && name !== 'region');
-  if (unknown !== undefined) return `the parameter "${unknown}" is unknown: ${FORMS}`;
+  if (unknown !== undefined) return `the parameter "${unknown}" is unknown: ${USAGE_HINT}`;
   const endpoint = url.searchParams.get('endpoint') ?? undefined;
   if (endpoint !== undefined && !(/^https?:\/\/[^@]+$/.test(endpoint) && URL.canParse(endpoint))) {
     return 'the endpoint must be a URL such as https://s3.example.com';

@@ -193,9 +193,9 @@ class Marketplace {
   }
 
   /** Returns a random number from a Lehmer generator with a fixed seed, so that every demo has the same orders. */
-  private random(below: number): number {
+  private random(limit: number): number {
     this.seed = (this.seed * 48_271) % 2_147_483_647;
-    return this.seed % below;
+    return this.seed % limit;
   }
 }
 

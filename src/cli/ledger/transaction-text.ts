@@ -28,7 +28,7 @@ const NUMBER_FIELDS = {
 const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'labels', 'if', 'dry_run'];
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
-interface OtherField {
+interface StructuredField {
   readonly expected: string;
   /** Parses the field's value. Returns undefined if the value is invalid. */
   readonly read: (value: unknown) => Partial<TransferInput> | undefined;
@@ -41,11 +41,11 @@ const CONDITION_FIELDS = new Map([
 ]);
 const CONDITION_JSON_FIELDS = new Map(Array.from(CONDITION_FIELDS, ([json, field]) => [field, json]));
 
-function renamed(object: object, names: ReadonlyMap<string, string>): object {
+function withRenamedKeys(object: object, names: ReadonlyMap<string, string>): object {
   return Object.fromEntries(Object.entries(object).map(([name, value]) => [names.get(name) ?? name, value]));
 }
 
-const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
+const STRUCTURED_FIELDS: Readonly<Record<string, StructuredField>> = {
   kind: {
     expected: KINDS.join(', '),
     read: (value) => (KINDS.includes(value) ? { kind: value as NonNullable<TransferInput['kind']> } : undefined),
@@ -67,7 +67,7 @@ const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
     expected: 'a list of conditions, such as [{"account": "Alice", "version": 7}]',
     read: (value) =>
       Array.isArray(value) && value.every(isObject)
-        ? { if: value.map((one) => renamed(one, CONDITION_FIELDS) as Condition) }
+        ? { if: value.map((condition) => withRenamedKeys(condition, CONDITION_FIELDS) as Condition) }
         : undefined,
   },
   user_data: {
@@ -80,7 +80,7 @@ const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
       typeof value === 'string' && BASE64.test(value) ? { metadata: Buffer.from(value, 'base64') } : undefined,
   },
 };
-const FIELDS = [STRING_FIELDS, NUMBER_FIELDS, OTHER_FIELDS].flatMap((fields) => Object.keys(fields)).join(', ');
+const FIELDS = [STRING_FIELDS, NUMBER_FIELDS, STRUCTURED_FIELDS].flatMap((fields) => Object.keys(fields)).join(', ');
 
 /** A parsed transaction. The document itself may request a dry run. */
 export interface ParsedTransaction extends TransactionInput {
@@ -112,7 +112,7 @@ export function transferJson(transfer: TransferInput): object {
     user_data: userData?.toString(),
     keep_rest: transfer.keepRest,
     labels: transfer.labels,
-    if: transfer.if?.map((one) => renamed(one, CONDITION_JSON_FIELDS)),
+    if: transfer.if?.map((condition) => withRenamedKeys(condition, CONDITION_JSON_FIELDS)),
     metadata: metadata && Buffer.from(metadata).toString('base64'),
   };
 }
@@ -169,17 +169,17 @@ function malformedDocumentError(text: string): UsageError {
  * Parses one transfer. Unknown fields are rejected, because ignoring one could result in a different transfer than
  * intended.
  */
-function transferOf(value: unknown, where: string): TransferInput {
-  if (!isObject(value)) throw new UsageError(`transaction: ${where} is not a JSON object`);
+function transferOf(value: unknown, location: string): TransferInput {
+  if (!isObject(value)) throw new UsageError(`transaction: ${location} is not a JSON object`);
   return Object.assign(
     {},
-    ...Object.entries(value).map(([name, field]) => fieldOf(name, field, where)),
+    ...Object.entries(value).map(([name, field]) => fieldOf(name, field, location)),
   ) as TransferInput;
 }
 
-function fieldOf(name: string, value: unknown, where: string): Partial<TransferInput> {
+function fieldOf(name: string, value: unknown, location: string): Partial<TransferInput> {
   const invalidField = (expected: string): UsageError =>
-    new UsageError(`transaction: ${where}: ${name} must be ${expected}`);
+    new UsageError(`transaction: ${location}: ${name} must be ${expected}`);
   if (value === null) return {};
   if (Object.hasOwn(STRING_FIELDS, name)) {
     if (typeof value !== 'string') throw invalidField(name === 'amount' ? 'text, such as "0.50"' : 'text');
@@ -192,8 +192,9 @@ function fieldOf(name: string, value: unknown, where: string): Partial<TransferI
     if (typeof value !== 'number') throw invalidField('a number');
     return { [NUMBER_FIELDS[name as keyof typeof NUMBER_FIELDS]]: value };
   }
-  const reader = Object.hasOwn(OTHER_FIELDS, name) ? OTHER_FIELDS[name] : undefined;
-  if (!reader) throw new UsageError(`transaction: ${where}: there is no field ${JSON.stringify(name)}, only ${FIELDS}`);
+  const reader = Object.hasOwn(STRUCTURED_FIELDS, name) ? STRUCTURED_FIELDS[name] : undefined;
+  if (!reader)
+    throw new UsageError(`transaction: ${location}: there is no field ${JSON.stringify(name)}, only ${FIELDS}`);
   return reader.read(value) ?? raise(invalidField(reader.expected));
 }
 

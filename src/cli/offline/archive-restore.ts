@@ -1,4 +1,4 @@
-import { timeText, type Until } from '../../archive/restore-point';
+import { timeText, type RestoreLimit } from '../../archive/restore-point';
 import {
   assertNoStreamIsLost,
   chooseCluster,
@@ -48,8 +48,9 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
   return withArchive('--from', options.from, options, async (archive) => {
     const oldClusterId = await chooseCluster(archive, options.cluster);
     const plan = await planRestore(archive, oldClusterId, until, acceptedLoss);
-    for (const { warning: what } of plan) {
-      if (what !== undefined) printer.print({ type: 'note', what }, `note: ${what} The restore does without it.`);
+    for (const { warning: description } of plan) {
+      if (description !== undefined)
+        printer.print({ type: 'note', what: description }, `note: ${description} The restore does without it.`);
     }
     const source = new RestoreSource(plan);
     const restored = await restore({
@@ -75,7 +76,7 @@ function parseStreamGroup(text: string): number {
   );
 }
 
-function parseUntil(text: string): Until {
+function parseUntil(text: string): RestoreLimit {
   const [, partition, offset] = /^(\d{1,4}):(\d{1,15})$/.exec(text) ?? [];
   if (offset !== undefined) return { partition: Number(partition), offset: Number(offset) };
   const point = readPoint(text, 'to');

@@ -11,9 +11,9 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
     const clusterId = await chooseCluster(archive, options.cluster);
     const damage = new Set<string>();
     const groups = await verifyArchive(archive, clusterId, {
-      onDamage: (what) => {
-        if (!damage.has(what)) printer.print({ type: 'damage', what }, `damage: ${what}`);
-        damage.add(what);
+      onDamage: (description) => {
+        if (!damage.has(description)) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
+        damage.add(description);
       },
       onProgress: printer.progress,
     });

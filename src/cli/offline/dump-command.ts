@@ -149,6 +149,6 @@ function pairs(fields: Readonly<Record<string, string | number | boolean>>): str
 
 function valueText(value: Buffer): string {
   const text = JSON.stringify(value.toString('utf8', 0, 4 * MAX_VALUE_CHARACTERS));
-  const cut = value.length > MAX_VALUE_CHARACTERS ? `${text.slice(0, MAX_VALUE_CHARACTERS)}… ` : `${text} `;
-  return `${cut}(${value.length} bytes)`;
+  const shownText = value.length > MAX_VALUE_CHARACTERS ? `${text.slice(0, MAX_VALUE_CHARACTERS)}… ` : `${text} `;
+  return `${shownText}(${value.length} bytes)`;
 }

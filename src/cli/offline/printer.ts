@@ -34,12 +34,15 @@ export class Printer {
     this.bar = new ProgressBar(quiet ? undefined : stderr);
   }
 
-  readonly progress = (done: number, total: number, what: string): void => this.bar.show(done, total, what);
+  readonly progress = (done: number, total: number, label: string): void => this.bar.show(done, total, label);
 
   finding(finding: Finding): void {
-    const { kind, file, position, what, fromIndex, toIndex } = finding;
+    const { kind, file, position, what: description, fromIndex, toIndex } = finding;
     const entries = fromIndex === undefined || toIndex === undefined ? '' : ` Entries ${fromIndex} to ${toIndex}.`;
-    this.print({ type: kind, ...finding, kind: undefined }, `${kind}: ${file} at byte ${position}: ${what}${entries}`);
+    this.print(
+      { type: kind, ...finding, kind: undefined },
+      `${kind}: ${file} at byte ${position}: ${description}${entries}`,
+    );
   }
 
   /**

@@ -53,16 +53,16 @@ async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...outp
 }
 
 function warningFor({ nodeName, clusterId, configuration, lastIndex, nextOffset }: BackupHeader): string {
-  const others = configuration.servers
+  const otherMembers = configuration.servers
     .map(({ name }) => name)
     .filter((name) => name !== nodeName)
     .sort();
   return [
     `Node "${nodeName}" of cluster ${clusterId} has the log up to entry ${lastIndex}, next offset ${nextOffset}.`,
     'Writes that other nodes acknowledged after that are LOST for ever, and writes that were in flight on this node may be treated as committed.',
-    others.length === 0
+    otherMembers.length === 0
       ? 'It knows of no other members.'
-      : `These members are excluded from the new cluster: ${others.join(', ')}. Never start their old directories again: if a majority of them comes back,` +
+      : `These members are excluded from the new cluster: ${otherMembers.join(', ')}. Never start their old directories again: if a majority of them comes back,` +
         ' the old cluster resumes, and there will be two diverging ledgers.',
   ].join('\n');
 }

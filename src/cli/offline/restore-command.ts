@@ -55,14 +55,14 @@ export function newClusterLines({ nodeName, clusterId, verified }: Restored, dat
   return [
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,
-    ...lostLines(verified.elsewhere ?? []),
+    ...missingGroupLines(verified.elsewhere ?? []),
     `start it with: ledger-node --node-name ${nodeName} --data-dir ${dataDir}`,
     'then add others with --start-join-addrs, each on an empty directory',
   ];
 }
 
 /** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */
-function lostLines(groups: readonly number[]): string[] {
+function missingGroupLines(groups: readonly number[]): string[] {
   if (groups.length === 0) return [];
   return [`LOST: ${groups.length} partitions of streams, which were not restored: groups ${groups.join(', ')}`];
 }

@@ -72,15 +72,15 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     checkProjection({ dataDir, files: new NodeFiles(), database, onProgress: printer.progress }),
   );
   if (!report) {
-    const what = 'There are no rows to compare yet. The node makes them from the log when it runs.';
-    printer.print({ type: 'note', what }, `note: ${what}`);
+    const description = 'There are no rows to compare yet. The node makes them from the log when it runs.';
+    printer.print({ type: 'note', what: description }, `note: ${description}`);
     return;
   }
   const { accounts, comparedFrom, differences, found, index, transfers } = report;
-  for (const what of differences) printer.print({ type: 'damage', what }, `damage: ${what}`);
+  for (const description of differences) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
   if (comparedFrom > 0) {
-    const what = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
-    printer.print({ type: 'note', what }, `note: ${what}`);
+    const description = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
+    printer.print({ type: 'note', what: description }, `note: ${description}`);
   }
   const clean = found === 0;
   const places = found === 1 ? '1 place' : `${found} places`;

@@ -31,14 +31,14 @@ function requestOf(
 }
 
 /** Whether the caller may make all of these transfers, or their reversals. */
-function useMayMake(transfers: readonly Transfer[], isReversed: boolean): boolean {
+function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): boolean {
   const paths = transfers.map(({ ledger, from, to }) =>
     apiPath(['access'], { ledger: ledger ?? '', ...(isReversed ? { from: to, to: from } : { from, to }) }),
   );
   const { everywhere = [], somewhere = [] } = useAccess() ?? {};
   const isRestricted = somewhere.includes('transfer') && !everywhere.includes('transfer');
-  const toCheck = isRestricted ? distinct(paths) : [];
-  const { value: answers } = useAsync(toCheck.join(), () => inParallel(toCheck, get<Access>));
+  const pathsToCheck = isRestricted ? distinct(paths) : [];
+  const { value: answers } = useAsync(pathsToCheck.join(), () => inParallel(pathsToCheck, get<Access>));
   if (paths.length === 0) return false;
   return isRestricted ? (answers?.every(({ transfer }) => transfer) ?? false) : everywhere.includes('transfer');
 }
@@ -68,11 +68,11 @@ export function FollowUps({ payment }: { payment: Payment }) {
   const paid = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
     ({ kind, amount_moved: moved }) => kind !== 'reversal' && isPositive(moved ?? ''),
   );
-  const mayResolve = useMayMake(
+  const mayResolve = useMayTransfer(
     transfers.filter(({ hold }) => hold?.status === 'pending'),
     false,
   );
-  const mayRefund = useMayMake(paid, true) && (!totals || isPositive(totals.refundable));
+  const mayRefund = useMayTransfer(paid, true) && (!totals || isPositive(totals.refundable));
   const dialog = (action: Action, title: string, close: () => void) => ({
     title,
     close,

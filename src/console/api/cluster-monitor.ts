@@ -97,7 +97,7 @@ function urlsOf({ members }: Cluster): string[] {
 function choose(found: readonly NodeStatus[]): NodeStatus | undefined {
   const rank = ({ url, cluster }: NodeStatus): number =>
     (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
-  return found.toSorted((one, other) => rank(other) - rank(one))[0];
+  return found.toSorted((a, b) => rank(b) - rank(a))[0];
 }
 
 /**

@@ -49,7 +49,7 @@ export type Parameters = Readonly<Record<string, string | number | boolean | rea
 /** Returns a query string with its question mark. Empty parameters are left out. */
 export function queryOf(parameters: Parameters): string {
   const pairs = Object.entries(parameters).flatMap(([name, value]) =>
-    [value ?? ''].flat().map((one) => [name, String(one)]),
+    [value ?? ''].flat().map((item) => [name, String(item)]),
   );
   const query = new URLSearchParams(pairs.filter(([, value]) => value !== '')).toString();
   return query === '' ? '' : `?${query}`;

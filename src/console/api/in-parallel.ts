@@ -2,7 +2,7 @@
  * Maximum number of concurrent requests. A browser opens six connections to a node, and one is left free for the page's
  * other requests.
  */
-const REQUESTS_AT_ONCE = 5;
+const MAX_CONCURRENT_REQUESTS = 5;
 
 /** Loads something for each item, several at a time, and keeps the order. No more loads start after one has failed. */
 export async function inParallel<Item, T>(items: readonly Item[], load: (item: Item) => Promise<T>): Promise<T[]> {
@@ -11,6 +11,6 @@ export async function inParallel<Item, T>(items: readonly Item[], load: (item: I
   const work = async (): Promise<void> => {
     for (let next = waiting.pop(); next; next = waiting.pop()) results[next[0]] = await load(next[1]);
   };
-  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work)).finally(() => waiting.splice(0));
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, work)).finally(() => waiting.splice(0));
   return results;
 }

@@ -12,8 +12,8 @@ import { Loading } from '../ui/states';
 import { classOf, type Column } from '../ui/table';
 
 const SEPARATOR = ':';
-const ROWS_AT_ONCE = 100;
-const KNOWN_ACCOUNTS = 1_000;
+const ROWS_PER_STEP = 100;
+const MAX_LOADED_NAMES = 1_000;
 
 export interface Tree {
   readonly ledger: string;
@@ -45,7 +45,7 @@ export async function loadLevel(
   const depth = prefix.split(SEPARATOR).length;
   const [report, { accounts, next_page_token: next }] = await Promise.all([
     get<Report>(apiPath(['reports', kind], { ...parameters, ledger, prefix, depth })),
-    get<Accounts>(apiPath(['accounts'], { ledger, prefix, page_size: KNOWN_ACCOUNTS })),
+    get<Accounts>(apiPath(['accounts'], { ledger, prefix, page_size: MAX_LOADED_NAMES })),
   ]);
   const rows = [...report.rows];
   const listed = new Set(rows.map(({ name }) => name));
@@ -65,7 +65,7 @@ export async function loadLevel(
       });
     listed.add(name);
   }
-  rows.sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
+  rows.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   return { report, rows, names: accounts.map(({ name }) => name), hasAllNames: next === '' };
 }
 
@@ -107,11 +107,11 @@ interface RowsProps {
 }
 
 export function TreeRows({ tree, level, type }: RowsProps) {
-  const [count, setCount] = useState(ROWS_AT_ONCE);
+  const [count, setCount] = useState(ROWS_PER_STEP);
   const rows = level.rows.filter((row) => type === undefined || row.type === type);
   const showMore = (button: Element): void => {
     const last = button.closest('tr')?.previousElementSibling;
-    setCount(count + ROWS_AT_ONCE);
+    setCount(count + ROWS_PER_STEP);
     focusAfterRender(() => last?.nextElementSibling);
   };
   return (
@@ -136,10 +136,12 @@ function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps &
   const [isOpen, setOpen] = useState(false);
   const segments = row.name.split(SEPARATOR);
   const isAccount = names.includes(row.name);
-  const [only = row.name, ...others] = names.filter((name) => (name + SEPARATOR).startsWith(row.name + SEPARATOR));
+  const [firstName = row.name, ...otherNames] = names.filter((name) =>
+    (name + SEPARATOR).startsWith(row.name + SEPARATOR),
+  );
   // A branch with a single account is shown as that account.
-  const isLeaf = row.accounts <= 1 && others.length === 0 && (isAccount || (hasAllNames && only !== row.name));
-  const account = isLeaf ? only : row.name;
+  const isLeaf = row.accounts <= 1 && otherNames.length === 0 && (isAccount || (hasAllNames && firstName !== row.name));
+  const account = isLeaf ? firstName : row.name;
   const href = link(['accounts', account], tree.accountQuery);
   return (
     <>

@@ -21,7 +21,7 @@ import { Amount } from '../ui/values';
 
 const DAYS = 30;
 const LATEST_TRANSACTIONS = 8;
-const OWN_ACCOUNTS = 10;
+const MAX_LISTED_ACCOUNTS = 10;
 /** Refresh interval of the sums. They cost the database far more than a list, so they are refreshed less often. */
 const SUMS_REFRESH_MS = 60_000;
 const LIST_REFRESH_MS = 5_000;
@@ -128,7 +128,7 @@ function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>;
  * Whether the error means that totals are unavailable. They need a projection, and the permission to read the whole
  * ledger.
  */
-function rulesOutTotals(error: Error | undefined): boolean {
+function areTotalsUnavailable(error: Error | undefined): boolean {
   return isForbidden(error) || (error instanceof CallError && error.code === 'no_projection');
 }
 
@@ -142,8 +142,8 @@ function LedgerHome({ ledger }: { ledger: string }) {
   return (
     <>
       <Health />
-      {rulesOutTotals(report.error) || rulesOutTotals(activity.error) ? (
-        <AccountList ledger={ledger} title="Accounts" pageSize={OWN_ACCOUNTS} />
+      {areTotalsUnavailable(report.error) || areTotalsUnavailable(activity.error) ? (
+        <AccountList ledger={ledger} title="Accounts" pageSize={MAX_LISTED_ACCOUNTS} />
       ) : (
         <>
           <TypeTotals report={report} ledger={ledger} />

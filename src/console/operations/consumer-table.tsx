@@ -35,6 +35,6 @@ export function ConsumerTable({ positions }: Consumers) {
     const { lag, slowest } = consumers.get(name) ?? { lag: 0, slowest: position };
     consumers.set(name, { name, lag: lag + position.lag, slowest: position.lag > slowest.lag ? position : slowest });
   }
-  const rows = [...consumers.values()].sort((one, other) => other.lag - one.lag);
+  const rows = [...consumers.values()].sort((a, b) => b.lag - a.lag);
   return <LongTable label="Consumers" columns={COLUMNS} rows={rows} empty={<Empty title="No named consumers" />} />;
 }

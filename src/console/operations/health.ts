@@ -17,7 +17,10 @@ export function entriesBehind({ nodes }: ClusterState, name: string): number | u
     committed.set(group, Math.max(index, committed.get(group) ?? 0));
   return nodes
     .get(name)
-    ?.cluster.groups.reduce((total, own) => total + Math.max(0, committed.get(own.group)! - own.applied_index), 0);
+    ?.cluster.groups.reduce(
+      (total, status) => total + Math.max(0, committed.get(status.group)! - status.applied_index),
+      0,
+    );
 }
 
 /** Returns the number of records in a partition, or undefined if none of its nodes has answered this browser. */

@@ -37,7 +37,7 @@ async function loadHistories(): Promise<MetricsHistory[]> {
   );
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   if (found.length === 0 && answers[0]?.status === 'rejected') throw answers[0].reason;
-  return found.sort((one, other) => one.node.localeCompare(other.node));
+  return found.sort((a, b) => a.node.localeCompare(b.node));
 }
 
 function Charts({ histories }: { histories: readonly MetricsHistory[] }) {

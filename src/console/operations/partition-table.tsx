@@ -9,7 +9,7 @@ import { nextOffsetOf, nodeStatus } from './health';
 
 /** Shows a node's name, and its problem if it has one. */
 function NodeBadge({ state, name }: { state: ClusterState; name: string }) {
-  const member = state.cluster?.members.find((one) => one.name === name);
+  const member = state.cluster?.members.find((candidate) => candidate.name === name);
   const status = member && nodeStatus(state, member);
   if (status?.tone !== 'bad' && status?.tone !== 'warning') return <Badge tone="neutral">{name}</Badge>;
   return (

@@ -53,6 +53,6 @@ const COLUMNS: readonly Column<Cluster>[] = [
 
 export function StorageTable({ state: { nodes } }: { state: ClusterState }) {
   const rows = [...nodes.values()].flatMap(({ cluster, isAnswering }) => (isAnswering ? [cluster] : []));
-  rows.sort((one, other) => one.node.name.localeCompare(other.node.name));
+  rows.sort((a, b) => a.node.name.localeCompare(b.node.name));
   return <Table label="Storage" columns={COLUMNS} rows={rows} />;
 }

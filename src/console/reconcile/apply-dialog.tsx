@@ -11,7 +11,7 @@ import { Notice } from '../ui/states';
 import { type Column, LongTable } from '../ui/table';
 import { Amount, Name } from '../ui/values';
 import { LINE_COLUMN } from './comparison';
-import { openWork, reconcile, type Upload } from './statement-upload';
+import { pendingActions, reconcile, type Upload } from './statement-upload';
 
 interface ApplyProps {
   readonly upload: Upload;
@@ -28,7 +28,7 @@ interface Review {
 
 function Preview({ result, book, isBookUnknown }: Review) {
   const { account, ledger, money_in: moneyIn } = result;
-  const { matches, lines } = openWork(result);
+  const { matches, lines } = pendingActions(result);
   const booked = book === '' ? [] : lines;
   const parties = ({ amount }: { amount: string }) => {
     const [from, to] = isPositive(amount) === (moneyIn === 'debit') ? [account, book] : [book, account];
@@ -75,7 +75,7 @@ async function apply(upload: Upload, { result, book }: Review): Promise<Reconcil
 
 function ApplyDialog({ upload, result, applied, close }: ApplyProps & { close: () => void }) {
   const [review, setReview] = useState<Review>();
-  const { matches, lines } = openWork(result);
+  const { matches, lines } = pendingActions(result);
   const submit = async (values: FormValues): Promise<void> => {
     if (review) {
       applied(await apply(upload, review));
@@ -117,7 +117,7 @@ function ApplyDialog({ upload, result, applied, close }: ApplyProps & { close: (
 }
 
 export function ApplyReconciliation(props: ApplyProps) {
-  const { matches, lines } = openWork(props.result);
+  const { matches, lines } = pendingActions(props.result);
   if (!useMay('transfer') || matches.length + lines.length === 0) return null;
   return (
     <WithDialog label="Apply" isPrimary>

@@ -16,7 +16,7 @@ interface Item {
 }
 
 const MATCHED_BY = { earlier: 'Reconciled', reference: 'By reference', amount: 'By amount and date' };
-const DOUBTS = { several_candidates: 'Several transfers fit', amount_differs: 'The amount differs' };
+const UNMATCHED_REASONS = { several_candidates: 'Several transfers fit', amount_differs: 'The amount differs' };
 
 const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
   { title: 'Line', cell: ({ line }) => line },
@@ -63,8 +63,12 @@ function List<Row>({ title, columns, rows }: { title: string; columns: readonly 
 
 function Lists({ result }: { result: Reconciliation }) {
   const { ledger, matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, refused } = result;
-  const doubtOf = ({ doubt }: (typeof onlyAtBank)[number]) =>
-    doubt === null ? <Badge tone="neutral">Not booked</Badge> : <Badge tone="warning">{DOUBTS[doubt]}</Badge>;
+  const unmatchedReasonOf = ({ doubt }: (typeof onlyAtBank)[number]) =>
+    doubt === null ? (
+      <Badge tone="neutral">Not booked</Badge>
+    ) : (
+      <Badge tone="warning">{UNMATCHED_REASONS[doubt]}</Badge>
+    );
   const matchOf = ({ by }: (typeof matched)[number]) => (
     <Badge tone={by === 'earlier' ? 'good' : 'info'}>{MATCHED_BY[by]}</Badge>
   );
@@ -77,7 +81,11 @@ function Lists({ result }: { result: Reconciliation }) {
   return (
     <>
       {refused.length > 0 && <List title="Refused" columns={REFUSED_COLUMNS} rows={refused} />}
-      <List title="Only at the bank" columns={[LINE_COLUMN, ...amountColumns(ledger, doubtOf)]} rows={onlyAtBank} />
+      <List
+        title="Only at the bank"
+        columns={[LINE_COLUMN, ...amountColumns(ledger, unmatchedReasonOf)]}
+        rows={onlyAtBank}
+      />
       <List
         title="Only in the ledger"
         columns={[{ title: 'Transfer', cell: transferAndDate }, ...amountColumns(ledger)]}

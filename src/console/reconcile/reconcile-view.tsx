@@ -9,8 +9,8 @@ import { ApplyReconciliation } from './apply-dialog';
 import { Comparison } from './comparison';
 import { readUpload, reconcile, type Upload } from './statement-upload';
 
-const DETECT = { '': 'Detect' };
-const DATE_ORDERS = { ...DETECT, dmy: 'Day, month, year', mdy: 'Month, day, year', ymd: 'Year, month, day' };
+const DETECT_OPTION = { '': 'Detect' };
+const DATE_ORDERS = { ...DETECT_OPTION, dmy: 'Day, month, year', mdy: 'Month, day, year', ymd: 'Year, month, day' };
 
 /**
  * The fields for optional settings. Their hints name the flags of `ledger reconcile`, because the node's error messages
@@ -32,7 +32,7 @@ function Options() {
           label="Decimal mark"
           name="decimal"
           hint="--decimal"
-          options={{ ...DETECT, point: 'Point', comma: 'Comma' }}
+          options={{ ...DETECT_OPTION, point: 'Point', comma: 'Comma' }}
         />
         <Field label="Encoding" name="encoding" hint="--encoding" placeholder="utf-8" />
         <Field label="Sheet of a workbook" name="sheet" hint="--sheet" placeholder="The first" />
@@ -42,7 +42,7 @@ function Options() {
           label="Money that comes in"
           name="money_in"
           hint="--money-in"
-          options={{ ...DETECT, debit: 'Is a debit', credit: 'Is a credit' }}
+          options={{ ...DETECT_OPTION, debit: 'Is a debit', credit: 'Is a credit' }}
         />
         <Field label="Tolerance in days" name="days" hint="--days" placeholder="3" />
       </div>

@@ -48,12 +48,15 @@ export async function readUpload(form: FormData): Promise<Upload> {
  * Compares the statement with the account. Nothing is changed unless `more` has `apply`. The node derives ids from the
  * lines, so applying a statement twice books it only once.
  */
-export function reconcile({ account, content, parameters }: Upload, more: Parameters = {}): Promise<Reconciliation> {
-  return write(apiPath(['accounts', account, 'reconcile'], { ...parameters, ...more }), content);
+export function reconcile(
+  { account, content, parameters }: Upload,
+  extraParameters: Parameters = {},
+): Promise<Reconciliation> {
+  return write(apiPath(['accounts', account, 'reconcile'], { ...parameters, ...extraParameters }), content);
 }
 
 /** Returns the matches that are not stored yet, and the lines that can be booked because no transfer resembles them. */
-export function openWork({ matched, only_at_bank: onlyAtBank }: Reconciliation) {
+export function pendingActions({ matched, only_at_bank: onlyAtBank }: Reconciliation) {
   return {
     matches: matched.filter(({ by }) => by !== 'earlier'),
     lines: onlyAtBank.filter(({ doubt }) => doubt === null),

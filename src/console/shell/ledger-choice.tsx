@@ -32,14 +32,14 @@ interface LedgerPageProps {
 
 /** A page about a single ledger. It shows the ledger in the URL or, by default, the ledger that was chosen last. */
 export function LedgerPage({ title, actions, children }: LedgerPageProps) {
-  const inUrl = useRoute().query['ledger'];
+  const ledgerInUrl = useRoute().query['ledger'];
   const { value, error } = useAsync('ledgers', loadLedgers);
   const ledgers = {
-    value: error ? value : (value ?? knownCodes ?? (inUrl === undefined ? undefined : [inUrl])),
+    value: error ? value : (value ?? knownCodes ?? (ledgerInUrl === undefined ? undefined : [ledgerInUrl])),
     error,
   };
   const codes = ledgers.value ?? [];
-  const ledger = inUrl ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
+  const ledger = ledgerInUrl ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
   const choose = (code: string): void => {
     sessionStorage.setItem(LAST_LEDGER_KEY, code);
     setQuery({ ledger: code });

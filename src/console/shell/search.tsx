@@ -78,7 +78,7 @@ async function find(text: string): Promise<Match[]> {
   // The shortest title that contains the text is the closest match.
   const distance = ({ title }: Match): number =>
     title.toLowerCase().includes(text.toLowerCase()) ? title.length : Number.MAX_SAFE_INTEGER;
-  return matches.sort((one, other) => distance(one) - distance(other));
+  return matches.sort((a, b) => distance(a) - distance(b));
 }
 
 function useShortcut(focus: () => void): void {

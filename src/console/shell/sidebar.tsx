@@ -6,15 +6,19 @@ import { Icon, type IconName } from '../ui/icon';
 /** An entry of the sidebar. `isOffered` hides a page that the caller has no permission to use. */
 type Item = readonly [path: IconName, title: string, isOffered?: (access: Access) => boolean];
 
-const MONEY: readonly Item[] = [
+const MONEY_ITEMS: readonly Item[] = [
   ['home', 'Home'],
   ['transactions', 'Transactions'],
   ['accounts', 'Accounts'],
   ['books', 'Books'],
 ];
-const OPERATIONS: readonly Item[] = [
+const OPERATIONS_ITEMS: readonly Item[] = [
   ['cluster', 'Cluster'],
-  ['streams', 'Streams', ({ somewhere }) => somewhere.some((one) => ['consume', 'produce', 'admin'].includes(one))],
+  [
+    'streams',
+    'Streams',
+    ({ somewhere }) => somewhere.some((action) => ['consume', 'produce', 'admin'].includes(action)),
+  ],
   ['webhooks', 'Webhooks', ({ everywhere }) => everywhere.includes('admin')],
   ['log', 'Log', ({ everywhere }) => everywhere.includes('consume')],
 ];
@@ -38,9 +42,9 @@ export function Sidebar({ page }: { page: string }) {
         ledger-node
       </p>
       <div class="links">
-        {MONEY.map(item)}
+        {MONEY_ITEMS.map(item)}
         <p class="section">Operations</p>
-        {OPERATIONS.filter(([, , isOffered]) => !access || !isOffered || isOffered(access)).map(item)}
+        {OPERATIONS_ITEMS.filter(([, , isOffered]) => !access || !isOffered || isOffered(access)).map(item)}
       </div>
       <div class="session">
         {subject !== '' && <p>Signed in as {subject}</p>}

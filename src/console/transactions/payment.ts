@@ -43,7 +43,9 @@ async function transactionIds(ids: readonly string[]): Promise<Map<string, strin
     if (error instanceof CallError && (error.code === 'no_projection' || error.status === 503)) return [];
     throw error;
   });
-  return new Map(pages.flatMap(({ transfers }) => transfers.map((one) => [one.request_id, one.transaction])));
+  return new Map(
+    pages.flatMap(({ transfers }) => transfers.map((transfer) => [transfer.request_id, transfer.transaction])),
+  );
 }
 
 async function lookUp(ids: readonly string[]): Promise<Transfer[]> {
@@ -53,7 +55,10 @@ async function lookUp(ids: readonly string[]): Promise<Transfer[]> {
   ]);
   return found
     .filter((transfer) => transfer !== undefined)
-    .map((one) => ({ ...one, transaction: one.transaction ?? transactions.get(one.request_id) ?? null }));
+    .map((transfer) => ({
+      ...transfer,
+      transaction: transfer.transaction ?? transactions.get(transfer.request_id) ?? null,
+    }));
 }
 
 /** Loads a transfer from the history. A refused transfer whose id was not used up can be found only there. */

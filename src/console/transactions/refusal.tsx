@@ -5,7 +5,7 @@ import { sentenceCase } from '../format/text';
 import { Notice } from '../ui/states';
 import { AccountLink, Amount } from '../ui/values';
 import { type Payment } from './payment';
-import { refusedOf } from './transfer-groups';
+import { findRefusedTransfer } from './transfer-groups';
 
 /** Explanations of refusals. Results that are not listed here have self-explanatory names. */
 export const EXPLANATIONS: Readonly<Record<string, string>> = {
@@ -21,7 +21,7 @@ export const EXPLANATIONS: Readonly<Record<string, string>> = {
   linked_transfer_failed: 'Another transfer of its transaction was refused.',
 };
 
-function AvailableThen({ transfer: { from, offset, ledger } }: { transfer: Transfer }) {
+function AvailableAtRefusal({ transfer: { from, offset, ledger } }: { transfer: Transfer }) {
   // The available balance only supplements the explanation. It is left out if the caller may not read the account's
   // history.
   const { value } = useLoaded<{ available: string | null }>(apiPath(['accounts', from, 'balance'], { at: offset }));
@@ -35,11 +35,11 @@ function AvailableThen({ transfer: { from, offset, ledger } }: { transfer: Trans
 }
 
 export function Refusal({ payment: { result, transfers } }: { payment: Payment }) {
-  const transfer = refusedOf(transfers);
+  const transfer = findRefusedTransfer(transfers);
   return (
     <Notice tone="bad">
       <strong>{sentenceCase(result)}.</strong> {EXPLANATIONS[result]}
-      {transfer?.result === 'insufficient_funds' && <AvailableThen transfer={transfer} />} No money moved.
+      {transfer?.result === 'insufficient_funds' && <AvailableAtRefusal transfer={transfer} />} No money moved.
     </Notice>
   );
 }

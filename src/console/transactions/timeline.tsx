@@ -15,7 +15,7 @@ const EVENTS: Readonly<Record<Transfer['kind'], string>> = {
 };
 
 export function Timeline({ payment: { id, transfers, holdEvents, refunds } }: { payment: Payment }) {
-  const later = [...holdEvents, ...refunds].sort((one, other) => one.timestamp - other.timestamp);
+  const later = [...holdEvents, ...refunds].sort((a, b) => a.timestamp - b.timestamp);
   const expiring = transfers.find(({ hold }) => hold?.expires_at && ['pending', 'expired'].includes(hold.status))?.hold;
   return (
     <ol class="timeline">

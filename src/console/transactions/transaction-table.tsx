@@ -8,7 +8,7 @@ import {
   distinct,
   groupTransfers,
   kindName,
-  refusedOf,
+  findRefusedTransfer,
   statusOf,
   timeOf,
   totalsOf,
@@ -45,7 +45,7 @@ function Parties({ names }: { names: readonly string[] }) {
 }
 
 function describe(transfers: readonly Transfer[]): string {
-  const refused = refusedOf(transfers);
+  const refused = findRefusedTransfer(transfers);
   if (refused) return sentenceCase(refused.result);
   const kinds = distinct(transfers.map(kindName)).join(', ');
   return transfers.length > 1 ? `${kinds} · ${transfers.length} transfers` : kinds;
@@ -90,7 +90,7 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
     isNumber: true,
     cell: ({ transfers }) => (
       <>
-        <strong class={refusedOf(transfers) ? 'totals refused' : 'totals'}>
+        <strong class={findRefusedTransfer(transfers) ? 'totals refused' : 'totals'}>
           <Totals transfers={transfers} />
         </strong>
         <span class="phone-only">

@@ -44,13 +44,13 @@ export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] 
     const key = transaction === null ? String(i) : `${result === 'ok' ? '' : timestamp} ${transaction}`;
     if (!groups.get(key)?.push(transfer)) groups.set(key, [transfer]);
   }
-  return [...groups.values()].map((own) => {
-    const first = own.sort((one, other) => one.offset - other.offset)[0]!;
+  return [...groups.values()].map((members) => {
+    const first = members.sort((a, b) => a.offset - b.offset)[0]!;
     // A refused transaction links to the transfer that caused the refusal, because the ledger may not have stored the
     // transaction's id.
-    const single = first.transaction === null ? first : refusedOf(own);
+    const single = first.transaction === null ? first : findRefusedTransfer(members);
     const id = first.transaction ?? idOf(first);
-    return { id, href: link(single ? ['transfers', idOf(single)] : ['transactions', id]), transfers: own };
+    return { id, href: link(single ? ['transfers', idOf(single)] : ['transactions', id]), transfers: members };
   });
 }
 
@@ -64,12 +64,12 @@ export function amountOf({ amount, amount_moved: moved, hold, balancing }: Trans
 export function totalsOf(transfers: readonly Transfer[]): { ledger: string | null; amount: string }[] {
   return distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => {
     const ledgerTransfers = transfers.filter((transfer) => transfer.ledger === ledger);
-    const given = new Map<string, string>();
+    const netPaidByAccount = new Map<string, string>();
     for (const transfer of ledgerTransfers) {
-      given.set(transfer.from, sum([given.get(transfer.from) ?? '0', amountOf(transfer)]));
-      given.set(transfer.to, sum([given.get(transfer.to) ?? '0', negate(amountOf(transfer))]));
+      netPaidByAccount.set(transfer.from, sum([netPaidByAccount.get(transfer.from) ?? '0', amountOf(transfer)]));
+      netPaidByAccount.set(transfer.to, sum([netPaidByAccount.get(transfer.to) ?? '0', negate(amountOf(transfer))]));
     }
-    const net = [...given.values()].filter(isPositive);
+    const net = [...netPaidByAccount.values()].filter(isPositive);
     return { ledger, amount: sum(net.length > 0 ? net : ledgerTransfers.map(amountOf)) };
   });
 }
@@ -79,7 +79,7 @@ export function distinct<T>(values: readonly T[]): T[] {
 }
 
 /** Returns the transfer that caused a transaction to be refused, as opposed to those that failed along with it. */
-export function refusedOf(transfers: readonly Transfer[]): Transfer | undefined {
+export function findRefusedTransfer(transfers: readonly Transfer[]): Transfer | undefined {
   const refused = transfers.filter(({ result }) => result !== 'ok');
   return refused.find(({ result }) => result !== 'linked_transfer_failed') ?? refused[0];
 }
@@ -92,7 +92,7 @@ export interface Status {
 export function statusOf(transfers: readonly Transfer[]): Status {
   const holds = transfers.map(({ hold }) => hold?.status);
   const kinds = transfers.map(({ kind }) => kind);
-  if (refusedOf(transfers)) return { tone: 'bad', text: 'Refused' };
+  if (findRefusedTransfer(transfers)) return { tone: 'bad', text: 'Refused' };
   if (holds.includes('pending')) return { tone: 'warning', text: 'On hold' };
   if (holds.includes('posted')) return { tone: 'info', text: 'Captured' };
   // The list response does not say whether the earlier changes of a hold were captures.

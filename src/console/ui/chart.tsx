@@ -47,7 +47,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
   const style = getComputedStyle(element);
   const colour = (name: string) => (): string => style.getPropertyValue(name);
   const axis = { stroke: colour('--muted'), font: `11px ${style.fontFamily}`, ticks: { show: false } };
-  const looks = {
+  const styleByShape = {
     line: { width: 1.5 },
     area: { width: 2, fill: colour('--area') },
     steps: { width: 2, paths: uPlot.paths.stepped!({ align: 1 }), fill: colour('--area') },
@@ -83,7 +83,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
       ...series.map((_, i) => ({
         stroke: colour(colourOf(i)),
         points: { show: false, size: 4, filter: isolatedPoints },
-        ...looks[shape],
+        ...styleByShape[shape],
       })),
     ],
   };
@@ -143,10 +143,10 @@ function usePlot(props: ChartProps, point: (index: number | undefined) => void) 
  */
 export function Chart(props: ChartProps) {
   const { label, times, series, format, shape } = props;
-  const [pointed, setPointed] = useState<number>();
+  const [hoveredIndex, setHoveredIndex] = useState<number>();
   const [chosen, setChosen] = useState<number>();
-  const { container, moveCursor } = usePlot(props, setPointed);
-  const at = chosen ?? pointed ?? newestIndex(series);
+  const { container, moveCursor } = usePlot(props, setHoveredIndex);
+  const at = chosen ?? hoveredIndex ?? newestIndex(series);
   const choose = (index: number | undefined): void => {
     setChosen(index);
     moveCursor(times[index ?? -1]);
@@ -158,7 +158,7 @@ export function Chart(props: ChartProps) {
     if (next in times) choose(next);
   };
   const time = times[at] ?? Date.now();
-  const gaps = series.reduce((total, one) => total + gapsIn(one), 0);
+  const gaps = series.reduce((total, line) => total + gapsIn(line), 0);
   return (
     <figure>
       <figcaption aria-live={chosen === undefined ? 'off' : 'polite'} aria-atomic>

@@ -40,7 +40,7 @@ interface FormDialogProps {
  */
 function focusFirstField(dialog: HTMLDialogElement): void {
   const first = ['input:invalid', 'input, select', 'h2']
-    .map((one) => dialog.querySelector<HTMLElement>(one))
+    .map((selector) => dialog.querySelector<HTMLElement>(selector))
     .find(Boolean);
   first?.focus();
   if (first instanceof HTMLInputElement) first.select();

@@ -115,16 +115,16 @@ export function TaskButton({ run, children }: { run: () => Promise<void>; childr
  * past the new rows.
  */
 export function LoadMore({ loadMore }: { loadMore: (() => Promise<void> | void) | undefined }) {
-  const foot = useRef<HTMLDivElement>(null);
+  const footer = useRef<HTMLDivElement>(null);
   if (!loadMore) return null;
   const run = async (): Promise<void> => {
-    const card = foot.current!.parentElement!;
+    const card = footer.current!.parentElement!;
     const shown = card.querySelectorAll('tbody tr').length;
     await loadMore();
     focusAfterRender(() => card.querySelectorAll('tbody tr')[shown]);
   };
   return (
-    <div class="card-foot" ref={foot}>
+    <div class="card-foot" ref={footer}>
       <TaskButton run={run}>Load more</TaskButton>
     </div>
   );

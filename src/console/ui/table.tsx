@@ -2,7 +2,7 @@ import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { LoadMore } from './states';
 
-const ROWS_AT_ONCE = 100;
+const ROWS_PER_STEP = 100;
 
 export interface Column<Row> {
   readonly title: string;
@@ -62,11 +62,11 @@ export function Table<Row>({ label, columns, rows, hasRowLinks = false, empty }:
 
 /** A table of rows that are all loaded, but may be too many to draw at once. */
 export function LongTable<Row>({ rows, ...table }: TableProps<Row>) {
-  const [count, setCount] = useState(ROWS_AT_ONCE);
+  const [count, setCount] = useState(ROWS_PER_STEP);
   return (
     <>
       <Table {...table} rows={rows.slice(0, count)} />
-      <LoadMore loadMore={rows.length > count ? () => setCount(count + ROWS_AT_ONCE) : undefined} />
+      <LoadMore loadMore={rows.length > count ? () => setCount(count + ROWS_PER_STEP) : undefined} />
     </>
   );
 }

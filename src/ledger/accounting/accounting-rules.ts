@@ -81,7 +81,9 @@ export class AccountingRules {
     }
     if (period.seal) return 'replayed';
     const sealed = { ...period, seal: { root, accounts, totals } };
-    this.tables.accounting.update(ledger, { periods: periods.map((one) => (one === period ? sealed : one)) });
+    this.tables.accounting.update(ledger, {
+      periods: periods.map((existing) => (existing === period ? sealed : existing)),
+    });
     return ResultCode.OK;
   }
 }

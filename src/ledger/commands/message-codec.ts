@@ -64,7 +64,12 @@ function fieldType<T>(
   write: (out: WireWriter, number: number, value: T) => void,
   read: (message: MessageFields, number: number) => Decoded<T>,
 ): (number: number) => MessageField<T> {
-  return (number) => ({ number, type, write: (out, value) => write(out, number, value), read: (m) => read(m, number) });
+  return (number) => ({
+    number,
+    type,
+    write: (out, value) => write(out, number, value),
+    read: (fields) => read(fields, number),
+  });
 }
 
 export const uint = fieldType<number>(

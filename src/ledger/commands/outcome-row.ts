@@ -114,7 +114,7 @@ export interface LegMark {
   readonly amount: bigint;
 }
 
-const CHOICE_AT = 14;
+const SELECTOR_AT = 14;
 const LEGS_AND_CONDITION_AT = 22;
 /** Position of the condition's number in the 16 bits that it shares with the number of legs. */
 export const CONDITION_SHIFT = 10;
@@ -126,7 +126,7 @@ export function isLegRow(rows: Buffer, at = 0): boolean {
 
 export function readLegMark(rows: Buffer, at = 0): LegMark {
   const size = rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) & LEGS_MASK;
-  return { selector: rows.readUInt16LE(at + CHOICE_AT), size, amount: u128FromBytes(rows, at + 32) };
+  return { selector: rows.readUInt16LE(at + SELECTOR_AT), size, amount: u128FromBytes(rows, at + 32) };
 }
 
 /**
@@ -138,7 +138,7 @@ export function replaceOutcome(row: Buffer, later: Buffer): void {
   later.copy(row);
   if (mark === undefined) return;
   row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.LEG, 2);
-  row.writeUInt16LE(mark.selector, CHOICE_AT);
+  row.writeUInt16LE(mark.selector, SELECTOR_AT);
   row.writeUInt16LE(mark.size, LEGS_AND_CONDITION_AT);
 }
 

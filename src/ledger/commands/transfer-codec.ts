@@ -58,7 +58,7 @@ const ATTRIBUTE_OF_FIELD = Int8Array.from({ length: 128 }, (_, field) =>
   TRANSFER_ATTRIBUTES.findIndex(({ commandField }) => commandField === field),
 );
 /** A number whose upper word is at least this value is not a safe integer. */
-const UNSAFE_HIGH = 1 << 21;
+const SAFE_INTEGER_HIGH_WORD_LIMIT = 1 << 21;
 
 /**
  * Decodes the TransferCommand in `bytes[start, end)` in place. Returns false if it is malformed:
@@ -86,7 +86,7 @@ export function decodeTransfer(
     const field = reader.field;
     const attribute = ATTRIBUTE_OF_FIELD[field] ?? -1;
     if (attribute >= 0) {
-      if (reader.type !== WireType.VARINT || reader.high >= UNSAFE_HIGH) return false;
+      if (reader.type !== WireType.VARINT || reader.high >= SAFE_INTEGER_HIGH_WORD_LIMIT) return false;
       fields.attributes.set(attribute, joinWords(reader.low, reader.high));
     } else if (field > LAST_FIELD) {
       if (!readNestedField(fields, reader)) return false;
@@ -145,7 +145,7 @@ function readNumberField(fields: TransferFields, reader: WireReader): boolean {
     case Field.TIMEOUT_MS:
       fields.timeoutLow = low;
       fields.timeoutHigh = high;
-      return high < UNSAFE_HIGH;
+      return high < SAFE_INTEGER_HIGH_WORD_LIMIT;
     default:
       return setWordField(fields, reader.field, low) && high === 0;
   }

@@ -17,9 +17,9 @@ export const ENCODED_LABELS_MAX_BYTES = LABELS_MAX_BYTES + 8 * MAX_LABELS;
 export const NO_LABELS: Labels = Object.freeze({});
 
 /** Field numbers of `ledger.v1.Labels`. `ledger.v1.LabelChange` has the same layout, with the deleted keys second. */
-const OWN = 1;
-const INHERITED = 2;
-const INHERITED_TAG = INHERITED * 8 + WireType.BYTES;
+const OWN_FIELD = 1;
+const INHERITED_FIELD = 2;
+const INHERITED_TAG = INHERITED_FIELD * 8 + WireType.BYTES;
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
@@ -75,8 +75,8 @@ export function includesLabels(labels: Labels | undefined, requiredLabels: Label
 /** Encodes labels as a `ledger.v1.Labels`. The keys are sorted, so that equal labels have equal bytes. */
 export function encodeLabels(own: Labels = NO_LABELS, inherited: Labels = NO_LABELS): Buffer {
   const out = new WireWriter();
-  for (const key of Object.keys(own).sort()) out.nested(OWN, writePair, [key, own[key] ?? '']);
-  for (const key of Object.keys(inherited).sort()) out.nested(INHERITED, writePair, [key, inherited[key] ?? '']);
+  for (const key of Object.keys(own).sort()) out.nested(OWN_FIELD, writePair, [key, own[key] ?? '']);
+  for (const key of Object.keys(inherited).sort()) out.nested(INHERITED_FIELD, writePair, [key, inherited[key] ?? '']);
   return out.finish();
 }
 
@@ -93,11 +93,11 @@ export function decodeLabels(bytes: Uint8Array): StoredLabels | undefined {
   const inherited: Record<string, string> = {};
   const reader = new WireReader();
   reader.reset(bytes, 0, bytes.length);
-  for (let previous = OWN; reader.next(); previous = reader.field) {
-    if (reader.type !== WireType.BYTES || reader.field < previous || reader.field > INHERITED) return undefined;
+  for (let previous = OWN_FIELD; reader.next(); previous = reader.field) {
+    if (reader.type !== WireType.BYTES || reader.field < previous || reader.field > INHERITED_FIELD) return undefined;
     const pair = readPair(bytes, reader.start, reader.start + reader.length);
     if (pair === undefined || !isValidPair(pair)) return undefined;
-    (reader.field === OWN ? own : inherited)[pair[0]] = pair[1];
+    (reader.field === OWN_FIELD ? own : inherited)[pair[0]] = pair[1];
   }
   return reader.malformed || !areWithinLimits({ ...inherited, ...own }) ? undefined : { own, inherited };
 }

@@ -14,7 +14,7 @@ interface Change {
 const NO_CHANGE: Change = { posted: 0n, debitsPending: 0n };
 
 /** The account of a condition. `handle` is 0 if the transfer is about to open it. */
-interface Subject {
+interface ConditionAccount {
   readonly handle: number;
   readonly scale: number;
   /** Row of the limit table. */
@@ -55,16 +55,22 @@ export class ConditionRules {
    * Whether an account meets the condition.
    * @param transaction the id of the transfer's transaction, if that spans partitions
    */
-  private holds({ test, value }: Condition, subject: Subject | undefined, transaction: string | undefined): boolean {
+  private holds(
+    { test, value }: Condition,
+    subject: ConditionAccount | undefined,
+    transaction: string | undefined,
+  ): boolean {
     if (subject === undefined) return false;
     const { accounts, limits } = this.tables;
     const { handle, scale, change } = subject;
     // Row 0 of the account table is all zeros, like a new account.
     if (test === 'version') return compareWithDecimal(BigInt(accounts.version(handle)), 0, value) === 0n;
     const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) + change.posted;
-    if (test === 'posted_gte') return compareWithDecimal(posted - this.leaving(handle), scale, value) >= 0n;
+    if (test === 'posted_gte') return compareWithDecimal(posted - this.debitsInFlight(handle), scale, value) >= 0n;
     if (test === 'posted_lte')
-      return compareWithDecimal(posted - (transaction ? this.leaving(handle, transaction) : 0n), scale, value) <= 0n;
+      return (
+        compareWithDecimal(posted - (transaction ? this.debitsInFlight(handle, transaction) : 0n), scale, value) <= 0n
+      );
     const minimum = limits.minimum(subject.limits);
     if (minimum === undefined) return true;
     const available = posted - accounts.debitsPending(handle) - change.debitsPending - minimum;
@@ -74,18 +80,18 @@ export class ConditionRules {
   /**
    * Sums the amounts that undecided cross-partition transfers are about to debit from an account. Without this sum, two
    * transfers could each meet a lower bound that they violate together.
-   * @param only restricts the sum to the transfers of this transaction
+   * @param onlyTransaction restricts the sum to the transfers of this transaction
    */
-  private leaving(handle: number, only?: string): bigint {
+  private debitsInFlight(handle: number, onlyTransaction?: string): bigint {
     let sum = 0n;
     for (const [{ debit, kind, moved }, transaction] of this.tables.crossTransfers.outgoingHolds.of(handle)) {
       const posts = kind === 'plain' || kind === 'reversal' || kind === 'post';
-      if (posts && debit === handle && (only === undefined || transaction === only)) sum += moved;
+      if (posts && debit === handle && (onlyTransaction === undefined || transaction === onlyTransaction)) sum += moved;
     }
     return sum;
   }
 
-  private existing(name: string): Subject | undefined {
+  private existing(name: string): ConditionAccount | undefined {
     const { accounts, ledgers } = this.tables;
     const handle = accounts.findText(name);
     if (handle === 0) return undefined;
@@ -93,13 +99,13 @@ export class ConditionRules {
     return { handle, scale, limits: accounts.limitsOf(handle), change: NO_CHANGE };
   }
 
-  private subjectOf(name: string, fields: TransferFields, plan: TransferPlan): Subject | undefined {
+  private subjectOf(name: string, fields: TransferFields, plan: TransferPlan): ConditionAccount | undefined {
     const existing = this.existing(name);
-    const is = (handle: number, account: AccountFields): boolean =>
+    const isSameAccount = (handle: number, account: AccountFields): boolean =>
       existing
         ? existing.handle === handle
         : handle === 0 && fields.text(account.nameStart, account.nameLength) === name;
-    const [isPayer, isPayee] = [is(plan.debit, fields.debit), is(plan.credit, fields.credit)];
+    const [isPayer, isPayee] = [isSameAccount(plan.debit, fields.debit), isSameAccount(plan.credit, fields.credit)];
     if ((!isPayer && !isPayee) || plan.ledger === undefined) return existing;
     const paid = this.changeOfPayer(fields, plan);
     const change = isPayer ? paid : { posted: -paid.posted, debitsPending: 0n };

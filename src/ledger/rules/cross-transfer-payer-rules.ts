@@ -115,10 +115,10 @@ export class CrossTransferPayerRules {
     const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
     // From rules version 4 on, only the first transfer of a transaction that fails may use up its id. Older rules also
     // stored the refusals of later transfers.
-    const yieldsToFailure = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
+    const defersToEarlierRefusal = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
     if (conflict !== undefined) rules.writeRefusal(conflict, context);
     else if (unsettled !== undefined) rules.writeInProgress(unsettled, context);
-    else if (isNew && yieldsToFailure && this.followsRefusal(group, context.offset))
+    else if (isNew && defersToEarlierRefusal && this.followsRefusal(group, context.offset))
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
     else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, group, context);
     else if (isNew) this.transactionIds.rememberRefusal(fields, result, () => command.transactionDigest, context);

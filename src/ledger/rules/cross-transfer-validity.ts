@@ -25,7 +25,9 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
   if (!isComplete || from >= PARTITION_LIMIT || to >= PARTITION_LIMIT) return false;
   if (fields.groupSize > MAX_CROSS_TRANSFERS_PER_TRANSACTION) return false;
   const isAllowed =
-    rulesVersion >= MONEY_FLOWS_VERSION ? isAllowedKind(step, fields) : isOldKind(step, fields) && !usesOrder(step);
+    rulesVersion >= MONEY_FLOWS_VERSION
+      ? isAllowedKind(step, fields)
+      : isAllowedKindInVersion3(step, fields) && !usesOrder(step);
   if ((step.allowance ?? 0n) > MAX_MINOR) return false;
   return isAllowed && (step.kind === 'reserve_crossing' || hasValidMultiPayerFields(step, fields));
 }
@@ -39,7 +41,7 @@ function isAllowedKind({ from, to }: EncodedStep, fields: TransferFields): boole
 }
 
 /** Like `isAllowedKind`, but under rules version 3. */
-function isOldKind({ from, to }: EncodedStep, fields: TransferFields): boolean {
+function isAllowedKindInVersion3({ from, to }: EncodedStep, fields: TransferFields): boolean {
   if (fields.hasLabelsOrConditions || (fields.hasReference && (fields.flags & HOLD_CHANGE_FLAGS) !== 0)) return false;
   if (fields.groupSize === 0) return from !== to || fields.reverses.isGiven;
   return !fields.hasReference && (fields.flags & TransferFlag.PENDING) === 0;

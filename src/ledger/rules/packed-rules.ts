@@ -16,7 +16,7 @@ const PREFETCH_ROWS = 64;
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const TRANSFER_MASK = (1 << TRANSFER_PAGE_SHIFT) - 1;
 /** An amount is small if it is below 2^52: its second word is below this and its upper words are zero. */
-const SMALL_HIGH = 1 << 20;
+const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;
 const ROW_IS_SET = OutcomeFlag.ROW_IS_SET << 16;
 const IS_REPLAYED = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
 
@@ -99,7 +99,7 @@ export class PackedRules {
       id0 === 0 ||
       id0 === 0xffff_ffff ||
       (amountLow | amountHigh) === 0 ||
-      amountHigh >= SMALL_HIGH ||
+      amountHigh >= SMALL_AMOUNT_HIGH_WORD_LIMIT ||
       debit === credit ||
       debit === 0 ||
       credit === 0 ||

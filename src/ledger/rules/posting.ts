@@ -21,7 +21,7 @@ const WORD = 0x1_0000_0000;
  * A 128-bit number is small if it is below 2^52: its two upper words are zero and its second word is below this. The
  * sum of two small numbers is exact as a double.
  */
-const SMALL_HIGH = 1 << 20;
+const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;
 
 /**
  * After every change both balances are read back from the table. Otherwise a write to a page that the table no longer
@@ -259,7 +259,7 @@ export class Posting {
 /** Returns a 128-bit number as a double if it is small, and -1 otherwise. */
 function readSmall(page: Uint32Array, at: number): number {
   const high = word(page, at + 1);
-  if ((word(page, at + 2) | word(page, at + 3)) !== 0 || high >= SMALL_HIGH) return -1;
+  if ((word(page, at + 2) | word(page, at + 3)) !== 0 || high >= SMALL_AMOUNT_HIGH_WORD_LIMIT) return -1;
   return high * WORD + word(page, at);
 }
 

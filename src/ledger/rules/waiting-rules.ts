@@ -132,13 +132,13 @@ export class WaitingRules {
   }
 
   /** Yields the amounts by which other transfers in flight may still change what the account can pay or receive. */
-  private *amountsInFlight(handle: number, own: string): Generator<bigint> {
+  private *amountsInFlight(handle: number, ownTransaction: string): Generator<bigint> {
     const { crossTransfers, holds } = this.tables;
     for (const [{ hold, moved }, transaction] of crossTransfers.outgoingHolds.of(handle)) {
-      if (own === '' || transaction !== own) yield hold === 0 ? moved : holds.amount(hold);
+      if (ownTransaction === '' || transaction !== ownTransaction) yield hold === 0 ? moved : holds.amount(hold);
     }
     for (const [{ amount }, transaction] of crossTransfers.incomingReservations.of(handle)) {
-      if (own === '' || transaction !== own) yield amount;
+      if (ownTransaction === '' || transaction !== ownTransaction) yield amount;
     }
   }
 

@@ -39,7 +39,7 @@ function assertWithinLimits(tables: Tables, handle: number): void {
   const creditsHeld = accounts.creditsPending(handle);
   const minimum = limits.minimum(accounts.limitsOf(handle));
   const maximum = limits.maximum(accounts.limitsOf(handle));
-  const { received, paid } = passingThrough(tables, handle);
+  const { received, paid } = amountsInFlight(tables, handle);
   invariant(
     minimum === undefined || (credits - debits >= minimum && credits - debits - debitsHeld + received >= minimum),
     `Account ${handle} is below its minimum balance.`,
@@ -58,7 +58,7 @@ function assertWithinLimits(tables: Tables, handle: number): void {
  * Returns the amounts that multi-payer transactions in flight are paying into and out of an account. The account may
  * temporarily exceed its limits by these amounts.
  */
-function passingThrough({ crossTransfers }: Tables, handle: number): { received: bigint; paid: bigint } {
+function amountsInFlight({ crossTransfers }: Tables, handle: number): { received: bigint; paid: bigint } {
   let [received, paid] = [0n, 0n];
   for (const { multiPayer, moved } of crossTransfers.outgoingHolds.of(handle).keys()) if (multiPayer) paid += moved;
   if (paid > 0n) for (const { amount } of crossTransfers.incomingReservations.of(handle).keys()) received += amount;

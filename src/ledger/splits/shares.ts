@@ -42,13 +42,17 @@ export function parseShare(text: string): Share | undefined {
 
 function readShare(text: string): Share | undefined {
   const [, whole, decimals = ''] = PERCENTAGE.exec(text) ?? [];
-  const [, above = '0', below = '0'] = RATIO.exec(text) ?? [];
-  const numerator = BigInt(whole === undefined ? above : whole + decimals);
-  const denominator = whole === undefined ? BigInt(below) : 100n * 10n ** BigInt(decimals.length);
+  const [, ratioNumerator = '0', ratioDenominator = '0'] = RATIO.exec(text) ?? [];
+  const numerator = BigInt(whole === undefined ? ratioNumerator : whole + decimals);
+  const denominator = whole === undefined ? BigInt(ratioDenominator) : 100n * 10n ** BigInt(decimals.length);
   if (denominator === 0n || numerator > denominator) return undefined;
   const divisor = greatestCommonDivisor(numerator, denominator);
-  const [top, bottom] = [numerator / divisor, denominator / divisor];
-  return { numerator: top, denominator: bottom, text: `${top}/${bottom}` };
+  const [reducedNumerator, reducedDenominator] = [numerator / divisor, denominator / divisor];
+  return {
+    numerator: reducedNumerator,
+    denominator: reducedDenominator,
+    text: `${reducedNumerator}/${reducedDenominator}`,
+  };
 }
 
 /**

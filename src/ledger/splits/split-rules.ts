@@ -56,7 +56,7 @@ export class SplitRules {
     const { records, key } = split;
     const end = context.offset + records.length;
     const ageResult = this.rules.checkAge(key.source, key.id, context.time);
-    const note = ageResult === ResultCode.OK ? this.bindingNote(split) : undefined;
+    const note = ageResult === ResultCode.OK ? this.findEarlierSplit(split) : undefined;
     if (ageResult !== ResultCode.OK) this.writeResult(split, ageResult, context);
     else if (note !== undefined) this.retry(split, note, context, applyRecords);
     else if (this.isIdUsed(key)) this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
@@ -98,7 +98,7 @@ export class SplitRules {
    * Returns the note of an earlier split that has used up this id. Cross-partition legs may have been cancelled without
    * using up the id, in which case the legs have to be computed again.
    */
-  private bindingNote({ body, key, records }: Split): SplitNote | undefined {
+  private findEarlierSplit({ body, key, records }: Split): SplitNote | undefined {
     const { crossTransfers, notes, transactions, transfers } = this.tables;
     const bytes = notes.find(NoteKind.SPLIT, key.id.words);
     if (bytes === undefined) return undefined;

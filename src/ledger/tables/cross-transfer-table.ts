@@ -206,8 +206,8 @@ export class CrossTransferTable {
     this.countReversal(crossTransfer, 1n);
     this.outgoingHolds.add(crossTransfer);
     const hash = this.hashOf(id);
-    const others = this.undecided.get(hash);
-    this.undecided.set(hash, others ? [...others, crossTransfer] : [crossTransfer]);
+    const sameHash = this.undecided.get(hash);
+    this.undecided.set(hash, sameHash ? [...sameHash, crossTransfer] : [crossTransfer]);
   }
 
   private unindex(crossTransfer: OpenCrossTransfer | undefined): void {

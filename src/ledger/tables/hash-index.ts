@@ -229,9 +229,9 @@ function removeSlot(slots: Int32Array, hash: number, number: number): void {
     hole = (hole + 1) & mask;
   }
   for (let next = (hole + 1) & mask; slots[next * 2 + 1] !== 0; next = (next + 1) & mask) {
-    const home = (slots[next * 2] as number) & mask;
+    const homeSlot = (slots[next * 2] as number) & mask;
     // An entry must not move to a slot before the one where the search for it starts.
-    if (((next - home) & mask) < ((next - hole) & mask)) continue;
+    if (((next - homeSlot) & mask) < ((next - hole) & mask)) continue;
     slots[hole * 2] = slots[next * 2] as number;
     slots[hole * 2 + 1] = slots[next * 2 + 1] as number;
     hole = next;

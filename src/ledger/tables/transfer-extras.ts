@@ -248,7 +248,7 @@ export interface DecidedTransfer {
   readonly labels: Uint8Array | undefined;
 }
 
-interface OtherExtras {
+interface ExtrasContext {
   /** Number of decimal places if the amount in the row is a decimal; undefined if it is in minor units. */
   readonly decimalDigits: number | undefined;
   /** Row in TransactionTable, plus 1; 0 if the transfer is not in a transaction. */
@@ -264,12 +264,12 @@ export function storeExtras(
   row: number,
   fields: TransferFields,
   plan: DecidedTransfer,
-  other: OtherExtras,
+  context: ExtrasContext,
 ): void {
   const debitKind = kindOf(fields.debit, plan.debit, plan.remote?.isDebit === true);
   const creditKind = kindOf(fields.credit, plan.credit, plan.remote?.isDebit === false);
   const hasAccountRefs = debitKind !== RefKind.IN_ROW || creditKind !== RefKind.IN_ROW;
-  const parts = partsOf(fields, plan, other.group);
+  const parts = partsOf(fields, plan, context.group);
   const labels = plan.labels ?? fields.labels;
   const hasText = fields.id.textLength + fields.metadataLength + labels.length > 0;
   if (!hasText && !hasAccountRefs && parts === 0 && plan.detail === 0) return;
@@ -282,7 +282,7 @@ export function storeExtras(
   const length = EXTRAS_HEADER_BYTES + textBytes + partsLength(parts, fields.reference);
   const { page, start } = extras.reserve(row, length);
   page[start] = textLength;
-  page[start + 1] = other.decimalDigits ?? plan.detail;
+  page[start + 1] = context.decimalDigits ?? plan.detail;
   page[start + 2] = fields.metadataLength;
   page[start + 3] = fields.metadataLength >>> 8;
   page[start + 4] = debitKind;
@@ -303,7 +303,7 @@ export function storeExtras(
   if (creditLength > 0) at = copyRef(page, at, fields, fields.credit);
   at = copyRange(page, at, fields.source, fields.ledgerStart, ledgerLength);
   at = copyRange(page, at, labels, 0, labels.length);
-  if (parts !== 0) writeParts(page, at, parts, fields, plan, other.group);
+  if (parts !== 0) writeParts(page, at, parts, fields, plan, context.group);
 }
 
 function partsOf(fields: TransferFields, plan: DecidedTransfer, group: number): number {

@@ -112,10 +112,10 @@ export class NodeCluster implements Cluster {
     const { first, others } = this.state.running();
     const deadline = performance.now() + deadlineMs;
     const id = first.replica.status().configuration.servers.find((server) => server.name === name)?.id ?? '';
-    for (let needy = await others?.partitionThatNeeds(id); needy; needy = await others?.partitionThatNeeds(id)) {
+    for (let atRisk = await others?.partitionThatNeeds(id); atRisk; atRisk = await others?.partitionThatNeeds(id)) {
       if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline) {
         const message =
-          `Partition ${needy} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
+          `Partition ${atRisk} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
           'down or is still being replaced. Try again when `ledger partition list` shows three live nodes for it.';
         throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
       }

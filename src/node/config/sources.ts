@@ -29,10 +29,10 @@ export function mergeSources(
   return merged;
 }
 
-function requireSupportedOption(name: string, where: string): OptionSpec {
+function requireSupportedOption(name: string, location: string): OptionSpec {
   const option = byName.get(name);
-  if (!option) throw new OptionError(`${where}: unknown option; see ledger-node --help`);
-  if (option.notImplemented !== undefined) throw new OptionError(`${where}: ${option.notImplemented}`);
+  if (!option) throw new OptionError(`${location}: unknown option; see ledger-node --help`);
+  if (option.notImplemented !== undefined) throw new OptionError(`${location}: ${option.notImplemented}`);
   return option;
 }
 
@@ -74,10 +74,10 @@ function isServiceLink(variable: string, text = ''): boolean {
   );
 }
 
-function toBoolean(text: string, where: string): boolean {
+function toBoolean(text: string, location: string): boolean {
   if (/^(1|true|yes|on)$/i.test(text)) return true;
   if (/^(0|false|no|off)$/i.test(text)) return false;
-  throw new OptionError(`${where}: "${text}" is neither true nor false`);
+  throw new OptionError(`${location}: "${text}" is neither true nor false`);
 }
 
 function readFile(file: string): RawOptions {
@@ -118,15 +118,15 @@ function parseYaml(text: string): unknown {
   }
 }
 
-function fileValue(option: OptionSpec, value: unknown, where: string): string | boolean {
+function fileValue(option: OptionSpec, value: unknown, location: string): string | boolean {
   if (option.kind === 'switch') {
     if (typeof value === 'boolean') return value;
-    throw new OptionError(`${where}: expected true or false`);
+    throw new OptionError(`${location}: expected true or false`);
   }
   if (typeof value === 'string') return value;
   if (typeof value === 'number') return String(value);
   // In YAML 1.1 an unquoted `off` means false.
   if (value === false) return 'off';
   if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value.join(',');
-  throw new OptionError(`${where}: expected a text or a number`);
+  throw new OptionError(`${location}: expected a text or a number`);
 }

@@ -83,16 +83,16 @@ async function openUnlessDamaged(
   return `The database in ${join(dataDir, STABLE)} has forgotten from byte 0 on that this node belongs to a cluster.`;
 }
 
-async function recreateStore({ config, files, events }: StableDirectoryOptions, why: string): Promise<StableStore> {
+async function recreateStore({ config, files, events }: StableDirectoryOptions, reason: string): Promise<StableStore> {
   const { dataDir, nodeName } = config;
   const owner = await ownerFromVoteFiles(files, dataDir);
-  if (!owner || config.startJoinAddrs.length === 0) throw identityLostError(dataDir, why, owner !== undefined);
-  const setAside = await quarantineStable(files, dataDir);
+  if (!owner || config.startJoinAddrs.length === 0) throw identityLostError(dataDir, reason, owner !== undefined);
+  const quarantinedPath = await quarantineStable(files, dataDir);
   const identity = { clusterId: owner.clusterId, nodeName, nodeId: newNodeId(), createdAt: systemClock.wallMicros() };
   const partitions = owner.groups.filter((group) => group < FIRST_STREAM_GROUP).length;
   const store = await recreateStable({ dataDir, files }, { ...identity, partitions }, owner);
   events.warn(
-    { why, setAside, before: owner.nodeId, nodeId: identity.nodeId, cluster: owner.clusterId },
+    { why: reason, setAside: quarantinedPath, before: owner.nodeId, nodeId: identity.nodeId, cluster: owner.clusterId },
     'the database for votes and identity is lost: this node continues as a new one of the same name, and the cluster replaces the old one with it',
   );
   return store;
@@ -129,17 +129,17 @@ function describeProblem({ file, position, what }: LevelProblem): string {
   return ` (${file} from byte ${position} on: ${what})`;
 }
 
-function votesLostError(location: string, why: string): StartupError {
+function votesLostError(location: string, reason: string): StartupError {
   return new StartupError(
-    `${location}: this node does not know any more how it voted (${why}), and no other node of its cluster is known. ` +
+    `${location}: this node does not know any more how it voted (${reason}), and no other node of its cluster is known. ` +
       'If there are others, start it with --start-join-addrs: it goes on as a new node of the same name. Otherwise restore the data directory from a backup',
     1,
   );
 }
 
-function identityLostError(dataDir: string, why: string, isClusterKnown: boolean): StartupError {
+function identityLostError(dataDir: string, reason: string, isClusterKnown: boolean): StartupError {
   const advice = isClusterKnown
     ? 'If the cluster has other nodes, start it with --start-join-addrs: it goes on as a new node of the same name. Otherwise restore the data directory from a backup'
     : 'Restore the data directory from a backup, or remove it and start the node with --start-join-addrs: it comes back under its name as a new disk';
-  return new StartupError(`${dataDir}: ${why} ${advice}`, 1);
+  return new StartupError(`${dataDir}: ${reason} ${advice}`, 1);
 }

@@ -90,7 +90,7 @@ export function spreadPlacements(
   if (first.length > 0) return first;
   // A partition that has lost a member comes first, because other moves may be waiting for that node.
   const hasLostMember = groups.some(({ members }) => members.some((id) => !nodes.includes(id)));
-  const move = (hasLostMember ? undefined : thinningMove(groups, nodes, alive)) ?? nextMove(groups, nodes, alive);
+  const move = (hasLostMember ? undefined : shrinkingMove(groups, nodes, alive)) ?? nextMove(groups, nodes, alive);
   return move ? [move] : [];
 }
 
@@ -98,7 +98,7 @@ export function spreadPlacements(
  * Returns a move that shrinks a group with too many members to REPLICAS. It prefers to keep live members, and among
  * those the least loaded. Only groups with at most REPLICAS members count as load.
  */
-function thinningMove(
+function shrinkingMove(
   groups: readonly PlacedGroup[],
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,

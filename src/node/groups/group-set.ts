@@ -50,7 +50,7 @@ export class GroupSet {
   private readonly stored: Set<number>;
   /** Stored groups that have moved to other nodes. Only their votes remain. */
   private readonly empty = new Set<number>();
-  private readonly working = new Map<number, Promise<void>>();
+  private readonly tasksInProgress = new Map<number, Promise<void>>();
   private readonly retryAt = new Map<number, number>();
   private waiting: number[] = [];
   private isCaughtUp = false;
@@ -83,22 +83,22 @@ export class GroupSet {
   /** Closes all groups, and resolves when they are closed. */
   async stop(): Promise<void> {
     this.isStopped = true;
-    await Promise.all(this.working.values());
+    await Promise.all(this.tasksInProgress.values());
     await Promise.all([...this.running.values()].map((group) => group.stop()));
     this.running.clear();
   }
 
   private startTasks(): void {
-    while (this.working.size < MAX_CONCURRENT_TASKS && !this.isStopped) {
+    while (this.tasksInProgress.size < MAX_CONCURRENT_TASKS && !this.isStopped) {
       const group = this.waiting.pop();
       if (group === undefined) return;
-      const task = this.working.has(group) || this.retryAt.has(group) ? undefined : this.taskOf(group);
+      const task = this.tasksInProgress.has(group) || this.retryAt.has(group) ? undefined : this.taskOf(group);
       if (!task) continue;
       const work = this.runTask(group, task).finally(() => {
-        this.working.delete(group);
+        this.tasksInProgress.delete(group);
         this.startTasks();
       });
-      this.working.set(group, work);
+      this.tasksInProgress.set(group, work);
     }
   }
 

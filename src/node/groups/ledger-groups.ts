@@ -89,8 +89,9 @@ export class LedgerGroups {
       for (let partition = 1; partition < count; partition++) {
         const localGroup = group(partition);
         if (!localGroup || !(isOnAllNodes ? first : localGroup).replica.isLeader) continue;
-        const [zero, reader] = [first.machine.reader, localGroup.machine.reader];
-        if (lacksLedgers(zero, reader)) await copyLedgers(missingSetup(zero, reader), port(partition), TIMEOUT_MS);
+        const [firstReader, reader] = [first.machine.reader, localGroup.machine.reader];
+        if (lacksLedgers(firstReader, reader))
+          await copyLedgers(missingSetup(firstReader, reader), port(partition), TIMEOUT_MS);
       }
     } catch (error) {
       if (!(error instanceof NodeError)) events.error({ err: error }, 'ledgers were not copied; trying again');

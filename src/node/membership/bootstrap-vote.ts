@@ -100,7 +100,7 @@ export type Attempt =
 export interface Proposal {
   readonly self: Server;
   readonly vote: BootstrapVote;
-  readonly others: readonly Voter[];
+  readonly otherVoters: readonly Voter[];
   readonly quorum: number;
   /** Round of the last failed attempt, or 0 if there was none. */
   readonly afterRound: number;
@@ -113,7 +113,7 @@ export interface Proposal {
  * again.
  */
 export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
-  const { self, vote, others, quorum, afterRound, newPlan } = proposal;
+  const { self, vote, otherVoters, quorum, afterRound, newPlan } = proposal;
   const ballot = await vote.newBallot(self.id, afterRound);
   const voters: Voter[] = [
     {
@@ -121,7 +121,7 @@ export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
       promise: (requested) => vote.promise(requested),
       accept: (requested, founding) => vote.accept(requested, founding),
     },
-    ...others,
+    ...otherVoters,
   ];
   const promises = await collectResponses(voters, (voter) => voter.promise(ballot));
   const promisers = promises.filter(({ answer }) => answer.ok);

@@ -190,7 +190,7 @@ export class ClusterEntry {
 
   private async bootstrapTogether(signal: AbortSignal): Promise<void> {
     const { config, gossip, transport, data, joinService, random, events, rulesVersion } = this.options;
-    const joint = new JointBootstrap({
+    const jointBootstrap = new JointBootstrap({
       self: this.self,
       // Without the flag, this only checks whether the cluster was already created with this node as a bootstrap
       // member.
@@ -212,7 +212,7 @@ export class ClusterEntry {
       random,
       events,
     }).serve(transport);
-    await joint.run(signal);
+    await jointBootstrap.run(signal);
   }
 
   private logBootstrap({ clusterId, configuration }: BootstrapPlan): void {
@@ -232,7 +232,7 @@ export class ClusterEntry {
   private async joinRefusal(clusterId: string): Promise<string | undefined> {
     const { config, now } = this.options;
     const mayBootstrap = config.bootstrap || config.bootstrapExpect !== undefined;
-    if (mayBootstrap && this.neighbours.acquaintance(clusterId) === 'knows') return undefined;
+    if (mayBootstrap && this.neighbours.membershipIn(clusterId) === 'knows') return undefined;
     if (config.bootstrap) return 'this node was started with --bootstrap and does not join a cluster';
     const deadline = now() + RESPONSE_TIMEOUT_MS;
     const answers = await this.clustersAtAddresses((clusters, allResponded) => {

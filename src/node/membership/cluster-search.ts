@@ -71,7 +71,7 @@ function isAwaitingResponses(options: ClusterSearchOptions): boolean {
 }
 
 function unconfirmedClusters(options: ClusterSearchOptions): string[] {
-  return contactedClusters(options).filter((clusterId) => options.neighbours.acquaintance(clusterId) === undefined);
+  return contactedClusters(options).filter((clusterId) => options.neighbours.membershipIn(clusterId) === undefined);
 }
 
 function contactedClusters({ gossip, callers }: ClusterSearchOptions): string[] {
@@ -81,9 +81,9 @@ function contactedClusters({ gossip, callers }: ClusterSearchOptions): string[] 
 
 function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined {
   const { neighbours, gossip } = options;
-  const knownClusterId = contactedClusters(options).find((clusterId) => neighbours.acquaintance(clusterId) === 'knows');
+  const knownClusterId = contactedClusters(options).find((clusterId) => neighbours.membershipIn(clusterId) === 'knows');
   if (knownClusterId !== undefined) return { kind: 'former_cluster', clusterId: knownClusterId };
-  const answer = gossip.joinAddresses().find(({ clusterId }) => neighbours.acquaintance(clusterId) === 'stranger');
+  const answer = gossip.joinAddresses().find(({ clusterId }) => neighbours.membershipIn(clusterId) === 'stranger');
   return answer && { kind: 'cluster_at_address', answer };
 }
 

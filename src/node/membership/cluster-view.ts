@@ -27,10 +27,10 @@ export class ClusterView {
   members(): MemberView[] {
     const configuration = this.options.configuration();
     const leader = this.options.leaderId();
-    const gossiped = new Map(newestMembers(this.options.gossip()).map((member) => [member.tags.nodeId, member]));
+    const gossipById = new Map(newestMembers(this.options.gossip()).map((member) => [member.tags.nodeId, member]));
     const voters = new Set([...configuration.voters, ...configuration.votersOutgoing]);
     const views: MemberView[] = configuration.servers.map((server) => {
-      const member = gossiped.get(server.id);
+      const member = gossipById.get(server.id);
       return {
         name: server.name,
         nodeId: server.id,
@@ -43,7 +43,7 @@ export class ClusterView {
       };
     });
     const memberIds = new Set(configuration.servers.map((server) => server.id));
-    for (const member of gossiped.values()) {
+    for (const member of gossipById.values()) {
       // A live node that is not a member is either about to join or misconfigured.
       if (memberIds.has(member.tags.nodeId) || !isLive(member.state)) continue;
       const { name, nodeId, rpcAddr } = member.tags;
@@ -65,9 +65,9 @@ export class ClusterView {
 
   /** Returns the other members, with the live ones first. */
   livePeers(self: NodeId): NodeId[] {
-    const others = this.members().filter((member) => member.suffrage !== 'none' && member.nodeId !== self);
-    const alive = others.filter((member) => member.liveness === 'alive');
-    return [...alive, ...others.filter((member) => member.liveness !== 'alive')].map((member) => member.nodeId);
+    const otherMembers = this.members().filter((member) => member.suffrage !== 'none' && member.nodeId !== self);
+    const alive = otherMembers.filter((member) => member.liveness === 'alive');
+    return [...alive, ...otherMembers.filter((member) => member.liveness !== 'alive')].map((member) => member.nodeId);
   }
 
   nameOf(id: NodeId): string {

@@ -27,7 +27,7 @@ export interface NodeIdentity {
  * Resolves to the reason why this node must not join a cluster, or to undefined if it may. A rejection aborts the
  * node's startup.
  */
-export type Objection = (clusterId: string) => Promise<string | undefined>;
+export type JoinCheck = (clusterId: string) => Promise<string | undefined>;
 
 const ADDRESSEE = z.object({ nodeId: z.string() });
 const ADOPTION = ADDRESSEE.extend({ clusterId: z.string(), partitions: z.int() });
@@ -35,7 +35,7 @@ const ADOPTION = ADDRESSEE.extend({ clusterId: z.string(), partitions: z.int() }
 const REFUSAL = ADDRESSEE.extend({ reason: z.string(), requiredRules: z.int().optional() });
 
 interface PendingJoin {
-  readonly joinRefusal: Objection;
+  readonly joinRefusal: JoinCheck;
   readonly resolve: (adoption: Adoption) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -73,7 +73,7 @@ export class JoinService {
    * Resolves when this node belongs to a cluster, because a leader adopted it or `enter` was called. Rejects with StartupError if
    * the cluster refuses this node.
    */
-  waitForAdoption(joinRefusal: Objection = () => Promise.resolve(undefined)): Promise<Adoption> {
+  waitForAdoption(joinRefusal: JoinCheck = () => Promise.resolve(undefined)): Promise<Adoption> {
     return new Promise((resolve, reject) => {
       this.waiting = { joinRefusal, resolve, reject };
     });
@@ -122,7 +122,9 @@ export class JoinService {
     if (!this.waiting || this.entered) return encodeJson({});
     await this.checkClusterAllowed(call.peer.clusterId);
     const cause =
-      required === undefined ? undefined : new RulesVersionError(rulesTooOld(required, this.identity.rulesVersion));
+      required === undefined
+        ? undefined
+        : new RulesVersionError(outdatedRulesMessage(required, this.identity.rulesVersion));
     this.waiting.reject(new StartupError(`the cluster refuses this node: ${cause?.message ?? reason}`, 2, { cause }));
     return encodeJson({});
   }
@@ -164,13 +166,13 @@ export class JoinService {
 
   private notJoiningError(): CallError {
     const { clusterId } = this.identity;
-    const why =
+    const reason =
       clusterId === '' ? 'this node is not looking for a cluster' : `this node belongs to cluster ${clusterId}`;
-    return refusal('NOT_JOINING', `${why} and joins no other`);
+    return refusal('NOT_JOINING', `${reason} and joins no other`);
   }
 }
 
-function rulesTooOld(required: number, supported: number): string {
+function outdatedRulesMessage(required: number, supported: number): string {
   return (
     `it requires version ${required} of the rules of money, and this program knows them up to version ${supported}. ` +
     `Install a release that knows version ${required}, such as the one that the other nodes run`

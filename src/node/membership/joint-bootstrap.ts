@@ -94,19 +94,19 @@ export class JointBootstrap {
     neighbours.requestIntroductions();
     if (neighbours.isKnownToCluster || gossip.joinAddresses().some(({ clusterId }) => clusterId !== ''))
       return this.enterExistingCluster();
-    const others = this.others();
-    this.report(others);
-    if (others.length + 1 < expected || !this.isListed()) {
+    const peers = this.peers();
+    this.report(peers);
+    if (peers.length + 1 < expected || !this.isListed()) {
       this.pollsWithQuorum = 0;
       return;
     }
     this.pollsWithQuorum += 1;
-    const isFirst = others.every(({ name, id }) => (name === self.name ? id > self.id : name > self.name));
-    if (isFirst || this.pollsWithQuorum > POLLS_FOR_FIRST_NODE) await this.propose(others);
+    const isFirst = peers.every(({ name, id }) => (name === self.name ? id > self.id : name > self.name));
+    if (isFirst || this.pollsWithQuorum > POLLS_FOR_FIRST_NODE) await this.propose(peers);
   }
 
   /** Returns the other nodes at the join addresses that expect the same number of nodes. */
-  private others(): Server[] {
+  private peers(): Server[] {
     const { gossip, neighbours, expected, rulesVersion } = this.options;
     const responding = new Set(gossip.joinAddresses().map(({ gossipAddr }) => gossipAddr));
     return neighbours.all().flatMap(({ member: { gossipAddr, tags }, introduction }) => {
@@ -126,12 +126,12 @@ export class JointBootstrap {
     return addresses < expected || gossip.joinAddresses().some(({ gossipAddr }) => gossipAddr === gossip.gossipAddr);
   }
 
-  private async propose(others: readonly Server[]): Promise<void> {
+  private async propose(peers: readonly Server[]): Promise<void> {
     const { self, vote, expected, partitions, events } = this.options;
     const attempt = await proposeBootstrap({
       self,
       vote,
-      others: others.map((server) => this.voter(server)),
+      otherVoters: peers.map((server) => this.voter(server)),
       quorum: expected,
       afterRound: this.round,
       newPlan: (members) => ({
@@ -151,12 +151,12 @@ export class JointBootstrap {
       'the nodes agreed on a new cluster',
     );
     await this.enterIfMember(decided);
-    await this.announce(decided, others);
+    await this.announce(decided, peers);
   }
 
   /** Announces the decision. A bootstrap member that misses this call finds the cluster at its join addresses. */
-  private async announce(founding: BootstrapPlan, others: readonly Server[]): Promise<void> {
-    const calls = others.map((server) => this.call(server, PEER_CALLS.bootstrapped, { founding }));
+  private async announce(founding: BootstrapPlan, peers: readonly Server[]): Promise<void> {
+    const calls = peers.map((server) => this.call(server, PEER_CALLS.bootstrapped, { founding }));
     for (const call of await Promise.allSettled(calls)) {
       if (call.status === 'rejected')
         this.options.events.debug({ err: call.reason as unknown }, 'a bootstrap member did not get the decision');
@@ -201,9 +201,9 @@ export class JointBootstrap {
     throw new CallError('FAILED_PRECONDITION', 'NOT_WAITING', message, { sent: true });
   }
 
-  private report(others: readonly Server[]): void {
+  private report(peers: readonly Server[]): void {
     const { self, expected, events, gossip, neighbours } = this.options;
-    const visibleNames = [self, ...others].map(({ name }) => name).sort();
+    const visibleNames = [self, ...peers].map(({ name }) => name).sort();
     const mismatched = neighbours
       .all()
       .find(({ introduction }) => introduction?.begins !== undefined && introduction.begins !== expected);

@@ -35,7 +35,7 @@ const MAX_REMEMBERED = 1_024;
  * verifies the node's identity over RPC and then changes the Raft configuration.
  */
 export class MembershipManager {
-  private working = false;
+  private isWorking = false;
   private readonly refused = new Set<string>();
   private readonly retryAt = new Map<string, number>();
   /** The last error for each node, so that a repeated error is logged only once. */
@@ -45,8 +45,8 @@ export class MembershipManager {
 
   /** Makes at most one membership change. Called regularly; does nothing on a follower. */
   async step(): Promise<void> {
-    if (this.working || !this.options.replica.isLeader) return;
-    this.working = true;
+    if (this.isWorking || !this.options.replica.isLeader) return;
+    this.isWorking = true;
     let action: MembershipAction | undefined;
     try {
       action = this.nextAction();
@@ -57,7 +57,7 @@ export class MembershipManager {
       this.logError(nodeId, error);
       if (action && action.kind !== 'update_address') this.postpone(nodeId);
     } finally {
-      this.working = false;
+      this.isWorking = false;
     }
   }
 

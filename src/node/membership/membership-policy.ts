@@ -68,16 +68,16 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
   if (view.configuration.removed?.some(({ id }) => id === candidate.nodeId)) return { kind: 'tell_removed', candidate };
   const nameOwner = view.configuration.servers.find((member) => member.name === candidate.name);
   if (!nameOwner) return { kind: 'add', candidate, replaces: undefined };
-  const gossiped = view.candidates.find((other) => other.nodeId === nameOwner.id);
-  if (nameOwner.id === view.self || gossiped?.alive === true) {
-    const rpcAddr = gossiped?.rpcAddr ?? nameOwner.rpcAddr;
+  const gossipMember = view.candidates.find((other) => other.nodeId === nameOwner.id);
+  if (nameOwner.id === view.self || gossipMember?.alive === true) {
+    const rpcAddr = gossipMember?.rpcAddr ?? nameOwner.rpcAddr;
     const reason =
       `a node named "${candidate.name}" is alive in this cluster at ${rpcAddr}; ` +
       'names are unique: choose another --node-name, or stop the other node first';
     return { kind: 'refuse', candidate, nameOwner: { ...nameOwner, rpcAddr }, reason };
   }
   // The member may still be alive. It must not lose its vote only because gossip cannot reach it.
-  if (gossiped?.suspect === true || view.respondedRecently(nameOwner.id)) return undefined;
+  if (gossipMember?.suspect === true || view.respondedRecently(nameOwner.id)) return undefined;
   return { kind: 'add', candidate, replaces: nameOwner.id };
 }
 

@@ -22,7 +22,7 @@ export interface Neighbour {
 /**
  * Whether a cluster has a member with this node's name (`knows`) or not (`stranger`). Undefined until that is certain.
  */
-export type Acquaintance = 'knows' | 'stranger' | undefined;
+export type MembershipStatus = 'knows' | 'stranger' | undefined;
 
 /** Used by a node without a cluster to track the nodes that it sees through gossip, and their introductions. */
 export class Neighbours {
@@ -52,7 +52,7 @@ export class Neighbours {
    * Returns whether the cluster has a member with this node's name. The result is `stranger` only after all live
    * members have responded, because some of them may lag behind.
    */
-  acquaintance(clusterId: string): Acquaintance {
+  membershipIn(clusterId: string): MembershipStatus {
     const answers = this.all()
       .filter(({ member }) => member.tags.clusterId === clusterId)
       .map(({ introduction }) => introduction?.knowsAsker);

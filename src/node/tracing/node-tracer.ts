@@ -44,11 +44,11 @@ export class NodeTracer implements CallTracer {
   private writeTraceFor(refs: readonly SpanRef[]): WriteTrace {
     return {
       parents: refs.map(({ traceId, spanId }) => `00-${traceId}-${spanId}-01`),
-      onApplied: (group, index, parts) => refs.forEach((ref) => this.wrote(ref, group, index, parts)),
+      onApplied: (group, index, parts) => refs.forEach((ref) => this.addWriteSpans(ref, group, index, parts)),
     };
   }
 
-  private wrote(ref: SpanRef, group: number, index: number, { replicated, applied }: WritePhases): void {
+  private addWriteSpans(ref: SpanRef, group: number, index: number, { replicated, applied }: WritePhases): void {
     const end = this.now();
     const committed = end - applied;
     const attributes = { 'ledger.group': group, 'ledger.log.index': index };

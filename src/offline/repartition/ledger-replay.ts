@@ -59,10 +59,10 @@ export class LedgerReplay {
       for (const partition of this.ledger.partitions) await partition.spool();
     }
     this.accounting.finish();
-    const stuck = this.old.find(({ next }) => next !== undefined);
-    if (stuck) {
+    const blockedPartition = this.old.find(({ next }) => next !== undefined);
+    if (blockedPartition) {
       throw new StartupError(
-        `offset ${stuck.nextOffset} of partition ${stuck.number} depends on a record that the backup does not have`,
+        `offset ${blockedPartition.nextOffset} of partition ${blockedPartition.number} depends on a record that the backup does not have`,
         1,
       );
     }

@@ -77,7 +77,7 @@ export class NewLedger {
   }
 
   /** Returns the outcomes that commands would have in one partition, without writing them. */
-  tryIn(partition: NewPartition, commands: readonly Command[]): OutcomeRow[] {
+  dryRunIn(partition: NewPartition, commands: readonly Command[]): OutcomeRow[] {
     this.flush();
     const rows = partition.dryRun(chunkOf(...commands), this.time);
     return commands.map((_, i) => decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES));

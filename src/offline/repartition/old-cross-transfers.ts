@@ -59,11 +59,11 @@ export class OldCrossTransfers {
     switch (command.kind) {
       case 'decide_crossing': {
         const key = keyOf(partition, command.start);
-        if (this.proposals.has(key)) return isRestAccepted(this.proposals, partition, command.start);
+        if (this.proposals.has(key)) return areRemainingAccepted(this.proposals, partition, command.start);
         const transfer = this.undecided.get(key);
         return (
           transfer === undefined ||
-          (transfer.started ? transfer.isReplayed : isRestAccepted(this.undecided, partition, command.start))
+          (transfer.started ? transfer.isReplayed : areRemainingAccepted(this.undecided, partition, command.start))
         );
       }
       case 'reserve_crossing':
@@ -189,7 +189,7 @@ export function withDecisionsSettled<T>(partitions: readonly OldPartition[], ins
  * Whether the payees have accepted this transfer and the later ones of its transaction. Their decisions follow each other,
  * so the transaction is then replayed without interruption.
  */
-function isRestAccepted(
+function areRemainingAccepted(
   transfers: ReadonlyMap<string, UndecidedTransfer | undefined>,
   partition: number,
   start: number,
@@ -199,7 +199,7 @@ function isRestAccepted(
   // The first decision of a transaction waits for all of its transfers, so later decisions check only their own.
   const count = index === 0 ? size : 1;
   return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(
-    (one) => one?.isAccepted,
+    (member) => member?.isAccepted,
   );
 }
 

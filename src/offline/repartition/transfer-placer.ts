@@ -65,7 +65,7 @@ export class TransferPlacer {
     // Use up the id of a refused send's first leg. A retry may compute different legs than the one that failed, but it
     // always has a first leg.
     if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
-      this.spend(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
+      this.useUpId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
     }
   }
 
@@ -75,11 +75,11 @@ export class TransferPlacer {
   placeWithoutLegs({ id, request }: SplitCommand, { result, replayed }: OutcomeRow, subject: string): void {
     if (request?.order.action !== 'send' || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
     this.changedRefusals++;
-    this.spend(id, request.order.sources[0]?.account ?? '', subject);
+    this.useUpId(id, request.order.sources[0]?.account ?? '', subject);
   }
 
   /** Uses up an id with a transfer that is refused. */
-  private spend(id: TransferId, payer: string, subject: string): void {
+  private useUpId(id: TransferId, payer: string, subject: string): void {
     const parties = { debit: { name: payer }, credit: { handle: UNUSED_HANDLE } };
     const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
     const record = encodeCommand({ kind: 'transfer', id, amount: { minor: 1n }, ...parties, ...rest });
@@ -93,7 +93,7 @@ export class TransferPlacer {
   private hasSameResultsIn(partition: NewPartition, transfers: readonly DecidedTransfer[]): boolean {
     if (transfers.every(({ outcome }) => outcome.result === ResultCode.OK)) return true;
     if (!this.isReordered && transfers.every(({ command }) => command.kind === 'transfer')) return true;
-    const outcomes = this.ledger.tryIn(
+    const outcomes = this.ledger.dryRunIn(
       partition,
       transfers.map((transfer) => this.commandOf(transfer)),
     );

@@ -178,7 +178,7 @@ async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to
   );
   for (const { began } of rows) {
     const batch = await log.batch(await log.first(to.index, ({ time }) => time >= Number(began)));
-    for (const { side, from, start, status, result, command } of sidesBegunIn(batch)) {
+    for (const { side, from, start, status, result, command } of sidesStartedIn(batch)) {
       await transaction.query(
         `UPDATE ledger.crossings
             SET status = $4, result = $5, command = decode($6::text, 'hex'), ended_at = NULL, ended_offset = NULL
@@ -206,7 +206,7 @@ interface OpenSide {
   readonly command: Buffer;
 }
 
-function* sidesBegunIn(batch: Buffer): Generator<OpenSide, void, undefined> {
+function* sidesStartedIn(batch: Buffer): Generator<OpenSide, void, undefined> {
   let offset = readHeader(batch).baseOffset;
   for (const chunk of iterateChunks(payloadOf(batch))) {
     for (let i = 0; i < chunk.count && chunk.type === RecordType.Ledger && chunk.width === 0; i++) {

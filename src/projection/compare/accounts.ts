@@ -65,20 +65,20 @@ async function findOrphanRows(queries: Queries, accounts: number, differences: D
 }
 
 function compare(
-  what: string,
+  description: string,
   columns: Columns,
   found: readonly (string | null)[] | undefined,
   differences: Differences,
 ): void {
   if (found === undefined) {
-    differences.add(`${what} is missing in the rows; the state has it.`);
+    differences.add(`${description} is missing in the rows; the state has it.`);
     return;
   }
   for (const [i, [column, value]] of columns.entries()) {
     const actual = found[i] ?? null;
     if (value === undefined || actual === value) continue;
     differences.add(
-      `${what} has ${column} ${actual ?? 'null'} in the rows; the state has ${column} ${value ?? 'null'}.`,
+      `${description} has ${column} ${actual ?? 'null'} in the rows; the state has ${column} ${value ?? 'null'}.`,
     );
   }
 }

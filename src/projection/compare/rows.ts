@@ -116,11 +116,11 @@ async function compareCounts(
     // Count only the results that the state counts. It omits those that were added after its snapshot format was fixed.
     [`{${transfersByResult.map((_, result) => resultName(result)).join(',')}}`],
   );
-  for (const [what, count] of Object.entries(expected)) {
-    const found = Number(rows[0]?.[what]);
+  for (const [countName, count] of Object.entries(expected)) {
+    const found = Number(rows[0]?.[countName]);
     // Ids that the ledger has forgotten (--dedup-age) remain in the projection, so it may have more of them.
-    const matches = what === 'spent ids' && reader.dedupAgeMs() > 0 ? found >= count : found === count;
-    if (!matches) differences.add(`The rows have ${found} ${what}, the state has ${count}.`);
+    const matches = countName === 'spent ids' && reader.dedupAgeMs() > 0 ? found >= count : found === count;
+    if (!matches) differences.add(`The rows have ${found} ${countName}, the state has ${count}.`);
   }
 }
 

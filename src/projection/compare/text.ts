@@ -16,7 +16,7 @@ export const OUTPUT_SETTINGS_SQL = `
 /** The first statements of a comparison's transaction, which make it see one snapshot of the database throughout. */
 export const COMPARISON_SETUP_SQL = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;${OUTPUT_SETTINGS_SQL}`;
 
-const MICROS_PER_MILLI = 1_000;
+const MICROS_PER_MS = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 /** Length of an ISO timestamp up to the seconds, such as `2024-05-31T00:00:00`. */
 const ISO_SECONDS_LENGTH = 19;
@@ -27,7 +27,7 @@ const ISO_SECONDS_LENGTH = 19;
  */
 export function timeText(micros: number): string {
   if (!Number.isSafeInteger(micros)) return 'infinity';
-  const iso = new Date(Math.floor(micros / MICROS_PER_MILLI)).toISOString();
+  const iso = new Date(Math.floor(micros / MICROS_PER_MS)).toISOString();
   const microsInSecond = ((micros % MICROS_PER_SECOND) + MICROS_PER_SECOND) % MICROS_PER_SECOND;
   const fraction = microsInSecond === 0 ? '' : `.${String(microsInSecond).padStart(6, '0').replace(/0+$/, '')}`;
   return `${iso.slice(0, ISO_SECONDS_LENGTH).replace('T', ' ')}${fraction}+00`;

@@ -19,7 +19,7 @@ export interface GroupSelection {
 }
 
 /** Whether all, some or none of the names that a group can contain meet a condition. */
-type Share = 'all' | 'some' | 'none';
+type Coverage = 'all' | 'some' | 'none';
 
 export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query: SumsQuery): GroupSelection {
   const { pattern, prefix, inTransitPrefix, depth } = query;
@@ -29,30 +29,31 @@ export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query
   for (const { number, pattern: own } of groups) {
     const segments = own.split(SEPARATOR);
     const filters = [
-      pattern === undefined ? 'all' : shareMatching(segments, pattern.split(SEPARATOR)),
-      prefix ? shareBeginningWith(segments, prefix) : 'all',
+      pattern === undefined ? 'all' : patternCoverage(segments, pattern.split(SEPARATOR)),
+      prefix ? prefixCoverage(segments, prefix) : 'all',
     ];
     if (filters.includes('none')) continue;
     const node = segments.slice(0, depth);
-    const shares = chart.map((entry) => shareMatching(segments, entry));
-    const entry = shares.findIndex((share) => share !== 'none');
-    const mayBeInTransit = inTransitPrefix !== undefined && shareBeginningWith(segments, inTransitPrefix) !== 'none';
-    const isMixed = filters.includes('some') || node.includes(WILDCARD) || shares[entry] === 'some' || mayBeInTransit;
+    const coverages = chart.map((entry) => patternCoverage(segments, entry));
+    const entry = coverages.findIndex((coverage) => coverage !== 'none');
+    const mayBeInTransit = inTransitPrefix !== undefined && prefixCoverage(segments, inTransitPrefix) !== 'none';
+    const isMixed =
+      filters.includes('some') || node.includes(WILDCARD) || coverages[entry] === 'some' || mayBeInTransit;
     if (isMixed) mixed.push(number);
     else wholeGroups.push({ number, node: node.join(SEPARATOR), entry });
   }
   return { wholeGroups, mixed, lastKnown: Math.max(NO_GROUP, ...groups.map(({ number }) => number)) };
 }
 
-function shareMatching(group: readonly string[], pattern: readonly string[]): Share {
+function patternCoverage(group: readonly string[], pattern: readonly string[]): Coverage {
   if (group.length !== pattern.length) return 'none';
-  return shareOfSegments(group, pattern, (own, wanted) => wanted === WILDCARD || (own !== WILDCARD && own === wanted));
+  return segmentCoverage(group, pattern, (own, wanted) => wanted === WILDCARD || (own !== WILDCARD && own === wanted));
 }
 
-function shareBeginningWith(group: readonly string[], prefix: string): Share {
+function prefixCoverage(group: readonly string[], prefix: string): Coverage {
   const parts = prefix.split(SEPARATOR);
   if (group.length < parts.length) return 'none';
-  return shareOfSegments(group, parts, (own, wanted, i) => {
+  return segmentCoverage(group, parts, (own, wanted, i) => {
     if (i < parts.length - 1) return own !== WILDCARD && own === wanted;
     return wanted === '' || (own !== WILDCARD && own.startsWith(wanted));
   });
@@ -62,17 +63,17 @@ function shareBeginningWith(group: readonly string[], prefix: string): Share {
  * Returns whether all, some or none of a group's names match the wanted segments.
  * @param isCertain whether every name of the group has the wanted segment
  */
-function shareOfSegments(
+function segmentCoverage(
   group: readonly string[],
   wanted: readonly string[],
   isCertain: (own: string, wanted: string, index: number) => boolean,
-): Share {
-  let share: Share = 'all';
+): Coverage {
+  let coverage: Coverage = 'all';
   for (const [i, segment] of wanted.entries()) {
     const groupSegment = group[i] as string;
     if (isCertain(groupSegment, segment, i)) continue;
     if (groupSegment !== WILDCARD) return 'none';
-    share = 'some';
+    coverage = 'some';
   }
-  return share;
+  return coverage;
 }

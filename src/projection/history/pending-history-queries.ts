@@ -26,7 +26,7 @@ export class PendingHistoryQueries {
   /** Sends a query and waits for its result. Rejects with {@link HistoryRefusal}. */
   submit<Q extends HistoryQuery>(
     query: Q,
-    needs: AsOf,
+    requiredPosition: AsOf,
     deadlineMs: number,
     send: (message: ToChild) => void,
     group = 0,
@@ -47,7 +47,7 @@ export class PendingHistoryQueries {
         request,
         group,
         query,
-        needs,
+        needs: requiredPosition,
         deadlineMs: deadlineMs * PROCESS_TIMEOUT_FRACTION,
       };
       const onResponse = (message: ResponseMessage): void => {
@@ -72,9 +72,9 @@ export class PendingHistoryQueries {
   }
 
   /** Refuses all pending queries because the process has exited. */
-  refuseAll(why: string): void {
+  refuseAll(reason: string): void {
     for (const request of [...this.pending.keys()]) {
-      const message = `The projection is paused: ${why}.`;
+      const message = `The projection is paused: ${reason}.`;
       this.settle({ type: 'notAnswered', request, reason: 'PAUSED', message });
     }
   }

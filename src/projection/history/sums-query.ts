@@ -88,7 +88,7 @@ function sumsSql(
 ): string {
   const ends = rangeEnds(query, partition, values);
   const isPage = query.afterName !== undefined;
-  const mayBeCut = method === 'lookup' && !isPage;
+  const mayBeTruncated = method === 'lookup' && !isPage;
   const page = isPage ? `ORDER BY name LIMIT ${values.integer(query.limit)}` : '';
   const parts = [
     accountSumsSql(query, ends, method, values),
@@ -97,9 +97,9 @@ function sumsSql(
       : []),
   ];
   return `
-WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeCut ? `LIMIT ${maxLookups + 1}` : page})
+WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : page})
 SELECT c.raft_index::text, c.log_offset::text, ${GROUPS_ARE_CURRENT}::text AS groups_are_current,
-       ${mayBeCut ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
+       ${mayBeTruncated ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text
   FROM ledger.checkpoint c
   LEFT JOIN (

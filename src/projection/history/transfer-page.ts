@@ -78,7 +78,7 @@ class ScanCursor {
     const size = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
     const bounds = { ...this.bounds, after: this.scannedTo };
     const window = await readWindow(this.database, this.group, this.scan, this.query, bounds, size);
-    if (++this.windows === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.turnToLabelIndex();
+    if (++this.windows === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.switchToLabelIndex();
     this.rows.push(...window.rows);
     this.scannedTo = window.scannedTo;
     if (window.rows.length < size.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
@@ -88,7 +88,7 @@ class ScanCursor {
    * Switches the scan to the label index. A scan of an account's debits or credits stays restricted to that side,
    * because another scan reads the other side.
    */
-  private turnToLabelIndex(): void {
+  private switchToLabelIndex(): void {
     const { index } = this.scan;
     if (index === 'ids') return;
     if (index === 'debit' || index === 'credit') this.query = { ...this.query, side: index };

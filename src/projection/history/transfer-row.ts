@@ -9,7 +9,7 @@ import { microsSql } from './sql-fragments';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
 import { type Labels } from '../../ledger/labels/labels';
 
-const MICROS_PER_MILLI = 1000;
+const MICROS_PER_MS = 1000;
 
 /** Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as at its source. */
 function kindOf(row: string): string {
@@ -76,7 +76,7 @@ export function transferOf(row: TextRow): PastTransfer {
     userData: text('user_data'),
     metadata: text('metadata'),
     balancing: row['balancing'] === 'true',
-    timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MILLI,
+    timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MS,
     ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
     ...(row['group_id'] !== null && { group: text('group_id') }),
     ...(row['hold_number'] !== null && holdFields(row, scale)),

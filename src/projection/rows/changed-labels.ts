@@ -19,7 +19,7 @@ interface Step {
 }
 
 const UPDATES = `jsonb_to_recordset($1::text::jsonb) AS u (key bigint, at bigint, set jsonb, deleted text[])`;
-const CHANGED = `labels = nullif((coalesce(t.labels, '{}') - u.deleted) || u.set, '{}')`;
+const APPLY_CHANGE_SQL = `labels = nullif((coalesce(t.labels, '{}') - u.deleted) || u.set, '{}')`;
 
 export class ChangedLabels {
   private readonly steps: Step[] = [];
@@ -75,7 +75,7 @@ function statementsOf(kind: Step['kind'], tables: readonly string[], group: numb
   const changeSql = (table: string, condition: string): string => `
     WITH kept AS (INSERT INTO ledger.label_changes (log_offset, kind, key, labels_before)
                   SELECT u.at, '${kind}', u.key, t.labels FROM ${UPDATES} JOIN ${table} t ON ${condition})
-    UPDATE ${table} t SET ${CHANGED} FROM ${UPDATES} WHERE ${condition}`;
+    UPDATE ${table} t SET ${APPLY_CHANGE_SQL} FROM ${UPDATES} WHERE ${condition}`;
   if (kind === 'account') return [changeSql('ledger.accounts', 't.handle = u.key')];
   const isRow = `t.partition = ${group} AND t.log_offset = u.key`;
   if (kind === 'transfer') return tables.map((table) => changeSql(table, isRow));

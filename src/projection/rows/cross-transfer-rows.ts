@@ -60,11 +60,11 @@ export class CrossTransferRows {
     context: RecordContext,
     writer: string,
   ): void {
-    const { from, multiPayer: spread, to, transfer } = command;
+    const { from, multiPayer, to, transfer } = command;
     // A proposal for a multi-payer transaction has no row here. The transfer gets its row in its payer's partition.
-    if (spread && !spread.proposal) return;
+    if (multiPayer && !multiPayer.proposal) return;
     const { changed, cache, ledgers, transferRows } = this.dependencies;
-    const subject = spread?.proposal?.subject ?? writer;
+    const subject = multiPayer?.proposal?.subject ?? writer;
     this.ensureInTransitAccount(outcome.creditHandle, from, to, outcome.ledgerNumber, context);
     if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
       transferRows.transfer(transfer, outcome, context, { kind: 'own', remote: 'credit' });
@@ -175,15 +175,20 @@ export class CrossTransferRows {
    */
   private ensureInTransitAccount(
     handle: number,
-    own: number,
-    other: number,
+    localPartition: number,
+    remotePartition: number,
     ledgerNumber: number,
     context: RecordContext,
   ): void {
     const { accountRows, accounts, ledgers } = this.dependencies;
     if (handle === 0 || accounts.find(handle) !== undefined) return;
     const ledger = ledgers.get(ledgerNumber);
-    accountRows.addInTransitAccount(inTransitAccountName(own, other, ledger.code), handle, ledger, context);
+    accountRows.addInTransitAccount(
+      inTransitAccountName(localPartition, remotePartition, ledger.code),
+      handle,
+      ledger,
+      context,
+    );
   }
 
   /**

@@ -29,16 +29,16 @@ export async function catchUpGroups(transaction: Transaction, partition: number)
     `SELECT log_offset, CASE WHEN grouped_cluster = cluster_id THEN grouped_offset END AS grouped
        FROM ledger.checkpoint c WHERE partition = ${partition} AND NOT ${GROUPS_ARE_CURRENT}`,
   );
-  const [behind] = rows;
-  if (!behind) return;
+  const [staleCheckpoint] = rows;
+  if (!staleCheckpoint) return;
   const run = async (sql: string): Promise<void> => {
     await transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
     await yieldToEventLoop();
   };
-  if (behind['grouped'] === null) await run(RESET_SQL);
+  if (staleCheckpoint['grouped'] === null) await run(RESET_SQL);
   await groupNewAccounts(transaction);
-  const end = Number(behind['log_offset']);
-  for (let first = Number(behind['grouped'] ?? -1) + 1; first <= end; first += OFFSETS_PER_STEP) {
+  const end = Number(staleCheckpoint['log_offset']);
+  for (let first = Number(staleCheckpoint['grouped'] ?? -1) + 1; first <= end; first += OFFSETS_PER_STEP) {
     const last = Math.min(end, first + OFFSETS_PER_STEP - 1);
     await run(addGroupTotalsSql(groupTotalsSql(partition, first, last)));
     await run(`
@@ -72,7 +72,7 @@ async function groupNewAccounts(transaction: Transaction): Promise<void> {
       `SELECT handle, ledger, name FROM ledger.accounts WHERE handle ${isInStep} ORDER BY handle`,
     );
     const numbers = rows.map(([, ledger, name]) =>
-      groups.groupOf(ledger ?? '', name ?? '', (one) => created.push(one)),
+      groups.groupOf(ledger ?? '', name ?? '', (group) => created.push(group)),
     );
     await transaction.query(
       `UPDATE ledger.balances b SET name_group = d.number

@@ -8,7 +8,7 @@ const TWO_TO_32 = 2 ** 32;
 const UUID_CHARACTERS = 36;
 const HYPHEN = 0x2d;
 const HEXADECIMAL = Buffer.from('0123456789abcdef', 'latin1');
-const FIELDS = 14;
+const FIELD_COUNT = 14;
 /** Upper bound on the size of a row, not counting its numeric fields and ledger code. */
 const FIXED_BYTES = 160;
 const NUMERIC_FIELDS = 7;
@@ -31,7 +31,7 @@ export interface PlainTransfer {
 export class PlainTransferRows extends CopyRows {
   /** @param hasUserData whether the rows have a column for user data after `code` */
   constructor(private readonly hasUserData: boolean) {
-    super(hasUserData ? FIELDS + 1 : FIELDS);
+    super(hasUserData ? FIELD_COUNT + 1 : FIELD_COUNT);
   }
 
   /** Writes the row of a transfer. The totals of `payer` and `payee` must already include the transfer. */

@@ -189,16 +189,16 @@ async function copiedFunctionsSql(transaction: Transaction): Promise<string> {
 function unionFunctionsSql(schemas: readonly string[]): string {
   const totals = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
                posted numeric, as_of_offset bigint)`;
-  const each = (part: (schema: string, partition: number) => string, between: string): string =>
-    schemas.map(part).join(between);
+  const forEachPartition = (part: (schema: string, partition: number) => string, separator: string): string =>
+    schemas.map(part).join(separator);
   return `
 CREATE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint) RETURNS ${totals}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
-  ${each((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${PARTITION_HANDLES}, at_offset) WHERE of_account / ${PARTITION_HANDLES} = ${i}`, '\n  UNION ALL ')}
+  ${forEachPartition((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${PARTITION_HANDLES}, at_offset) WHERE of_account / ${PARTITION_HANDLES} = ${i}`, '\n  UNION ALL ')}
 $function$;
 CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totals}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
-  ${each(
+  ${forEachPartition(
     (schema, i) =>
       `SELECT b.* FROM ${schema}.accounts a, ${balanceAtMomentSql(schema, i)} b WHERE a.name = account_name`,
     '\n  UNION ALL ',
@@ -206,7 +206,7 @@ LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
 $function$;
 CREATE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) RETURNS numeric
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
-  ${each(
+  ${forEachPartition(
     (schema, i) => `
   SELECT coalesce((SELECT b.posted FROM ${balanceAtMomentSql(schema, i)} b), 0)
          + ${schema}.dated_sum(a.handle, true, moment) - ${schema}.dated_sum(a.handle, false, moment)

@@ -32,7 +32,7 @@ export class DateFormat {
   private monthFirst: Example | undefined;
   private ambiguous: Example | undefined;
   /** Whether any row has a date. */
-  hasAny = false;
+  hasDates = false;
   /** Caches the last result, because consecutive rows often have the same date. */
   private lastRead: { readonly explicit: string; readonly time: number | string } | undefined;
   private lastLocal: { readonly explicit: string; readonly time: number } | undefined;
@@ -51,7 +51,7 @@ export class DateFormat {
 
   learn(explicit: string, line: number): void {
     const text = explicit.trim().replace(WEEKDAY, '');
-    this.hasAny ||= text !== '';
+    this.hasDates ||= text !== '';
     const [, first = '', separator, second = '', year = ''] = NUMERIC_DATE.exec(text) ?? [];
     if (separator === undefined) return;
     const mayBeginWithYear = year.length === 2 && Number(year) <= 31 && separator !== '.' && Number(second) <= 12;

@@ -30,11 +30,11 @@ export interface HeaderOptions {
 
 /** Maps the header to fields. Throws a UsageError if no row could be imported with this header. */
 export function headerOf(
-  given: readonly string[],
+  titles: readonly string[],
   options: HeaderOptions,
 ): { readonly kind: ImportKind; readonly header: HeaderMapping } {
   const { mapping = NO_MAPPING, statement } = options.table ?? {};
-  const kind = options.kind ?? kindOf(given, mapping);
+  const kind = options.kind ?? kindOf(titles, mapping);
   const fields = kind === 'accounts' ? ACCOUNT_COLUMNS : MAPPED_COLUMNS;
   const unknownField = [...mapping.map.keys(), ...mapping.set.keys()].find((field) => !fields.has(field));
   if (unknownField !== undefined) {
@@ -43,7 +43,7 @@ export function headerOf(
   const implicit = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
   const isStatement = statement && kind === 'transfers';
   const byName = isStatement ? new Map([...implicit].filter(([name]) => !PARTY_FIELDS.has(name))) : implicit;
-  const header = new HeaderMapping(given, byName, isStatement ? withDefaultColumns(mapping) : mapping);
+  const header = new HeaderMapping(titles, byName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };
 }

@@ -89,8 +89,8 @@ function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: strin
   if (header && !(header.looksLikeData && header.knownColumnCount === 1)) return header;
   const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));
   const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
-  const other = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
-  throw new UsageError(`import: no header found; line ${first + 1} is ${firstLinePreview}. ${advice}. ${other}`);
+  const columnsHint = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
+  throw new UsageError(`import: no header found; line ${first + 1} is ${firstLinePreview}. ${advice}. ${columnsHint}`);
 }
 
 interface Header extends TableLayout {

@@ -8,7 +8,7 @@ const BLOCK_BYTES = 256 * 1024;
 const UTF8 = 'utf-8';
 
 /** Magic numbers of unsupported file types, each with advice for the user. */
-const NOT_TEXT: readonly (readonly [string, string])[] = [
+const BINARY_SIGNATURES: readonly (readonly [string, string])[] = [
   ['d0cf11e0', 'is an old or a protected workbook: save it as .xlsx without a password'],
   ['25504446', 'is a PDF'],
   ['504b0304', 'is a zip archive or a workbook in gzip: unpack it'],
@@ -40,7 +40,7 @@ export async function detectEncoding(file: string, requested: string | undefined
   const isGzip = head[0] === 0x1f && head[1] === 0x8b;
   const firstBytes = isGzip ? await beginningOf(file, true) : head;
   const hex = firstBytes.subarray(0, 8).toString('hex');
-  const unsupported = NOT_TEXT.find(([magic]) => hex.startsWith(magic));
+  const unsupported = BINARY_SIGNATURES.find(([magic]) => hex.startsWith(magic));
   if (unsupported) throw new UsageError(`import: ${file} ${unsupported[1]}`);
   if (requested !== undefined) return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : labelOf(requested) };
   const marked = utf16In(firstBytes);

@@ -2,7 +2,7 @@
 import { calendarMicros } from '../../text/time-text';
 import { UsageError } from '../../errors/command-errors';
 
-const FIXED = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
+const FIXED_OFFSET = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 const MS_PER_HOUR = 3_600_000;
 
 /** Zone abbreviations. RFC 5322 defines the American ones, and the others are unambiguous worldwide. */
@@ -84,7 +84,7 @@ export class TimeZone {
   private last = { hour: Number.NaN, offset: '' };
 
   constructor(name: string) {
-    const [, sign, hours = '', minutes = '00'] = FIXED.exec(name.trim()) ?? [];
+    const [, sign, hours = '', minutes = '00'] = FIXED_OFFSET.exec(name.trim()) ?? [];
     if (sign !== undefined && Number(hours) <= 14 && Number(minutes) < 60) {
       this.fixed = `${sign}${hours.padStart(2, '0')}:${minutes}`;
       return;

@@ -11,7 +11,7 @@ export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 interface BalanceAnchor {
   readonly balance: Decimal;
   readonly net: Decimal;
-  between: Decimal;
+  sumSinceAnchor: Decimal;
 }
 
 /** Infers the row order from the running balances, or from the dates if there are none. */
@@ -38,15 +38,15 @@ export class RowOrder implements StatementObserver {
     this.date(texts.get('effective_time'));
     const anchor = this.anchors.get(account);
     if (balance === undefined) {
-      if (anchor && isCounted) anchor.between = anchor.between.plus(net);
+      if (anchor && isCounted) anchor.sumSinceAnchor = anchor.sumSinceAnchor.plus(net);
       return;
     }
     if (anchor) {
       const change = balance.minus(anchor.balance);
-      if (change.equals(anchor.between.plus(net))) this.balanceVotes++;
-      if (change.negated().equals(anchor.between.plus(anchor.net))) this.balanceVotes--;
+      if (change.equals(anchor.sumSinceAnchor.plus(net))) this.balanceVotes++;
+      if (change.negated().equals(anchor.sumSinceAnchor.plus(anchor.net))) this.balanceVotes--;
     }
-    this.anchors.set(account, { balance, net, between: ZERO });
+    this.anchors.set(account, { balance, net, sumSinceAnchor: ZERO });
   }
 
   summary({ kind }: SummaryRow): void {

@@ -124,7 +124,7 @@ export class StatementAudit implements StatementObserver {
       const checks = [...(isChecked ? [...balances.checks, ...shared] : []), ...(this.hasNet ? ['net amounts'] : [])];
       const opening = isChecked ? balances.opening : undefined;
       const closing = isChecked && !isPartial ? balances.closing : undefined;
-      return { account: first.own, moneyIn, moneyOut, opening, closing, checks, openingRow };
+      return { account: first.ownAccount, moneyIn, moneyOut, opening, closing, checks, openingRow };
     });
   }
 
@@ -147,14 +147,14 @@ export class StatementAudit implements StatementObserver {
   }
 
   private addImportedRow(audit: AccountAudit, entry: StatementEntry): void {
-    const { line, gross, fee, own, texts } = entry;
+    const { line, gross, fee, ownAccount, texts } = entry;
     for (const amount of fee.isZero() ? [gross] : [gross, fee.negated()]) {
       if (amount.isNegative()) audit.moneyOut = audit.moneyOut.minus(amount);
       else audit.moneyIn = audit.moneyIn.plus(amount);
     }
     audit.first ??= entry;
-    if (!this.firstRows.has(own)) this.firstRows.set(own, entry);
-    this.checkSameAccount(this.firstRows.get(own) ?? entry, entry);
+    if (!this.firstRows.has(ownAccount)) this.firstRows.set(ownAccount, entry);
+    this.checkSameAccount(this.firstRows.get(ownAccount) ?? entry, entry);
     const { sums } = this.totals;
     const label = labelOf(texts.get('metadata_text') ?? '');
     if (label?.isWholeCell && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
@@ -170,9 +170,9 @@ export class StatementAudit implements StatementObserver {
     ] as const) {
       const [before, now] = [first, entry].map(({ texts }) => texts.get(field)?.toUpperCase());
       if (before === undefined || now === undefined || before === now) continue;
-      const advice = `add --own-account '${entry.own}:{${column}}' or --only '${column}=${now}'`;
+      const advice = `add --own-account '${entry.ownAccount}:{${column}}' or --only '${column}=${now}'`;
       this.errors.add(entry.line, `the row belongs to ${now}, but line ${first.line} belongs to ${before}; ${advice}`);
-      this.firstRows.set(entry.own, entry);
+      this.firstRows.set(entry.ownAccount, entry);
     }
   }
 

@@ -30,7 +30,7 @@ export interface StatementEntry extends RowAmounts {
   readonly line: number;
   /** Account key. Rows with the same key share a running balance. */
   readonly account: string;
-  readonly own: string;
+  readonly ownAccount: string;
   readonly texts: FieldTexts;
   readonly balance: Decimal | undefined;
   /** Whether the balances and totals in the file include this row. */
@@ -103,7 +103,7 @@ export class StatementReader {
     const entries = header.entriesOf(cells).filter(([, text]) => text.trim() !== '');
     const texts = new Map(entries.map(([field, text]) => [field, text.trim()]));
     const row = { cells, texts, isFull: cells.length >= header.width };
-    const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasAny));
+    const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasDates));
     const isIncluded = header.accepts(cells);
     if (kind !== undefined) {
       if (isIncluded || texts.has('row_type')) this.summary(kind, row, record.line);
@@ -189,7 +189,7 @@ export class StatementReader {
       currency,
       line,
       account,
-      own: ownAccount,
+      ownAccount,
       texts,
       balance,
       isCounted,
@@ -224,11 +224,11 @@ export class StatementReader {
     values: Record<string, unknown>,
   ): ImportRow {
     const { header } = this;
-    const { texts, own, gross } = entry;
+    const { texts, ownAccount, gross } = entry;
     const line = header.lineIn(cells) ?? record.line;
     const ledger = this.ledgerFor(values, entry);
-    const payment = movement(gross, own, texts, 'counter_account');
-    const fee = movement(entry.fee.negated(), own, texts, 'fee_account');
+    const payment = movement(gross, ownAccount, texts, 'counter_account');
+    const fee = movement(entry.fee.negated(), ownAccount, texts, 'fee_account');
     if (values['metadata'] && texts.has('metadata_text'))
       values['metadata'] = truncateMetadata(values['metadata'] as Buffer);
     const transfer = Object.assign(
@@ -239,7 +239,7 @@ export class StatementReader {
     const hasBankId = values['id'] !== undefined;
     const { id, occurrence, hasContentId = false } = this.idOf(transfer, entry, cells, line);
     values['id'] = id;
-    const origin = { own, occurrence, hasContentId, hasBankId };
+    const origin = { ownAccount, occurrence, hasContentId, hasBankId };
     const transaction = texts.get('transaction') ?? '';
     if (!payment || !fee) return { record, line, transfer, transaction, origin };
     return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
@@ -258,13 +258,13 @@ export class StatementReader {
 
   private idOf(
     transfer: Partial<NamedTransfer>,
-    { texts, own, gross, balance }: StatementEntry,
+    { texts, ownAccount, gross, balance }: StatementEntry,
     cells: readonly string[],
     line: number,
   ): { readonly id: string; readonly occurrence?: number; readonly hasContentId?: boolean } {
     const { table, rules, namespace, earlier } = this.options;
     const date = texts.get('effective_time');
-    if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasAny) {
+    if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasDates) {
       throw new RowError("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
     }
     if (transfer.id !== undefined) return { id: transfer.id };
@@ -272,13 +272,18 @@ export class StatementReader {
       if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids');
       // Use line-based ids if there are no dates, because May's and June's rent would otherwise look identical. Also
       // use them for files with transactions, whose rows belong together.
-      if (!table.dates.hasAny || !this.header.has('effective_time') || this.header.has('transaction')) {
+      if (!table.dates.hasDates || !this.header.has('effective_time') || this.header.has('transaction')) {
         return { id: lineId(namespace, line) };
       }
     }
     if (date !== undefined) this.lastLocalTime = table.dates.localTime(date);
     const text = texts.get('reference') ?? texts.get('metadata_text') ?? '';
-    const content = { account: own.normalize('NFC'), localTime: this.lastLocalTime, amount: gross.toFixed(), text };
+    const content = {
+      account: ownAccount.normalize('NFC'),
+      localTime: this.lastLocalTime,
+      amount: gross.toFixed(),
+      text,
+    };
     const derived = this.ids.next(content, this.header.occurrenceIn(cells));
     const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
     return { id: id ?? derived.id, occurrence: derived.occurrence, hasContentId: id === undefined };
@@ -297,11 +302,13 @@ type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 
  * Returns the accounts and the amount of a transfer, or undefined if the amount is zero.
  * @param amount the amount that the statement's own account receives
  */
-function movement(amount: Decimal, own: string, texts: FieldTexts, field: string): Movement | undefined {
+function movement(amount: Decimal, ownAccount: string, texts: FieldTexts, field: string): Movement | undefined {
   if (amount.isZero()) return undefined;
-  const other = texts.get(field);
-  if (other === undefined) throw new RowError(`${field} is missing`);
-  const [debitAccount, creditAccount] = amount.isNegative() ? [own, other] : [other, own];
+  const counterAccount = texts.get(field);
+  if (counterAccount === undefined) throw new RowError(`${field} is missing`);
+  const [debitAccount, creditAccount] = amount.isNegative()
+    ? [ownAccount, counterAccount]
+    : [counterAccount, ownAccount];
   return { debitAccount, creditAccount, amount: amount.abs().toFixed() };
 }
 

@@ -24,7 +24,7 @@ const CLOSING = `(?:closing|ending|end|final|new|daily|end of day) balance|(?:ba
   endsaldo|endbestand|schlusssaldo|tagessaldo|neuer (?:saldo|kontostand)|
   solde (?:final|de cloture|(?:en |de )?fin(?: de periode)?)|nouveau solde|
   saldo (?:finale?|contabile finale|do dia|koncowe)|eindsaldo|nieuw saldo|utgaende saldo`;
-const OTHER = 'available balance|solde disponible|saldo disponi[bv][a-z]+|number of|anzahl';
+const UNCHECKED_LABELS = 'available balance|solde disponible|saldo disponi[bv][a-z]+|number of|anzahl';
 const BALANCE = 'balance|saldo|solde|kontostand';
 const TOTAL = `(?:grand |sub-? ?|sous-|net )?totals?|sum|(?:gesamt|zwischen|end)?summen?|gesamt(?:betrag|ergebnis)?|
   insgesamt|totaux|total general|totale?s?|totali|(?:sub|eind)?totaal|somme|suma|summa|soma|razem|итого|合计|合計`;
@@ -33,7 +33,7 @@ const LABELS = (
   [
     ['opening', OPENING],
     ['closing', CLOSING],
-    ['other', OTHER],
+    ['other', UNCHECKED_LABELS],
     ['balance', BALANCE],
     ['total', TOTAL],
   ] as const
@@ -64,7 +64,7 @@ export function labelOf(cell: string): SummaryLabel | undefined {
 
 function kindOfTotal(rest: string): SummaryKind {
   if (OTHER_TOTAL_WORDS.test(rest)) return 'other';
-  const isIn = MONEY_IN_WORDS.test(rest);
-  if (isIn === MONEY_OUT_WORDS.test(rest)) return 'total';
-  return isIn ? 'total-in' : 'total-out';
+  const isMoneyIn = MONEY_IN_WORDS.test(rest);
+  if (isMoneyIn === MONEY_OUT_WORDS.test(rest)) return 'total';
+  return isMoneyIn ? 'total-in' : 'total-out';
 }

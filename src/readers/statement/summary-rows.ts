@@ -42,8 +42,8 @@ export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: bool
   const [label] = labels;
   if (hasDates && !looksLikeDate(texts.get('effective_time') ?? '')) {
     // "Total Energies" with an unreadable date is still a payment.
-    const isInDate = labelOf(texts.get('effective_time') ?? '') !== undefined;
-    const isPayment = !isInDate && label?.isWholeCell === false && (hasId || texts.has('effective_time'));
+    const hasLabelInDateColumn = labelOf(texts.get('effective_time') ?? '') !== undefined;
+    const isPayment = !hasLabelInDateColumn && label?.isWholeCell === false && (hasId || texts.has('effective_time'));
     if (label && !isPayment) return label.kind;
     if (money.length === 0 || (!isFull && !money.some((text) => /\d/.test(text)))) return 'other';
     const hasOnlyNumbers = !texts.has('effective_time') && cells.every((cell) => !/\p{L}{4}/u.test(cell));

@@ -20,29 +20,36 @@ export type CallPermission =
 export const NOTHING: CallPermission = { needs: 'nothing' };
 export const CREDENTIALS: CallPermission = { needs: 'credentials' };
 export const everything = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
-export const on = (objects: string, ...actions: Action[]): CallPermission => ({ needs: 'objects', actions, objects });
+export const onObjects = (objects: string, ...actions: Action[]): CallPermission => ({
+  needs: 'objects',
+  actions,
+  objects,
+});
 
-export const NEW_LEDGERS = on('each ledger', 'open');
-export const ACCOUNTS_TO_OPEN = on('each account', 'open');
-export const BOTH_ACCOUNTS = on('the debited and the credited account of each transfer', 'transfer');
-export const READ_ACCOUNTS = on('each account', 'read');
-export const READ_EITHER_ACCOUNT = on('one of the two accounts', 'read');
-export const READ_LIST = on('lists only what the caller may read', 'read');
-export const RECONCILE = on('the account; `apply` also needs `transfer` on the accounts that it changes', 'read');
-export const CHANGE_STREAM = on('the stream', 'admin');
-export const LIST_STREAMS = on(
+export const NEW_LEDGERS = onObjects('each ledger', 'open');
+export const ACCOUNTS_TO_OPEN = onObjects('each account', 'open');
+export const BOTH_ACCOUNTS = onObjects('the debited and the credited account of each transfer', 'transfer');
+export const READ_ACCOUNTS = onObjects('each account', 'read');
+export const READ_EITHER_ACCOUNT = onObjects('one of the two accounts', 'read');
+export const READ_LIST = onObjects('lists only what the caller may read', 'read');
+export const RECONCILE = onObjects(
+  'the account; `apply` also needs `transfer` on the accounts that it changes',
+  'read',
+);
+export const CHANGE_STREAM = onObjects('the stream', 'admin');
+export const LIST_STREAMS = onObjects(
   'lists only the streams that the caller has a permission for',
   'consume',
   'produce',
   'admin',
 );
-const DRY_RUN = on('the same as for the real write, and `read` on each account', 'transfer', 'open');
+const DRY_RUN = onObjects('the same as for the real write, and `read` on each account', 'transfer', 'open');
 
 export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
-  'log.v1.Log/Produce': on('the stream', 'produce'),
-  'log.v1.Log/ProduceStream': on('the stream of each record', 'produce'),
-  'log.v1.Log/Consume': on('the stream', 'consume'),
-  'log.v1.Log/ConsumeStream': on('the stream', 'consume'),
+  'log.v1.Log/Produce': onObjects('the stream', 'produce'),
+  'log.v1.Log/ProduceStream': onObjects('the stream of each record', 'produce'),
+  'log.v1.Log/Consume': onObjects('the stream', 'consume'),
+  'log.v1.Log/ConsumeStream': onObjects('the stream', 'consume'),
   'log.v1.Log/GetServers': CREDENTIALS,
   'log.v1.Log/CreateStream': CHANGE_STREAM,
   'log.v1.Log/ListStreams': LIST_STREAMS,
@@ -50,7 +57,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/DeleteStream': CHANGE_STREAM,
   'log.v1.Log/ResetConsumer': CHANGE_STREAM,
   'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
-  'log.v1.Log/JoinConsumer': on('the stream', 'consume'),
+  'log.v1.Log/JoinConsumer': onObjects('the stream', 'consume'),
 
   // Webhooks need `admin`, because a webhook sends any records it is configured for without further checks.
   'log.v1.Log/CreateWebhook': everything('admin'),
@@ -71,7 +78,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/ReverseTransaction': BOTH_ACCOUNTS,
   'ledger.v1.Ledger/LabelTransfer': BOTH_ACCOUNTS,
   'ledger.v1.Ledger/GetTransaction': READ_EITHER_ACCOUNT,
-  'ledger.v1.Ledger/BatchCalls': on(
+  'ledger.v1.Ledger/BatchCalls': onObjects(
     'each call needs the permissions of its method',
     'transfer',
     'read',

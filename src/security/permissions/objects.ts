@@ -44,6 +44,6 @@ export function objectInAnyLedger(
   ledgers: readonly { readonly code: string }[],
   name: string,
 ): string {
-  const [only] = ledgers;
-  return accountObject(operation, only && ledgers.length === 1 ? only.code : EVERYTHING, name);
+  const [firstLedger] = ledgers;
+  return accountObject(operation, firstLedger && ledgers.length === 1 ? firstLedger.code : EVERYTHING, name);
 }

@@ -169,7 +169,7 @@ export class Policy {
   }
 
   /** Whether a permission on `*` implies the permission on every object. It does not if the model has deny rules. */
-  get starIsEverything(): boolean {
+  get wildcardCoversAll(): boolean {
     return this.onlyAllows;
   }
 
@@ -254,7 +254,7 @@ export class SubjectPolicy {
       const hasNoPermission = lines.length === 0 && policy.isSimpleAllowList;
       const all =
         !hasNoPermission &&
-        policy.starIsEverything &&
+        policy.wildcardCoversAll &&
         names.some((name) => policy.allows(name, EVERYTHING, action, lines));
       actionRules = { lines, all };
       this.rulesByAction.set(action, actionRules);
@@ -312,10 +312,10 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
   }
 }
 
-function checkPermissionLine([, object = '', action = '']: readonly string[], where: string): void {
+function checkPermissionLine([, object = '', action = '']: readonly string[], location: string): void {
   const objects = (OBJECTS as Partial<Record<string, RegExp>>)[action];
   if (!objects) {
-    throw new PolicyError(`${where}, has the unknown action "${action}"; there are ${ACTIONS.join(', ')}.`);
+    throw new PolicyError(`${location}, has the unknown action "${action}"; there are ${ACTIONS.join(', ')}.`);
   }
   if (objects.test(object)) return;
   const examples: Partial<Record<string, string>> = {
@@ -327,7 +327,7 @@ function checkPermissionLine([, object = '', action = '']: readonly string[], wh
     admin: '* or stream/orders',
   };
   throw new PolicyError(
-    `${where}, has an object that is not valid for "${action}"; write ${examples[action] ?? '*'}, with a * only at the end.`,
+    `${location}, has an object that is not valid for "${action}"; write ${examples[action] ?? '*'}, with a * only at the end.`,
   );
 }
 

@@ -33,12 +33,12 @@ export class ReservedNames {
 
   /**
    * Whether the caller may open an account with this name by paying into it.
-   * @param own the caller's lines with the action `transfer`
+   * @param callerLines the caller's lines with the action `transfer`
    * @param mayDebit whether the caller may debit the new account
    */
-  mayOpen(ledger: string, name: string, own: readonly (readonly string[])[], mayDebit: boolean): boolean {
+  mayOpen(ledger: string, name: string, callerLines: readonly (readonly string[])[], mayDebit: boolean): boolean {
     // Only a line that matches the name more specifically than the caller's own lines reserves it for another tenant.
-    const lengths = own
+    const lengths = callerLines
       .map(nameLine)
       .map((line) => (line?.ledger === ledger && matches(line, name) ? line.start.length : 0));
     const claims: NameLine[] = [];

@@ -63,7 +63,7 @@ export function authorizeWrites(access: Access, writes: Writes, state: LedgerSta
  */
 export function authorizeRows(access: Access, rows: Buffer, state: LedgerState): Promise<void> {
   return authorizeWithCatchUp(access, state, (authorizer) => {
-    state.prefetch((reader) => authorizer.forUndecided(rows, (_, handle) => reader.accountByHandle(handle)));
+    state.prefetch((reader) => authorizer.forEachUndecidedAccount(rows, (_, handle) => reader.accountByHandle(handle)));
     authorizer.rows(rows);
   });
 }
@@ -166,24 +166,24 @@ class WriteAuthorizer {
     for (const { operation, account } of lookedUp) this.account(operation, account, '');
     const { grants, options } = this;
     const mayTransferAll = grants.allowsAll('transfer') && (!options.requiresRead || grants.allowsAll('read'));
-    const refers = !mayTransferAll && commands.some((command) => command.kind === 'refer');
+    const hasReferringCommand = !mayTransferAll && commands.some((command) => command.kind === 'refer');
     return commands.map((command) => {
       if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
       if (command.conditions) this.conditions(command.conditions);
       if (mayTransferAll) return command;
       if (command.kind === 'refer') return this.refer(command);
       this.authorizeTransfer(command);
-      if (refers) this.remember(command, command);
+      if (hasReferringCommand) this.remember(command, command);
       return command;
     });
   }
 
   rows(rows: Buffer): void {
-    this.forUndecided(rows, (operation, handle) => this.account(operation, { handle }, ''));
+    this.forEachUndecidedAccount(rows, (operation, handle) => this.account(operation, { handle }, ''));
   }
 
   /** Visits the accounts of the rows for which the caller is not yet known to have permission. */
-  forUndecided(rows: Buffer, visit: (operation: 'debit' | 'credit', handle: number) => unknown): void {
+  forEachUndecidedAccount(rows: Buffer, visit: (operation: 'debit' | 'credit', handle: number) => unknown): void {
     const { grants } = this;
     if (grants.allowsAll('transfer')) return;
     const words = wordsOf(rows, rows.length);
@@ -364,10 +364,10 @@ class WriteAuthorizer {
       return access.refusal(action, accountObject(operation, account.ledger.code, account.name));
     }
     const accountResource = accountObject(operation, ledger, ref.name);
-    const isNamedRefused = ledger !== '' && !grants.allows(action, accountResource);
+    const isRefusedInNamedLedger = ledger !== '' && !grants.allows(action, accountResource);
     return access.refusal(
       action,
-      isNamedRefused ? accountResource : objectInAnyLedger(operation, reader.ledgers(), ref.name),
+      isRefusedInNamedLedger ? accountResource : objectInAnyLedger(operation, reader.ledgers(), ref.name),
     );
   }
 

@@ -61,7 +61,7 @@ class SimulatedVoters {
     void proposeBootstrap({
       self: serverOf(node),
       vote: this.votes[node]!,
-      others: others.map((other) => this.voter(other)),
+      otherVoters: others.map((other) => this.voter(other)),
       quorum: this.quorum,
       afterRound: round,
       newPlan: (members) => {

@@ -160,8 +160,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/posting.ts',
-        original: `const SMALL_HIGH = 1 << 20;`,
-        replacement: `const SMALL_HIGH = 1 << 21;`,
+        original: `const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;`,
+        replacement: `const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 21;`,
       },
     ],
   },

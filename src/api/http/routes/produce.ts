@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
 import { groupBy } from '../../../platform/values';
-import { on } from '../../../security/permissions/call-permissions';
+import { onObjects } from '../../../security/permissions/call-permissions';
 import { streamObject } from '../../../security/permissions/objects';
 import { appendRecords, checkProduced } from '../../../service/streams/append-records';
 import { invalid } from '../../../service/errors';
@@ -46,7 +46,7 @@ const RecordPlace = namedSchema(
 const Produced = namedSchema('Produced', z.object({ records: z.array(RecordPlace) }));
 
 const PRODUCE = {
-  permission: on('the stream', 'produce'),
+  permission: onObjects('the stream', 'produce'),
   body: requestBody(
     'ProduceRequest',
     { records: field.listOf(NewRecord) },

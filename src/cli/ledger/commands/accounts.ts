@@ -204,11 +204,11 @@ function accountRows(account: AccountView): [string, Cell][] {
 
 /**
  * Returns the table rows that show a balance.
- * @param when which balance this is. Past balances have no change count, and balances by effective time also have no
+ * @param basis which balance this is. Past balances have no change count, and balances by effective time also have no
  * pending or available amounts.
  */
-export function balanceRows(balance: BalanceView, when: 'now' | 'posting' | 'effective' = 'now'): [string, Cell][] {
-  const showsAvailable = when !== 'effective';
+export function balanceRows(balance: BalanceView, basis: 'now' | 'posting' | 'effective' = 'now'): [string, Cell][] {
+  const showsAvailable = basis !== 'effective';
   return [
     ['posted', balance.posted],
     ['available', showsAvailable ? (balance.available ?? 'no limit') : undefined],
@@ -216,6 +216,6 @@ export function balanceRows(balance: BalanceView, when: 'now' | 'posting' | 'eff
     ['credits posted', balance.creditsPosted],
     ['debits pending', balance.debitsPending || undefined],
     ['credits pending', balance.creditsPending || undefined],
-    ['changes', when === 'now' ? balance.version : undefined],
+    ['changes', basis === 'now' ? balance.version : undefined],
   ];
 }

@@ -91,7 +91,7 @@ async function list(session: Session, { fullUrls }: ShowFlags): Promise<void> {
 
 async function describe(session: Session, name: string, { fullUrls }: ShowFlags): Promise<void> {
   const webhooks = await session.withClient((client) => client.webhooks({ fullUrls }));
-  const webhook = webhooks.find((one) => one.name === name);
+  const webhook = webhooks.find((candidate) => candidate.name === name);
   if (!webhook) throw new Refused('webhook_not_found', `There is no webhook "${name}".`);
   const { url, state, reason, since, nextOffsets, lag, createdAt, createdBy } = webhook;
   session.output.record(webhook, [

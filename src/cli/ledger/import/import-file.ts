@@ -76,10 +76,14 @@ async function importFile(
 }
 
 /** Warns that other sheets are not imported and that hidden rows are, since users could expect otherwise. */
-function describeSheet({ terminal }: Session, { name, others, hiddenRows }: WrittenSheet, isChosen: boolean): void {
+function describeSheet(
+  { terminal }: Session,
+  { name, otherSheets, hiddenRows }: WrittenSheet,
+  isChosen: boolean,
+): void {
   const sheet = JSON.stringify(name);
-  if (others.length > 0 && !isChosen) {
-    const rest = others.map((other) => JSON.stringify(other)).join(', ');
+  if (otherSheets.length > 0 && !isChosen) {
+    const rest = otherSheets.map((other) => JSON.stringify(other)).join(', ');
     terminal.stderr.write(`ledger: reads the sheet ${sheet}; --sheet reads another: ${rest}\n`);
   }
   const { count, first } = hiddenRows;

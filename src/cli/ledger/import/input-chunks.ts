@@ -11,14 +11,14 @@ const MAX_ROWS = 8190;
 const MAX_BYTES = 512 * 1024;
 
 /** A single row, or the rows of one transaction. */
-export interface Unit {
+export interface RowUnit {
   readonly transaction: string;
   readonly rows: readonly ImportRow[];
 }
 
 /** A consecutive part of the input that consists of complete units, in order. */
 export interface Chunk {
-  readonly units: readonly Unit[];
+  readonly units: readonly RowUnit[];
   /** Position in the input just after this chunk. */
   readonly place: InputPosition;
   /** Whether this chunk is the entire input. */
@@ -36,7 +36,7 @@ export interface InputPosition {
 /** Groups rows into chunks without splitting a transaction. Holds at most one chunk and one transaction in memory. */
 export class ChunkBuilder {
   private readonly hash = createHash('sha256');
-  private units: Unit[] = [];
+  private units: RowUnit[] = [];
   private rows = 0;
   private rowBytes = 0;
   /** The unit that the next row may join. Its transaction is undefined while it has only unreadable rows. */

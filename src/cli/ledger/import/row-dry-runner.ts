@@ -9,7 +9,7 @@ import {
   whyUnsendable,
 } from '../../../client';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
-import { type Unit } from './input-chunks';
+import { type RowUnit } from './input-chunks';
 import { transfersOf, type ImportRow } from '../../../readers/import-row';
 import { linkedFailed, malformed, resultsByRow, rowBytes, type RowResult, type RowSink } from './row-sender';
 
@@ -19,7 +19,7 @@ const MAX_BYTES = 640 * 1024;
 
 /** The units sent in one dry-run request. */
 interface Part {
-  readonly units: Unit[];
+  readonly units: RowUnit[];
   items: number;
   bytes: number;
   /**
@@ -39,7 +39,7 @@ export class RowDryRunner implements RowSink {
 
   constructor(private readonly client: LedgerClient) {}
 
-  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
+  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const checked = units.map((unit) => ({ unit, refused: localRefusals(unit) }));
     const parts = partsOf(checked.filter(({ refused }) => refused === undefined).map(({ unit }) => unit));
     const results: RowResult[] = [];
@@ -96,7 +96,7 @@ export class RowDryRunner implements RowSink {
  * Returns the results for a unit that an import would not send: invalid rows, and the other rows of their transaction.
  * Returns undefined if the unit can be sent.
  */
-function localRefusals({ transaction, rows }: Unit): RowResult[] | undefined {
+function localRefusals({ transaction, rows }: RowUnit): RowResult[] | undefined {
   if (rows.some(({ parseError }) => parseError !== undefined)) {
     return rows.map((row) => (row.parseError === undefined ? linkedFailed(row) : malformed(row)));
   }
@@ -106,7 +106,7 @@ function localRefusals({ transaction, rows }: Unit): RowResult[] | undefined {
   return rows.map((row, i) => ({ row, result: 'malformed_row', message: reasons[i] ?? '', replayed: false }));
 }
 
-function partsOf(units: readonly Unit[]): Part[] {
+function partsOf(units: readonly RowUnit[]): Part[] {
   const parts: Part[] = [];
   let part: Part | undefined;
   for (const unit of units) {

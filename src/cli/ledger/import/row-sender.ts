@@ -7,7 +7,7 @@ import {
   type RowsOutcome,
 } from '../../../client';
 import { resultInfo } from '../../../ledger/commands/result-codes';
-import { type Unit } from './input-chunks';
+import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { PartitionOrder } from './partition-order';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../readers/import-row';
@@ -29,7 +29,7 @@ const ROW_OVERHEAD_BYTES = 80;
 /** Receives the rows of an import, and either applies them or dry-runs them. */
 export interface RowSink {
   /** Returns the results in row order. `isWholeInput` is true if these are all the rows of the import. */
-  submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]>;
+  submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]>;
 }
 
 /** Sends rows in order: a call is not sent until the previous one has a response. */
@@ -43,17 +43,17 @@ export class RowSender implements RowSink {
   }
 
   /** Returns the results in row order. Rejects with a LedgerError if the outcome of the rows is unknown. */
-  async submit(units: readonly Unit[]): Promise<RowResult[]> {
+  async submit(units: readonly RowUnit[]): Promise<RowResult[]> {
     const results: RowResult[] = [];
-    let single: ImportRow[] = [];
+    let singleRows: ImportRow[] = [];
     const flush = async (): Promise<void> => {
-      for (const part of partsOf(single)) {
+      for (const part of partsOf(singleRows)) {
         for await (const call of this.order.callsOf(part)) results.push(...(await this.sendSingle(call)));
       }
-      single = [];
+      singleRows = [];
     };
     for (const unit of units) {
-      if (unit.transaction === '') single.push(...unit.rows);
+      if (unit.transaction === '') singleRows.push(...unit.rows);
       else {
         await flush();
         results.push(...(await this.sendTransaction(unit)));
@@ -102,7 +102,7 @@ export class RowSender implements RowSink {
     });
   }
 
-  private async sendTransaction({ transaction, rows }: Unit): Promise<RowResult[]> {
+  private async sendTransaction({ transaction, rows }: RowUnit): Promise<RowResult[]> {
     if (rows.some(({ parseError }) => parseError !== undefined)) {
       return rows.map((row) => (row.parseError === undefined ? linkedFailed(row) : malformed(row)));
     }

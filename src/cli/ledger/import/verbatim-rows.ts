@@ -5,7 +5,7 @@
  */
 import { type LedgerClient } from '../../../client';
 import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';
-import { type Unit } from './input-chunks';
+import { type RowUnit } from './input-chunks';
 import { knownIds, lookUp } from './known-ids';
 import { type RowResult, type RowSink } from './row-sender';
 
@@ -15,7 +15,7 @@ export class VerbatimRows implements RowSink {
     private readonly next: RowSink,
   ) {}
 
-  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
+  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
     if (rows.length === 0) return this.next.submit(units, isWholeInput);
     const probes = rows.flatMap(({ transfer, verbatim }) =>
@@ -30,7 +30,7 @@ export class VerbatimRows implements RowSink {
   }
 
   /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
-  private async withKnownTransactions(units: readonly Unit[]): Promise<Unit[]> {
+  private async withKnownTransactions(units: readonly RowUnit[]): Promise<RowUnit[]> {
     const candidates = units.filter(
       ({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined,
     );

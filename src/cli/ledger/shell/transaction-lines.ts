@@ -16,8 +16,8 @@ export async function transferOfLine(words: readonly string[]): Promise<Transfer
   const [first = '', ...others] = words;
   const isCommand = COMMANDS.includes(first.toLowerCase());
   if (!isCommand && words.length < 3) throw new UsageError(EXPECTED);
-  const [name, given] = isCommand ? [first.toLowerCase(), others] : ['transfer', words];
-  const transfer = await parse([name, ...(name === 'transfer' ? withLedgerOption(given) : given)]);
+  const [name, args] = isCommand ? [first.toLowerCase(), others] : ['transfer', words];
+  const transfer = await parse([name, ...(name === 'transfer' ? withLedgerOption(args) : args)]);
   if (transfer.amount !== undefined && 'error' in normaliseAmount(transfer.amount)) {
     throw new UsageError(`${JSON.stringify(transfer.amount)} is not an amount such as 0.50; ${EXPECTED}`);
   }

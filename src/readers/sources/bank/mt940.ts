@@ -8,7 +8,7 @@ const TAG = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
  * Matches the tags that may be false positives. If a description wraps in the middle of a time such as 13:20:11, the
  * next line starts with something that looks like a tag.
  */
-const LIKE_A_TIME = /^(?:13|2[0158])$/;
+const TIME_LIKE_TAG = /^(?:13|2[0158])$/;
 /** Matches a balance: credit/debit mark, date, currency and amount. */
 const BALANCE = /^([CD])\d{6}([A-Z]{3})?(\d+(?:,\d*)?)$/;
 /**
@@ -49,7 +49,7 @@ class Mt940Reader {
     const text = rawText.replace(/^[\p{Cc}\ufeff]+|\p{Cc}+$/gu, '').replace(/^.*\{4:(?=:|$)/, '');
     const [prefix = '', tag] = TAG.exec(text) ?? [];
     const { field } = this;
-    if (tag === undefined || (this.opening && field?.tag === '86' && LIKE_A_TIME.test(tag))) {
+    if (tag === undefined || (this.opening && field?.tag === '86' && TIME_LIKE_TAG.test(tag))) {
       if (field && field.text.length < MAX_TEXT_LENGTH) field.text += `\n${text}`;
       return;
     }

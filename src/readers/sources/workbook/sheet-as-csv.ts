@@ -11,7 +11,7 @@ import { visitXml } from './xml';
 export interface WrittenSheet {
   readonly name: string;
   /** Names of the other visible sheets in the workbook. */
-  readonly others: readonly string[];
+  readonly otherSheets: readonly string[];
   readonly hiddenRows: { readonly count: number; readonly first: number };
 }
 
@@ -34,8 +34,8 @@ export async function writeSheetAsCsv(
     const sheet = sheetNamed(parts.sheets, sheetName);
     const rows = new SheetRows(parts);
     await pipeline(linesOf(archive, sheet, rows, maxBytes), createWriteStream(csv), { signal });
-    const others = parts.sheets.filter((other) => other !== sheet && !other.isHidden).map(({ name }) => name);
-    return { name: sheet.name, others, hiddenRows: rows.hidden };
+    const otherSheets = parts.sheets.filter((other) => other !== sheet && !other.isHidden).map(({ name }) => name);
+    return { name: sheet.name, otherSheets, hiddenRows: rows.hidden };
   } catch (error) {
     if (error instanceof UsageError || signal.aborted) throw error;
     throw new UsageError(`import: ${workbook} can't be read as a workbook: ${(error as Error).message}`);

@@ -2,7 +2,7 @@
 import { type LedgerClient, LedgerError, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { transfersOf, type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
-import { type Unit } from '../input-chunks';
+import { type RowUnit } from '../input-chunks';
 import { knownIds, lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
 import { Exact } from '../../../../readers/statement/exact';
@@ -21,20 +21,20 @@ export class ImportedRows implements RowSink {
     private readonly next: RowSink,
   ) {}
 
-  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
-    const single = units.flatMap(({ rows }) => (rows.length === 1 ? rows : [])).filter(({ transfer }) => transfer);
-    const states = await this.states(single);
+  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const singleRows = units.flatMap(({ rows }) => (rows.length === 1 ? rows : [])).filter(({ transfer }) => transfer);
+    const states = await this.states(singleRows);
     const scoped = new Map(
-      single.filter((row) => states.get(row) === 'foreign').map((row) => [row, withScopedId(row)]),
+      singleRows.filter((row) => states.get(row) === 'foreign').map((row) => [row, withScopedId(row)]),
     );
     const scopedStates = await this.states([...scoped.values()]);
     const planned = units.map((unit) => {
       const [row] = unit.rows as [ImportRow];
-      const other = scoped.get(row);
-      if (!other) return { unit, isPaid: states.get(row) === 'paid' };
+      const scopedRow = scoped.get(row);
+      if (!scopedRow) return { unit, isPaid: states.get(row) === 'paid' };
       return {
-        unit: { transaction: other.transaction ?? '', rows: [other] },
-        isPaid: scopedStates.get(other) === 'paid',
+        unit: { transaction: scopedRow.transaction ?? '', rows: [scopedRow] },
+        isPaid: scopedStates.get(scopedRow) === 'paid',
       };
     });
     const pendingUnits = planned.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
@@ -58,7 +58,7 @@ export class ImportedRows implements RowSink {
       if (transfersOf(row).every(isPaid)) return 'paid';
       const { transfer, origin } = row;
       if (!transfer || !origin?.hasBankId || !views.has(transfer.id)) return 'new';
-      return isForeign(views.get(transfer.id), transfer, origin.own) ? 'foreign' : 'new';
+      return isForeign(views.get(transfer.id), transfer, origin.ownAccount) ? 'foreign' : 'new';
     };
     return new Map(rows.map((row) => [row, stateOf(row)]));
   }
@@ -103,7 +103,7 @@ function isForeign(view: TransferView | undefined, transfer: NamedTransfer, ownA
 function withScopedId(row: ImportRow): ImportRow {
   const { transfer, fee, origin, transaction } = row;
   if (!transfer || !origin) return row;
-  const payment = { ...transfer, id: scopedId(origin.own.normalize('NFC'), transfer.id) };
+  const payment = { ...transfer, id: scopedId(origin.ownAccount.normalize('NFC'), transfer.id) };
   const moved = { ...row, transfer: payment, transaction: transaction === transfer.id ? payment.id : transaction };
   return fee ? { ...moved, fee: feeOf(payment, fee) } : moved;
 }

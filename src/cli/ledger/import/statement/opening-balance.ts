@@ -2,7 +2,7 @@
 import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
 import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
-import { type Unit } from '../input-chunks';
+import { type RowUnit } from '../input-chunks';
 import { type RowResult, type RowSink } from '../row-sender';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
@@ -38,11 +38,11 @@ export async function openingRows(
       );
     }
     const { ledger, effectiveTime } = firstTransferOf(account) ?? {};
-    const other = source.replace(/\{currency\}/gi, ledger ?? '');
+    const counterAccount = source.replace(/\{currency\}/gi, ledger ?? '');
     const transfer = {
       id: openingId(account.normalize('NFC')),
-      debitAccount: opening.isNegative() ? account : other,
-      creditAccount: opening.isNegative() ? other : account,
+      debitAccount: opening.isNegative() ? account : counterAccount,
+      creditAccount: opening.isNegative() ? counterAccount : account,
       amount: opening.abs().toFixed(),
       metadata: Buffer.from('Opening balance'),
       ...(ledger === undefined ? {} : { ledger }),
@@ -66,7 +66,7 @@ export class WithOpeningRows implements RowSink {
     private readonly next: RowSink,
   ) {}
 
-  submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
+  submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const first = this.openings.map((row) => ({ transaction: '', rows: [row] }));
     this.openings = [];
     return this.next.submit([...first, ...units], isWholeInput);

@@ -79,12 +79,12 @@ export class CheckedStatement implements CheckedFile {
   private async dryRunAllRows(client: LedgerClient): Promise<void> {
     const { options, session } = this.context;
     const dryRunner = new RowDryRunner(client);
-    const sinkToUse = this.wrapSink(client, dryRunner);
+    const wrappedSink = this.wrapSink(client, dryRunner);
     const refusals = new ValidationErrors();
     try {
       for await (const { units, isWholeInput } of chunksOf(this.passes.file.open().stream, this.passes.reader)) {
         if (session.terminal.signal.aborted) throw interruptedError();
-        for (const { row, result, message } of await sinkToUse.submit(units, isWholeInput)) {
+        for (const { row, result, message } of await wrappedSink.submit(units, isWholeInput)) {
           if (result !== 'ok' && !options.rowByRow)
             refusals.add(row.record.line, `${result}: ${message}${this.adviceFor(result)}`);
         }
