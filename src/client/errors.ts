@@ -233,8 +233,10 @@ export function transferListError(results: readonly PromiseSettledResult<Transfe
     return new LedgerError(code, reason, message, options);
   }
   const message =
-    `Of ${outcomes.length} transfers ${successCount} were answered, ${unknownOutcomes.length} may have been done, and ` +
-    `${failures.length - unknownOutcomes.length} were not done; \`outcomes\` has each of them. Send the list again with the same ` +
+    `Of ${outcomes.length} transfers ${successCount} were answered, ` +
+    `${unknownOutcomes.length} may have been done, and ` +
+    `${failures.length - unknownOutcomes.length} were not done; ` +
+    `\`outcomes\` has each of them. Send the list again with the same ` +
     `ids: nothing is done twice. The first without an answer: ${first.message}`;
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
 }

@@ -5,7 +5,7 @@ import { type TransferInput, type TransferOutcome } from '../types';
 import { BatchPipe, type BatchPipeOptions } from './batch-pipe';
 import { TransferBatcher, type TransferBatcherOptions } from './transfer-batcher';
 
-type TransferLanesOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement'> &
+type PartitionBatchersOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement'> &
   Pick<BatchPipeOptions, 'random' | 'maxInFlight'> & { readonly directory: Directory };
 
 interface PartitionBatcher {
@@ -23,7 +23,7 @@ export class PartitionBatchers {
   private readonly byPartition = new Map<number, PartitionBatcher>();
   private isClosing = false;
 
-  constructor(private readonly options: TransferLanesOptions) {
+  constructor(private readonly options: PartitionBatchersOptions) {
     this.main = this.open(0);
   }
 

@@ -275,7 +275,8 @@ function entriesLost(log: SegmentedLog, lost: LogPosition, folder: string): Star
 
 function voteUnknown(dataDir: string, reason: string): StartupError {
   return new StartupError(
-    `${dataDir}: this node no longer knows how it voted (${reason}), and a second vote in the same term could split the cluster. ` +
+    `${dataDir}: this node no longer knows how it voted (${reason}), ` +
+      `and a second vote in the same term could split the cluster. ` +
       'Remove the data directory and start the node with --start-join-addrs: it joins again under its name and gets everything from its peers',
     1,
   );

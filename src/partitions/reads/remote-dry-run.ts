@@ -21,7 +21,8 @@ export function checkRemoteDryRun(commands: readonly Command[], reader: Partitio
   const crossTransferCount = unitsOf(commands).filter((unit) => unit.commands.some(mayCross)).length;
   if (crossTransferCount <= MAX_REMOTE_CROSS_TRANSFERS) return;
   const message =
-    `The dry run has ${crossTransferCount} transfers or transactions that may cross partitions. A node that lacks partitions ` +
+    `The dry run has ${crossTransferCount} transfers or transactions that may cross partitions. ` +
+    `A node that lacks partitions ` +
     `takes at most ${MAX_REMOTE_CROSS_TRANSFERS} in one call. Use DryRunStream, or fewer transfers.`;
   throw new NodeError('DRY_RUN_TOO_WIDE', message);
 }
