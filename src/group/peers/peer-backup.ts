@@ -127,8 +127,8 @@ async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, 
 }
 
 function backupInterrupted(reason: string, cause?: unknown): NodeError {
-  const message =
-    `A part of the backup could not be fetched from the nodes that store it: ${reason}. ` + `Begin the backup again.`;
+  const summary = 'A part of the backup could not be fetched from the nodes that store it';
+  const message = `${summary}: ${reason}. Begin the backup again.`;
   return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
 }
 
