@@ -10,7 +10,8 @@ import { queryBalance } from '../../src/projection/history/balance-query';
 import { type HistoryDatabase } from '../../src/projection/history/history-database';
 import { EmbeddedHistory } from '../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../src/projection/history/server-history';
-import { Backoff } from '../../src/projection/pause';
+import { Backoff } from '../../src/platform/backoff';
+import { systemRandom } from '../../src/platform/environment';
 import { Projector } from '../../src/projection/projector';
 import { type ProjectionStatus } from '../../src/projection/source';
 import { accountName, GeneratedLog, GeneratedSource, type IdOrder } from './generated-log';
@@ -109,7 +110,7 @@ async function project(
       if (now.checkpointIndex === to) finishedAt ||= performance.now();
     },
     monotonic: () => performance.now(),
-    backoff: new Backoff(1, 1),
+    backoff: new Backoff(systemRandom, 1, 1),
   });
   await projector.run(done.signal);
   signal.removeEventListener('abort', stop);

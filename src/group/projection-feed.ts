@@ -1,10 +1,15 @@
 import { readHeader } from '../log/batch';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
-import { LogDamageError, LogRangeError } from '../log/log-errors';
+import { LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import type { ChangeSignal } from '../platform/change-signal';
-import { firstMissingOutcome, OutcomeDamageError, type OutcomeManager } from './storage/outcome-manager';
+import {
+  firstMissingOutcome,
+  OutcomeDamageError,
+  type OutcomeManager,
+  readWithRepair,
+} from './storage/outcome-manager';
 
 const LONG_POLL_MS = 1_000;
 
@@ -68,28 +73,10 @@ export class ProjectionFeed implements ProjectionSource {
   }
 
   private async load(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
-    const localBatches = await this.localBatchesWithRepair(fromIndex, maxBytes);
-    return localBatches.length > 0 ? localBatches : this.options.fromPeers(fromIndex, maxBytes);
-  }
-
-  /**
-   * Reads from the local log and repairs corrupt outcomes. Returns no batches if the log itself is corrupt, so that the
-   * caller falls back to a peer.
-   * @param repaired offset up to which outcomes were repaired
-   */
-  private async localBatchesWithRepair(
-    fromIndex: number,
-    maxBytes: number,
-    repaired = -1,
-  ): Promise<readonly FetchedBatch[]> {
-    try {
-      return await this.localBatches(fromIndex, maxBytes);
-    } catch (error) {
-      if (error instanceof LogDamageError) return [];
-      if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
-      return (await this.options.repairOutcomes(error))
-        ? this.localBatchesWithRepair(fromIndex, maxBytes, error.offset)
-        : [];
-    }
+    const localBatches = await readWithRepair(
+      () => this.localBatches(fromIndex, maxBytes),
+      this.options.repairOutcomes,
+    );
+    return localBatches?.length ? localBatches : this.options.fromPeers(fromIndex, maxBytes);
   }
 }

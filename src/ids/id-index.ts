@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { FileSystem, RandomAccessFile } from '../platform/files';
+import { type FileSystem, type RandomAccessFile, readBytes } from '../platform/files';
 import { FilterBuilder, type IdFilter } from './id-filter';
 import type { IdHashes } from './id-hashes';
 import {
@@ -80,9 +80,7 @@ export class FileIndex implements IdIndex {
 
   async rowOf(entry: number): Promise<number> {
     const number = Math.floor(entry / BLOCK_ENTRIES);
-    const block = Buffer.alloc(INDEX_BLOCK_BYTES);
-    const filled = await this.file.read(block, this.positionOf(number));
-    return this.rowIn(block.subarray(0, filled), entry);
+    return this.rowIn(await readBytes(this.file, this.positionOf(number), INDEX_BLOCK_BYTES), entry);
   }
 
   rowOfSync(entry: number): number {
@@ -133,11 +131,9 @@ export class FileIndex implements IdIndex {
 }
 
 async function readFilter(file: RandomAccessFile, name: RunName, seed: number): Promise<IdFilter | undefined> {
-  const bytes = Buffer.alloc(INDEX_HEADER_BYTES);
-  const header = decodeIndexHeader(bytes.subarray(0, await file.read(bytes, 0)));
+  const header = decodeIndexHeader(await readBytes(file, 0, INDEX_HEADER_BYTES));
   if (header?.rows !== name.count || header.seed !== seed >>> 0 || (await file.size()) !== indexBytes(header)) {
     return undefined;
   }
-  const filter = Buffer.alloc(filterLength(header));
-  return decodeFilter(header, filter.subarray(0, await file.read(filter, INDEX_HEADER_BYTES)));
+  return decodeFilter(header, await readBytes(file, INDEX_HEADER_BYTES, filterLength(header)));
 }

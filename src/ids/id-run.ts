@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { type FileSystem, FileSystemError, isMissing, type RandomAccessFile } from '../platform/files';
+import { type FileSystem, FileSystemError, isMissing, type RandomAccessFile, readBytes } from '../platform/files';
 import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { extrasBytes, TRANSFER_WORDS } from '../ledger/tables/transfer-row';
+import { bufferOf } from '../platform/values';
 import { IdHashes } from './id-hashes';
 import {
   BLOCK_BYTES,
@@ -61,9 +62,7 @@ export class IdRun {
   /** Reads and verifies the block that holds a row. */
   async readBlock(row: number): Promise<Buffer> {
     const inRun = row - this.name.first;
-    const block = Buffer.alloc(BLOCK_BYTES);
-    const filled = await this.file.read(block, blockPosition(inRun));
-    return this.checked(block.subarray(0, filled), inRun);
+    return this.checked(await readBytes(this.file, blockPosition(inRun), BLOCK_BYTES), inRun);
   }
 
   readBlockSync(row: number): Buffer {
@@ -173,7 +172,7 @@ export async function verifyRun(
       throw new IdFileDamageError(file.path, position, 'its extras do not follow those of the previous rows');
     }
     if (bytes > 0) extrasUpTo += bytes + EXTRAS_CRC_BYTES;
-    chain = extendChain(chain, wordBytes(words), bytes === 0 ? NO_BYTES : await extrasIn(file, location));
+    chain = extendChain(chain, bufferOf(words), bytes === 0 ? NO_BYTES : await extrasIn(file, location));
     onUnit(words);
     row += CHAIN_ROWS;
   }
@@ -196,8 +195,11 @@ export async function verifyChecksums(file: RandomAccessFile, name: RunName): Pr
 }
 
 async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promise<Buffer> {
-  const read = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
-  return checkedExtras(file.path, location, read.subarray(0, await file.read(read, location.position)));
+  return checkedExtras(
+    file.path,
+    location,
+    await readBytes(file, location.position, location.bytes + EXTRAS_CRC_BYTES),
+  );
 }
 
 /** Verifies the checksum of a block's extras, and returns them without it. Throws IdFileDamageError. */
@@ -208,14 +210,8 @@ function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation,
   throw new IdFileDamageError(file, position, `the checksum of the extras of the rows from ${first} on does not match`);
 }
 
-function wordBytes(words: Uint32Array): Uint8Array {
-  return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
-}
-
 async function checkedHeader(file: RandomAccessFile, name: RunName): Promise<RunHeader> {
-  const bytes = Buffer.alloc(RUN_HEADER_BYTES);
-  const filled = await file.read(bytes, 0);
-  const header = decodeRunHeader(file.path, bytes.subarray(0, filled), name);
+  const header = decodeRunHeader(file.path, await readBytes(file, 0, RUN_HEADER_BYTES), name);
   const [size, expected] = [await file.size(), runBytes(name)];
   if (size === expected) return header;
   throw new IdFileDamageError(file.path, Math.min(size, expected), `it has ${size} bytes, not ${expected}`);

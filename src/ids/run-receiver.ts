@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { type FileSystem, type RandomAccessFile, unlinkIfExists } from '../platform/files';
+import { type FileSystem, type RandomAccessFile, readBytes, unlinkIfExists, withFile } from '../platform/files';
 import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
-import { asSnapshotError } from '../raft/snapshot/snapshot-error';
+import { asSnapshotError, throwAsSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
 import { verifyChecksums, verifyRun } from './id-run';
 import { IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
@@ -43,26 +43,14 @@ export class RunReceiver implements AttachmentStore {
   }
 
   async has(name: string): Promise<boolean> {
-    try {
-      return parseRunFileName(name) !== undefined && (await this.files.exists(this.pathOf(name)));
-    } catch (error) {
-      throw asSnapshotError(error);
-    }
+    return parseRunFileName(name) !== undefined && this.files.exists(this.pathOf(name)).catch(throwAsSnapshotError);
   }
 
   async read(name: string, position: number, length: number, into?: Buffer): Promise<Buffer> {
     if (!parseRunFileName(name)) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
-    try {
-      const file = await this.files.open(this.pathOf(name), 'read');
-      try {
-        const bytes = into?.subarray(0, length) ?? Buffer.allocUnsafe(length);
-        return bytes.subarray(0, await file.read(bytes, position));
-      } finally {
-        await file.close();
-      }
-    } catch (error) {
-      throw asSnapshotError(error);
-    }
+    const read = (file: RandomAccessFile): Promise<Buffer> =>
+      readBytes(file, position, length, into ?? Buffer.allocUnsafe(length));
+    return withFile(this.files, this.pathOf(name), 'read', read).catch(throwAsSnapshotError);
   }
 
   check(name: string): Promise<void> {
@@ -76,11 +64,7 @@ export class RunReceiver implements AttachmentStore {
   private async checkWith(verifier: RunVerifier, name: string): Promise<void> {
     const run = parseRunFileName(name);
     if (!run) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
-    try {
-      await this.verify(this.pathOf(name), run, verifier);
-    } catch (error) {
-      throw asSnapshotError(error);
-    }
+    await this.verify(this.pathOf(name), run, verifier).catch(throwAsSnapshotError);
   }
 
   async recheck(name: string): Promise<void> {
@@ -114,7 +98,7 @@ export class RunReceiver implements AttachmentStore {
       const received = Math.min(await file.size(), bytes);
       this.incoming = new IncomingSnapshot<void>(file, received, bytes, {
         finish: () => this.publish(name, run),
-        abort: () => this.removeIfExists(path),
+        abort: () => unlinkIfExists(this.files, path),
       });
       return received;
     } catch (error) {
@@ -142,14 +126,11 @@ export class RunReceiver implements AttachmentStore {
   }
 
   private async verify(path: string, run: RunName, verifier: RunVerifier = verifyRun): Promise<void> {
-    const file = await this.files.open(path, 'read');
     try {
-      await verifier(file, run);
+      await withFile(this.files, path, 'read', (file) => verifier(file, run));
     } catch (error) {
       if (!(error instanceof IdFileDamageError)) throw error;
       throw new SnapshotError('DAMAGED', error.message, { cause: error });
-    } finally {
-      await file.close();
     }
   }
 
@@ -158,7 +139,7 @@ export class RunReceiver implements AttachmentStore {
     try {
       await this.verify(path, run);
     } catch (error) {
-      await this.removeIfExists(path);
+      await unlinkIfExists(this.files, path);
       throw error;
     }
     await this.files.rename(path, this.pathOf(name));
@@ -176,10 +157,6 @@ export class RunReceiver implements AttachmentStore {
     for (const file of await this.files.list(this.directory)) {
       if (file.endsWith(PARTIAL_SUFFIX) && file !== kept) await this.files.unlink(this.pathOf(file));
     }
-  }
-
-  private async removeIfExists(path: string): Promise<void> {
-    await unlinkIfExists(this.files, path);
   }
 
   private pathOf(file: string): string {

@@ -1,9 +1,6 @@
 /** Signals a state that only a bug or memory corruption can cause. For a ledger, stopping is safer than continuing. */
 export class InvariantViolation extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'InvariantViolation';
-  }
+  override readonly name = 'InvariantViolation';
 }
 
 /** Asserts a condition, also in production. `message` is a full sentence, and must be a constant on hot paths. */

@@ -297,15 +297,11 @@ const NO_METADATA: Buffer = Buffer.alloc(0);
 
 export class StateReader implements LedgerReader {
   readonly inFlight: InFlightReader;
-  private readonly catalogReader: CatalogReader;
+  readonly catalog: CatalogReader;
 
   constructor(private readonly tables: Tables) {
     this.inFlight = new InFlightReader(tables);
-    this.catalogReader = catalogReader(tables);
-  }
-
-  get catalog(): CatalogReader {
-    return this.catalogReader;
+    this.catalog = catalogReader(tables);
   }
 
   get producers(): ProducerReader {

@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { DiskFullError, type FreeSpaceMonitor } from '../platform/disk-space';
 import type { Scheduler } from '../platform/environment';
 import { asError } from '../platform/error-text';
-import { type FileSystem, isDiskFull, isMissing, type RandomAccessFile } from '../platform/files';
+import { type FileSystem, isDiskFull, type RandomAccessFile, undefinedIfMissing } from '../platform/files';
 import { LogClosedError } from './log-errors';
 import type { Segment } from './segment';
 import { OUTCOMES_SUFFIX } from './segment-files';
@@ -293,12 +293,8 @@ export class OutcomeStore {
   private async fileToRead(segment: Segment): Promise<OpenedOutcomes | undefined> {
     const cached = this.opened.get(segment);
     if (cached) return cached;
-    try {
-      return await this.registerFile(segment, await this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'update'));
-    } catch (error) {
-      if (isMissing(error)) return undefined;
-      throw error;
-    }
+    const file = await this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'update').catch(undefinedIfMissing);
+    return file && this.registerFile(segment, file);
   }
 
   /**

@@ -17,7 +17,9 @@ import {
   FileSystemError,
   isDiskFull,
   type RandomAccessFile,
+  readBytes,
   unlinkIfExists,
+  withFile,
 } from '../platform/files';
 import { SEGMENT_ID_BYTES } from './flush-mark';
 import { LogDamageError } from './log-errors';
@@ -137,11 +139,8 @@ export class SegmentFiles {
    * file that is longer than its header says, but treats a shorter one as damaged.
    */
   async truncate(path: string, bytes: number): Promise<void> {
-    const file = await this.files.open(path, 'update');
-    try {
-      const head = Buffer.alloc(SEGMENT_HEADER_BYTES);
-      await file.read(head, 0);
-      const header = decodeSegmentHeader(head);
+    await withFile(this.files, path, 'update', async (file) => {
+      const header = decodeSegmentHeader(await readBytes(file, 0, SEGMENT_HEADER_BYTES));
       if (typeof header === 'string') throw headerDamageError(path);
       if (header.fileBytes !== bytes) {
         await file.write([encodeSegmentHeader({ ...header, fileBytes: bytes })], 0);
@@ -151,9 +150,7 @@ export class SegmentFiles {
       await file.truncate(bytes);
       await file.sync();
       this.syncs += 1;
-    } finally {
-      await file.close();
-    }
+    });
   }
 
   /**

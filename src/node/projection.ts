@@ -14,25 +14,6 @@ import type { GroupRuntime } from '../group/group-runtime';
 import type { RemotePartition } from '../group/peers/remote-partition';
 import { type Reason } from '../errors/catalogue';
 
-export interface NodeProjection {
-  view(): { readonly state: string; readonly lagRecords: number };
-  /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
-  reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void>;
-  /** Runs a user's SQL statement. Rejects with ReadRefusedError. */
-  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult>;
-  /**
-   * Runs a history query. Rejects with a NodeError.
-   * @param partition the ledger partition to query
-   */
-  ask<Q extends HistoryQuery>(
-    query: Q,
-    needs: AsOf,
-    deadlineMs: number,
-    partition?: number,
-  ): Promise<HistoryResultOf<Q>>;
-  stop(): Promise<void>;
-}
-
 const REFUSALS: Record<HistoryRefusalReason, Reason> = {
   BEHIND: 'PROJECTION_BEHIND',
   PAUSED: 'PROJECTION_PAUSED',
@@ -87,12 +68,12 @@ export function startProjection(parts: ProjectionParts): NodeProjection | undefi
   if (config.database.kind === 'off') return undefined;
   const warning = retentionWarning(config);
   if (warning) events.warn({}, warning);
-  const projection = new LedgerProjection(parts);
+  const projection = new NodeProjection(parts);
   projection.start();
   return projection;
 }
 
-function targetOf({ database, dataDir }: NodeConfig): ProjectionTarget {
+export function projectionTarget({ database, dataDir }: Pick<NodeConfig, 'database' | 'dataDir'>): ProjectionTarget {
   return database.kind === 'postgres'
     ? { kind: 'postgres', url: database.url }
     : { kind: 'embedded', dir: join(dataDir, 'projection') };
@@ -102,7 +83,7 @@ function targetOf({ database, dataDir }: NodeConfig): ProjectionTarget {
  * Feeds the projection processes and logs their status. All of them write to one database. On a Postgres server, each
  * partition has its own process, and the others continue if it fails.
  */
-class LedgerProjection implements NodeProjection {
+export class NodeProjection {
   private readonly processes: readonly ProjectionProcess[];
   private readonly partitions: readonly number[];
   /** By partition, the group whose log is being retained for the projection. */
@@ -112,7 +93,7 @@ class LedgerProjection implements NodeProjection {
   constructor(private readonly parts: ProjectionParts) {
     const { config, data, events } = parts;
     const { clusterId, partitions } = data;
-    const target = targetOf(config);
+    const target = projectionTarget(config);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
     this.processes = (target.kind === 'embedded' ? [0] : this.partitions).map(
       (group) =>
@@ -131,7 +112,7 @@ class LedgerProjection implements NodeProjection {
     for (const process of this.processes) process.start();
   }
 
-  view(): ReturnType<NodeProjection['view']> {
+  view(): { readonly state: string; readonly lagRecords: number } {
     const lagRecords = this.partitions.reduce((sum, partition) => sum + this.lagRecords(partition), 0);
     const statuses = this.partitions.map((partition) => ({ partition, ...this.statusOf(partition) }));
     const paused = statuses.find(({ state }) => state === 'paused');
@@ -142,16 +123,22 @@ class LedgerProjection implements NodeProjection {
     return { state: statuses.every(({ state }) => state === 'running') ? 'running' : 'starting', lagRecords };
   }
 
+  /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
   async reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
     await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
   }
 
   /** Runs a statement in any running process, because each of them can read the rows of all partitions. */
+  /** Runs a user's SQL statement. Rejects with ReadRefusedError. */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
     const running = this.processes.find((process) => process.status().state === 'running');
     return (running ?? this.processOf(0)).read(request, signal);
   }
 
+  /**
+   * Runs a history query. Rejects with a NodeError.
+   * @param partition the ledger partition to query
+   */
   async ask<Q extends HistoryQuery>(
     query: Q,
     needs: AsOf,

@@ -131,7 +131,7 @@ export class DirectorySource implements BackupSource {
 
   async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {
     const outcomes = new OutcomeFileReader(this.files);
-    const part = new BackupPartBuilder();
+    let part = { batches: [] as Buffer[], rows: [] as Buffer[], bytes: 0 };
     try {
       for await (const item of auditLog({ files: this.files, group: this.header.group, segments: this.segments })) {
         if (item.kind === 'segment') await outcomes.openSegment(item.path, item.before?.nextOffset);
@@ -139,35 +139,18 @@ export class DirectorySource implements BackupSource {
         if (item.kind !== 'batch' || item.header.index > this.header.lastIndex) continue;
         const { count } = item.header;
         const rows = count === 0 ? undefined : await outcomes.read(item.bytes);
-        part.add(item.bytes, rows ?? Buffer.alloc(count * OUTCOME_ROW_BYTES));
-        if (part.bytes >= PART_BYTES) yield part.take();
+        // The bytes are only valid until the next item is read, so they are copied.
+        part.batches.push(Buffer.from(item.bytes));
+        part.rows.push(rows ?? Buffer.alloc(count * OUTCOME_ROW_BYTES));
+        part.bytes += item.bytes.length;
+        if (part.bytes < PART_BYTES) continue;
+        yield { batches: part.batches, outcomes: Buffer.concat(part.rows) };
+        part = { batches: [], rows: [], bytes: 0 };
       }
-      if (part.bytes > 0) yield part.take();
+      if (part.bytes > 0) yield { batches: part.batches, outcomes: Buffer.concat(part.rows) };
     } finally {
       await outcomes.close();
     }
-  }
-}
-
-/** Collects batches and their outcomes into one part of the backup. */
-class BackupPartBuilder {
-  bytes = 0;
-  private batches: Buffer[] = [];
-  private rows: Buffer[] = [];
-
-  /** Adds a batch. It is copied, because the log reader reuses its buffer. */
-  add(batch: Buffer, rows: Buffer): void {
-    this.batches.push(Buffer.from(batch));
-    this.rows.push(rows);
-    this.bytes += batch.length;
-  }
-
-  take(): BackedUpEntries {
-    const part = { batches: this.batches, outcomes: Buffer.concat(this.rows) };
-    this.batches = [];
-    this.rows = [];
-    this.bytes = 0;
-    return part;
   }
 }
 

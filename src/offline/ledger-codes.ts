@@ -1,9 +1,6 @@
-import { dirname } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { SnapshotError } from '../raft/snapshot';
-import type { SnapshotFileInfo } from './snapshot-audit';
-import { SnapshotReader } from '../raft/snapshot';
-import { scratchMachine } from './scratch-machine';
+import { restoreMachine, type SnapshotFileInfo } from './snapshot-audit';
 
 /** Maps ledger numbers to ledger codes for a log dump, which may start in the middle of the log. */
 export class LedgerCodeMap {
@@ -16,19 +13,10 @@ export class LedgerCodeMap {
   async loadFromSnapshots(files: FileSystem, snapshots: readonly SnapshotFileInfo[]): Promise<void> {
     for (const { path } of [...snapshots].reverse()) {
       try {
-        const reader = await SnapshotReader.open(files, path);
-        try {
-          const machine = scratchMachine(files, dirname(path));
-          await machine.restore(reader.chunks(), reader.meta);
-          await machine.close();
-          for (let number = 1; ; number++) {
-            const ledger = machine.reader.ledgerByNumber(number);
-            if (!ledger) return;
-            this.codes.set(number, ledger.code);
-          }
-        } finally {
-          await reader.close();
-        }
+        const machine = await restoreMachine(files, path);
+        await machine.close();
+        for (const { number, code } of machine.reader.ledgers()) this.codes.set(number, code);
+        return;
       } catch (error) {
         // `verify` reports damaged snapshots; here an older one is good enough.
         if (!(error instanceof SnapshotError)) throw error;

@@ -60,8 +60,7 @@ export class ProjectionReplay {
       const owner = { clusterId: undefined, group };
       const snapshot = await auditSnapshot(files, snapshotFile, owner, () => undefined);
       if (!snapshot) continue;
-      const machine = await restoreMachine(files, snapshot);
-      return startingWith(machine, snapshot.meta.index);
+      return startingWith(await restoreMachine(files, snapshot.path), snapshot.meta.index);
     }
     return startingWith(scratchMachine(files, snapshots, group), 0);
   }

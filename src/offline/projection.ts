@@ -1,9 +1,9 @@
 /** Rebuilds the projection of a stopped node from its log, or compares the projection with the log. */
-import { join } from 'node:path';
 import type { Archive } from '../archive/archive';
 import { ArchivedHistory } from '../archive/archived-history';
 import { ArchivedLog } from '../archive/archived-log';
 import type { LogBoundary } from '../log/log-store';
+import { projectionTarget } from '../node/projection';
 import type { FileSystem } from '../platform/files';
 import { compareCheckpoint } from '../projection/compare/checkpoint';
 import { compareNameGroups } from '../projection/compare/name-groups';
@@ -65,7 +65,13 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
       logs.push(await ProjectionLog.open(files, dataDir, group, onProgress, openHistory));
     }
     const identity = { clusterId, projector: nodeName };
-    return await rebuild({ identity, partitions, target: targetOf(options), source, onProgress: () => undefined });
+    return await rebuild({
+      identity,
+      partitions,
+      target: projectionTarget(options),
+      source,
+      onProgress: () => undefined,
+    });
   } catch (error) {
     const isExpected = error instanceof RebuildRefusedError || error instanceof DatabaseLostError;
     throw isExpected ? new StartupError(error.message, 1) : error;
@@ -98,7 +104,7 @@ const GAP = Symbol('gap');
  */
 export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
   const { clusterId, partitions } = await readIdentity(options.files, options.dataDir);
-  const database = await openProjectionDatabase(targetOf(options));
+  const database = await openProjectionDatabase(projectionTarget(options));
   if (!database) return undefined;
   try {
     const reports: ProjectionReport[] = [];
@@ -214,11 +220,6 @@ async function openProjectionDatabase(target: ProjectionTarget): Promise<Databas
   if (target.kind === 'postgres') return PostgresDatabase.connect(target.url, { name: 'ledger-node verify' });
   // Opening an embedded database that was not closed cleanly would erase it.
   return (await EmbeddedFolder.isClean(target.dir)) ? EmbeddedDatabase.open(target.dir) : undefined;
-}
-
-function targetOf({ dataDir, database }: ProjectionOptions): ProjectionTarget {
-  if (database.kind === 'postgres') return { kind: 'postgres', url: database.url };
-  return { kind: 'embedded', dir: join(dataDir, 'projection') };
 }
 
 async function readIdentity(baseFiles: FileSystem, dataDir: string): Promise<NodeIdentity> {

@@ -121,7 +121,7 @@ export class Replay {
     if (!this.started && index === 0) this.machine ??= scratchMachine(files, directory, group);
     const snapshot = this.machine ? undefined : this.options.snapshots.find(({ meta }) => meta.index >= index);
     if (snapshot) {
-      this.machine = await restoreMachine(this.options.files, snapshot);
+      this.machine = await restoreMachine(files, snapshot.path);
       this.at = snapshot.meta.index;
     }
     this.from ??= this.machine ? this.at : undefined;

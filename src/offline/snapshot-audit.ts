@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { FileSystem } from '../platform/files';
+import { fileSize, type FileSystem, listIfExists } from '../platform/files';
 import { SnapshotError, type SnapshotFileMeta, SnapshotReader } from '../raft/snapshot';
 import { CHUNK_HEADER_BYTES } from '../raft/snapshot/snapshot-format';
 import { InvariantViolation } from '../ledger/invariant';
@@ -36,14 +36,11 @@ interface SnapshotOwnerId {
 /** Lists the snapshots in a directory, sorted by index, ascending. */
 export async function listSnapshotFiles(files: FileSystem, directory: string): Promise<SnapshotFileInfo[]> {
   const snapshots: SnapshotFileInfo[] = [];
-  const names = (await files.exists(directory)) ? await files.list(directory) : [];
-  for (const name of names) {
+  for (const name of await listIfExists(files, directory)) {
     const index = SNAPSHOT_FILE_NAME.exec(name)?.[1];
     if (index === undefined) continue;
     const path = join(directory, name);
-    const file = await files.open(path, 'read');
-    snapshots.push({ path, index: Number(index), bytes: await file.size() });
-    await file.close();
+    snapshots.push({ path, index: Number(index), bytes: await fileSize(files, path) });
   }
   return snapshots.sort((a, b) => a.index - b.index);
 }
@@ -81,8 +78,7 @@ class SnapshotVerifier {
   ) {}
 
   async verify(owner: SnapshotOwnerId, into: LedgerMachine | undefined): Promise<Omit<VerifiedSnapshot, 'path'>> {
-    const reader = await SnapshotReader.open(this.files, this.path);
-    try {
+    return SnapshotReader.use(this.files, this.path, async (reader) => {
       const { meta } = reader;
       this.assertBelongs(reader, owner);
       const machine = into ?? inspectionMachine(this.files, dirname(this.path));
@@ -93,9 +89,7 @@ class SnapshotVerifier {
       } finally {
         if (!into) await machine.close();
       }
-    } finally {
-      await reader.close();
-    }
+    });
   }
 
   findingFor(error: unknown): Finding | undefined {
@@ -130,16 +124,10 @@ class SnapshotVerifier {
 }
 
 /** Restores a state machine from a verified snapshot. */
-export async function restoreMachine(
-  files: FileSystem,
-  snapshot: VerifiedSnapshot,
-): Promise<ReturnType<typeof scratchMachine>> {
-  const reader = await SnapshotReader.open(files, snapshot.path);
-  try {
-    const machine = scratchMachine(files, dirname(snapshot.path));
-    await machine.restore(reader.chunks(), snapshot.meta);
+export function restoreMachine(files: FileSystem, path: string): Promise<LedgerMachine> {
+  return SnapshotReader.use(files, path, async (reader) => {
+    const machine = scratchMachine(files, dirname(path));
+    await machine.restore(reader.chunks(), reader.meta);
     return machine;
-  } finally {
-    await reader.close();
-  }
+  });
 }

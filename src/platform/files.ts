@@ -116,9 +116,13 @@ export function fileSize(files: FileSystem, path: string): Promise<number> {
 }
 
 /** Reads `length` bytes, or fewer if the file ends before that. */
-export async function readBytes(file: RandomAccessFile, position: number, length: number): Promise<Buffer> {
-  const bytes = Buffer.alloc(length);
-  return bytes.subarray(0, await file.read(bytes, position));
+export async function readBytes(
+  file: Pick<RandomAccessFile, 'read'>,
+  position: number,
+  length: number,
+  into: Buffer = Buffer.alloc(length),
+): Promise<Buffer> {
+  return into.subarray(0, await file.read(into.subarray(0, length), position));
 }
 
 /** Reads a file from its start, up to `maxBytes`. */

@@ -30,7 +30,7 @@ describe('a paged table', () => {
     const added = table.append();
     table.writablePageOf(added)[table.startOf(added)] = 800;
     expect(table.isFrozen).toBe(true);
-    expect([frozen.rows, frozen.pageCount]).toEqual([8, 2]);
+    expect(frozen.rows).toBe(8);
     const pages = [frozen.page(0), frozen.page(1)];
     expect([0, 1, 2, 3, 4, 5, 6, 7].map((row) => read(pages, row))).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
     expect([1, 6, 8].map((row) => read(table.pages, row))).toEqual([101, 600, 800]);
@@ -67,7 +67,7 @@ describe('a paged table', () => {
     const table = filled(rows);
     const frozen = table.freeze();
     for (let row = rows - 1; row >= 0; row--) table.writablePageOf(row)[table.startOf(row)] = 1_000_000;
-    const pages = Array.from({ length: frozen.pageCount }, (_, i) => frozen.page(i));
+    const pages = Array.from({ length: Math.ceil(frozen.rows / 2 ** table.pageShift) }, (_, i) => frozen.page(i));
     for (let row = 0; row < rows; row++) expect(read(pages, row)).toBe(row);
   });
 

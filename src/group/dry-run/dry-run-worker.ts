@@ -6,6 +6,7 @@ import { NodeError } from '../../errors/node-error';
 import { errorText } from '../../platform/error-text';
 import { invariant } from '../../ledger/invariant';
 import { SnapshotReader } from '../../ledger/snapshot/snapshot-reader';
+import { bufferOf } from '../../platform/values';
 import { DryRunState } from './dry-run-state';
 import {
   type ArchiveChannel,
@@ -131,10 +132,6 @@ class DryRunWorker {
   private send(message: FromDryRun): void {
     this.port.postMessage(message);
   }
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /**

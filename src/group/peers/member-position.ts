@@ -26,7 +26,7 @@ const POSITION_QUERY = z.object({
 
 export type PositionQuery = Readonly<z.infer<typeof POSITION_QUERY>>;
 
-const MEMBER_POSITION = z.object({
+export const MEMBER_POSITION = z.object({
   /** Id of the leader according to the member; empty if it knows of none. */
   leader: z.string(),
   appliedIndex: z.int(),
@@ -83,12 +83,4 @@ export async function servePosition(group: QueriedGroup, body: Buffer, deadlineM
   } catch (error) {
     throwAsCallError(error);
   }
-}
-
-export function encodePositionQuery(query: PositionQuery): Buffer {
-  return encodeJson(query);
-}
-
-export function decodePosition(body: Buffer): MemberPosition {
-  return decodeBody(MEMBER_POSITION, body);
 }

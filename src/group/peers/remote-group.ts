@@ -7,13 +7,7 @@ import { CallError } from '../../raft/transport';
 import { ChangeSignal } from '../../platform/change-signal';
 import type { GroupEnvironment } from '../group-environment';
 import type { GroupRuntime } from '../group-runtime';
-import {
-  decodePosition,
-  encodePositionQuery,
-  localPosition,
-  type MemberPosition,
-  type PositionQuery,
-} from './member-position';
+import { localPosition, MEMBER_POSITION, type MemberPosition, type PositionQuery } from './member-position';
 import { NodeError } from '../../errors/node-error';
 import {
   type Committed,
@@ -23,7 +17,7 @@ import {
   type RecordPage,
   type SubmitRequest,
 } from '../node-port';
-import { type CallMember, PEER_CALLS, PeerBodyError } from './peer-calls';
+import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
 import { PeerRecords } from './peer-records';
 import { encodeToken, tokenInvalid } from '../consistency-token';
 import { WriteForwarding } from '../write-forwarding';
@@ -242,12 +236,11 @@ export class RemoteGroup implements GroupPort {
   }
 
   protected queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
-    const body = encodePositionQuery(query);
+    const body = encodeJson(query);
     return this.tryMembers(deadlineMs, query.offset === undefined, async (member, attemptMs) => {
       try {
-        return this.updatePosition(
-          decodePosition(await this.options.call(member, PEER_CALLS.position, body, attemptMs)),
-        );
+        const response = await this.options.call(member, PEER_CALLS.position, body, attemptMs);
+        return this.updatePosition(decodeBody(MEMBER_POSITION, response));
       } catch (error) {
         throw nodeErrorOf(error);
       }

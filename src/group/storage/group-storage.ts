@@ -39,38 +39,26 @@ const HASH_SEED_DIGITS = 8;
 /** Everything that one Raft group stores on this node's disk: votes, log, outcomes, snapshots and ids. */
 export class GroupStorage {
   readonly space: WatchedDisk | undefined;
-  readonly log: SegmentedLog;
-  readonly outcomes: OutcomeStore;
-  readonly machine: LedgerMachine;
-  readonly ids: IdStore;
-  readonly snapshots: SnapshotStore;
-  readonly snapshotter: Snapshotter;
-  /** Tracks the parts of the log that retention must keep because a reader still needs them. */
-  readonly unread: UnreadLog;
-  readonly hardState: HardState;
-  /** The snapshot that the state was restored from. */
-  readonly snapshotMeta: SnapshotMeta;
-  /** The configurations in the log after that snapshot. */
-  readonly configurations: readonly ConfigurationAt[];
-  /** The last entry that this node may have acknowledged and no longer has. */
-  readonly mayHaveLost: LogPosition | undefined;
 
   private constructor(
     private readonly options: GroupStorageOptions,
-    parts: Omit<GroupStorage, 'space' | 'clearRecordedLoss' | 'close'>,
+    readonly log: SegmentedLog,
+    readonly outcomes: OutcomeStore,
+    readonly machine: LedgerMachine,
+    readonly ids: IdStore,
+    readonly snapshots: SnapshotStore,
+    readonly snapshotter: Snapshotter,
+    /** Tracks the parts of the log that retention must keep because a reader still needs them. */
+    readonly unread: UnreadLog,
+    readonly hardState: HardState,
+    /** The snapshot that the state was restored from. */
+    readonly snapshotMeta: SnapshotMeta,
+    /** The configurations in the log after that snapshot. */
+    readonly configurations: readonly ConfigurationAt[],
+    /** The last entry that this node may have acknowledged and no longer has. */
+    readonly mayHaveLost: LogPosition | undefined,
   ) {
     this.space = options.space;
-    this.log = parts.log;
-    this.outcomes = parts.outcomes;
-    this.machine = parts.machine;
-    this.ids = parts.ids;
-    this.snapshots = parts.snapshots;
-    this.snapshotter = parts.snapshotter;
-    this.unread = parts.unread;
-    this.hardState = parts.hardState;
-    this.snapshotMeta = parts.snapshotMeta;
-    this.configurations = parts.configurations;
-    this.mayHaveLost = parts.mayHaveLost;
   }
 
   /**
@@ -134,7 +122,8 @@ export class GroupStorage {
     const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
     const mayHaveLost = await recovery.possibleLoss(log);
     if (mayHaveLost && options.peers?.alone()) throw entriesLost(log, mayHaveLost, data.groupFolder(group));
-    return new GroupStorage(options, {
+    return new GroupStorage(
+      options,
       log,
       outcomes,
       machine,
@@ -146,7 +135,7 @@ export class GroupStorage {
       snapshotMeta,
       configurations,
       mayHaveLost,
-    });
+    );
   }
 
   /**

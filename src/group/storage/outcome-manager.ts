@@ -24,6 +24,27 @@ export class OutcomeDamageError extends Error {
   }
 }
 
+/**
+ * Runs a read of the log, and repeats it after each repair of a damaged outcome. Resolves to undefined if the log is
+ * damaged or no peer can repair the outcome.
+ */
+export async function readWithRepair<T>(
+  read: () => Promise<T>,
+  repair: OutcomeManager['repair'],
+): Promise<T | undefined> {
+  for (let repaired = -1; ;) {
+    try {
+      return await read();
+    } catch (error) {
+      if (error instanceof LogDamageError) return undefined;
+      if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
+      if (!(await repair(error))) return undefined;
+      // The next attempt may find more corrupt outcomes after this offset.
+      repaired = error.offset;
+    }
+  }
+}
+
 interface OutcomeManagerOptions {
   readonly log: Pick<LogStore, 'firstOffset' | 'indexOfOffset' | 'read'>;
   readonly outcomes: Pick<OutcomeStore, 'read' | 'write' | 'placeOf'>;

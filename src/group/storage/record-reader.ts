@@ -3,7 +3,7 @@ import { type LogRecordView, type RecordPage } from '../node-port';
 import { payloadOf, readHeader, type BatchHeader } from '../../log/batch';
 import { ChunkFormatError, RecordType, iterateChunks, type Chunk } from '../../log/chunk';
 import { decodeProducedRecord } from '../../log/produced-record';
-import { LogDamageError, LogRangeError } from '../../log/log-errors';
+import { LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
 import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../../ledger/commands/outcome-row';
 import {
@@ -13,7 +13,7 @@ import {
   type LedgerCodeLookup,
 } from '../../ledger/commands/record-value';
 import { archivedRecords, type GroupHistory, type RecordSource } from './group-archive';
-import { OutcomeDamageError } from './outcome-manager';
+import { OutcomeDamageError, readWithRepair } from './outcome-manager';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 
 interface RecordReaderOptions extends RecordSource {
@@ -71,19 +71,11 @@ export class RecordReader {
    * corrupt, so that the caller falls back to a peer.
    * @param repaired offset up to which outcomes were repaired
    */
-  private async readLocalWithRepair(from: number, maxBytes: number, repaired = -1): Promise<RecordPage | undefined> {
-    if (from < this.options.log.firstOffset) return undefined;
-    try {
-      const page = await this.readLocal(from, maxBytes);
-      return page.records.length > 0 ? page : undefined;
-    } catch (error) {
-      if (error instanceof LogDamageError) return undefined;
-      if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
-      // The next attempt may find more corrupt outcomes after this offset.
-      return (await this.options.repairOutcomes(error))
-        ? this.readLocalWithRepair(from, maxBytes, error.offset)
-        : undefined;
-    }
+  private async readLocalWithRepair(from: number, maxBytes: number): Promise<RecordPage | undefined> {
+    const { log, repairOutcomes } = this.options;
+    if (from < log.firstOffset) return undefined;
+    const page = await readWithRepair(() => this.readLocal(from, maxBytes), repairOutcomes);
+    return page?.records.length ? page : undefined;
   }
 
   /** Reads records from this node's log or the archive. The page is empty if both start after `from`. */

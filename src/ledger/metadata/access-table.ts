@@ -16,10 +16,6 @@ export class AccessTable {
   private readonly byName = new Map<string, AccessKey>();
   private readonly byHash = new Map<string, AccessKey>();
 
-  get isEmpty(): boolean {
-    return this.byName.size === 0 && this.policy === '';
-  }
-
   get count(): number {
     return this.byName.size;
   }

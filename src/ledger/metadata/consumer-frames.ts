@@ -5,6 +5,7 @@
  * u32 epoch per partition, f64 offset per partition, consumer name, stream name
  * ```
  */
+import { bufferOf } from '../../platform/values';
 import { type ConsumerPositions } from './position-table';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 
@@ -16,7 +17,7 @@ export function encodeConsumer({ consumer, stream, epochs, offsets }: ConsumerPo
   header.writeUInt8(stream.length, 1);
   header.writeUInt32LE(epochs.length, 4);
   const names = Buffer.from(consumer + stream, 'latin1');
-  return Buffer.concat([header, bytesOf(epochs), bytesOf(offsets), names]);
+  return Buffer.concat([header, bufferOf(epochs), bufferOf(offsets), names]);
 }
 
 export function decodeConsumer(frame: Buffer): ConsumerPositions {
@@ -33,8 +34,4 @@ export function decodeConsumer(frame: Buffer): ConsumerPositions {
     epochs: Uint32Array.from({ length: partitions }, (_, i) => frame.readUInt32LE(HEADER_BYTES + 4 * i)),
     offsets: Float64Array.from({ length: partitions }, (_, i) => frame.readDoubleLE(offsetsAt + 8 * i)),
   };
-}
-
-function bytesOf({ buffer, byteOffset, byteLength }: Uint32Array | Float64Array): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength);
 }

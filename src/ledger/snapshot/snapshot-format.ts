@@ -89,10 +89,7 @@ const OLD_HEAD_BYTES = 88;
 
 /** Thrown if the bytes are not a ledger snapshot, or have a format that this version cannot read. */
 export class SnapshotFormatError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'SnapshotFormatError';
-  }
+  override readonly name = 'SnapshotFormatError';
 }
 
 /** The number of rows in each table, to check that a snapshot is complete. */

@@ -1,3 +1,4 @@
+import { bufferOf } from '../../platform/values';
 import { encodeBooks } from '../accounting/accounting-frames';
 import { createHash, type Hash } from 'node:crypto';
 import { WEBHOOK_FRAME } from '../metadata/webhook-frames';
@@ -69,11 +70,11 @@ class RunningHash {
 
   digest(pages: readonly (Uint8Array | Uint32Array)[], lastBytes: number): Buffer {
     for (; this.pages < pages.length - 1; this.pages++) {
-      this.complete.update(bytesOf(pages[this.pages] as Uint8Array | Uint32Array));
+      this.complete.update(bufferOf(pages[this.pages] as Uint8Array | Uint32Array));
     }
     const total = this.complete.copy();
     const last = pages.at(-1);
-    if (last !== undefined) total.update(bytesOf(last).subarray(0, lastBytes));
+    if (last !== undefined) total.update(bufferOf(last).subarray(0, lastBytes));
     return total.digest();
   }
 }
@@ -124,7 +125,7 @@ function updateAccess(hash: Hash, { access }: Tables): void {
 function updateRows(hash: Hash, table: PagedRows): void {
   const last = table.pages.length - 1;
   table.pages.forEach((page, i) => {
-    hash.update(i < last ? bytesOf(page) : bytesOf(page).subarray(0, bytesInLastPage(table)));
+    hash.update(i < last ? bufferOf(page) : bufferOf(page).subarray(0, bytesInLastPage(table)));
   });
 }
 
@@ -137,10 +138,6 @@ function bytesInLastPage(table: PagedRows): number {
 function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
   for (const consumer of positions.all()) hash.update(encodeConsumer(consumer));
   for (const webhook of webhooks.all()) hash.update(WEBHOOK_FRAME.encode(webhook));
-}
-
-function bytesOf(page: Uint8Array | Uint32Array): Uint8Array {
-  return new Uint8Array(page.buffer, page.byteOffset, page.byteLength);
 }
 
 /**

@@ -155,7 +155,6 @@ export class PagedRows {
 /** The rows of a table at one moment. */
 export interface CapturedRows {
   readonly rows: number;
-  readonly pageCount: number;
   /** The words of a page, for reading. In the last page, the words after the last row are undefined. */
   page(number: number): Uint32Array;
 }
@@ -165,10 +164,6 @@ class CapturedPages implements CapturedRows {
     readonly rows: number,
     private readonly pages: readonly Uint32Array[],
   ) {}
-
-  get pageCount(): number {
-    return this.pages.length;
-  }
 
   page(number: number): Uint32Array {
     return this.pages[number] as Uint32Array;
@@ -199,10 +194,6 @@ export class FrozenRows implements CapturedRows {
   ) {
     this.copyNumbers = new Array<Uint32Array | undefined>(pages.length).fill(undefined);
     this.isPageRead = new Array<boolean>(pages.length).fill(false);
-  }
-
-  get pageCount(): number {
-    return this.pages.length;
   }
 
   /** Copies a row that is about to be changed. */

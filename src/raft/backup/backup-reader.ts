@@ -167,7 +167,7 @@ async function nextFrame(bytes: ByteQueue): Promise<{ head: Buffer; data: Buffer
 }
 
 /** Reads exact byte counts from a stream that delivers chunks of arbitrary size. */
-class ByteQueue {
+export class ByteQueue {
   private readonly pieces: AsyncIterator<Buffer>;
   private buffered: Buffer = Buffer.alloc(0);
   /** Bytes taken so far. */

@@ -1,4 +1,4 @@
-import { FileSystemError } from '../../platform/files';
+import { FileSystemError, isDiskFull } from '../../platform/files';
 
 type SnapshotErrorCode =
   /** There is no such snapshot. */
@@ -32,6 +32,9 @@ export class SnapshotError extends Error {
 export function asSnapshotError(error: unknown): unknown {
   if (!(error instanceof FileSystemError)) return error;
   if (error.code === 'ENOENT') return new SnapshotError('MISSING', error.message, { cause: error });
-  const full = error.code === 'ENOSPC' || error.code === 'EDQUOT';
-  return new SnapshotError(full ? 'DISK_FULL' : 'FAILED', error.message, { cause: error });
+  return new SnapshotError(isDiskFull(error) ? 'DISK_FULL' : 'FAILED', error.message, { cause: error });
+}
+
+export function throwAsSnapshotError(error: unknown): never {
+  throw asSnapshotError(error);
 }

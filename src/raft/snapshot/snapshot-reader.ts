@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { FileSystem, RandomAccessFile } from '../../platform/files';
+import { type FileSystem, type RandomAccessFile, readBytes } from '../../platform/files';
 import { SequentialReader } from './sequential-reader';
-import { asSnapshotError } from './snapshot-error';
+import { asSnapshotError, throwAsSnapshotError } from './snapshot-error';
 import {
   CHUNK_HEADER_BYTES,
   damagedError,
@@ -37,14 +37,20 @@ export class SnapshotReader {
     let file: RandomAccessFile | undefined;
     try {
       file = await files.open(path, 'read');
-      const fixed = await readUpTo(file, 0, HEADER_FIXED_BYTES);
-      const header = await readUpTo(file, 0, headerLength(fixed));
+      const fixed = await readBytes(file, 0, HEADER_FIXED_BYTES);
+      const header = await readBytes(file, 0, headerLength(fixed));
       const { owner, meta } = decodeHeader(header);
       return new SnapshotReader(file, header, owner, meta, await file.size());
     } catch (error) {
       await file?.close();
       throw asSnapshotError(error);
     }
+  }
+
+  /** Opens a snapshot for the duration of `use`. */
+  static async use<T>(files: FileSystem, path: string, use: (reader: SnapshotReader) => Promise<T>): Promise<T> {
+    const reader = await SnapshotReader.open(files, path);
+    return use(reader).finally(() => reader.close());
   }
 
   /**
@@ -100,23 +106,10 @@ export class SnapshotReader {
    * @param into a buffer to reuse, of at least that length
    */
   async read(position: number, length: number, into?: Buffer): Promise<Buffer> {
-    try {
-      return await readUpTo(this.file, position, length, into);
-    } catch (error) {
-      throw asSnapshotError(error);
-    }
+    return readBytes(this.file, position, length, into ?? Buffer.allocUnsafe(length)).catch(throwAsSnapshotError);
   }
 
   async close(): Promise<void> {
     await this.file.close();
   }
-}
-
-async function readUpTo(
-  file: RandomAccessFile,
-  position: number,
-  length: number,
-  into: Buffer = Buffer.allocUnsafe(length),
-): Promise<Buffer> {
-  return into.subarray(0, await file.read(into.subarray(0, length), position));
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { DiskSpace } from '../../platform/disk-space';
-import { type FileSystem, isMissing, withFile } from '../../platform/files';
+import { type FileSystem, unlinkIfExists, withFile } from '../../platform/files';
 import { IncomingSnapshot } from './incoming-snapshot';
-import { asSnapshotError, SnapshotError } from './snapshot-error';
+import { asSnapshotError, SnapshotError, throwAsSnapshotError } from './snapshot-error';
 import type { SnapshotFileMeta, SnapshotOwner } from './snapshot-format';
 import { SnapshotReader } from './snapshot-reader';
 import { writeSnapshot } from './snapshot-writer';
@@ -252,17 +252,14 @@ export class SnapshotStore {
   }
 
   private async inspect(path: string, whole: boolean): Promise<Pick<StoredSnapshot, 'meta' | 'bytes'>> {
-    const reader = await SnapshotReader.open(this.options.files, path);
-    try {
+    return SnapshotReader.use(this.options.files, path, async (reader) => {
       const { clusterId, group } = reader.owner;
       if (clusterId !== this.options.clusterId || group !== this.options.group) {
         throw new SnapshotError('FOREIGN', `The snapshot belongs to group ${group} of cluster ${clusterId}.`);
       }
       if (whole) await reader.verify();
       return { meta: reader.meta, bytes: reader.bytes };
-    } finally {
-      await reader.close();
-    }
+    });
   }
 
   private async findError(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
@@ -286,11 +283,7 @@ export class SnapshotStore {
   }
 
   private async removeIfExists(path: string): Promise<void> {
-    try {
-      await this.options.files.unlink(path);
-    } catch (error) {
-      if (!isMissing(error)) throw asSnapshotError(error);
-    }
+    await unlinkIfExists(this.options.files, path).catch(throwAsSnapshotError);
   }
 
   private pathOf(file: string): string {

@@ -2,6 +2,7 @@ import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { errorCode } from '../../platform/error-text';
 import { makeDirectorySync } from '../../platform/make-directory';
+import { tryParseJson } from '../../platform/values';
 import { systemProcesses, type ProcessTable } from './process-table';
 
 const LOCK_FILE = 'lock';
@@ -112,13 +113,9 @@ function readIfExists(path: string): string | undefined {
  * lock files are created atomically.
  */
 function parseHolder(content: string): Holder | undefined {
-  try {
-    const { pid, start } = JSON.parse(content) as { pid?: unknown; start?: unknown };
-    if (typeof pid !== 'number' || !Number.isInteger(pid) || pid <= 0) return undefined;
-    return { pid, start: typeof start === 'string' ? start : undefined };
-  } catch {
-    return undefined;
-  }
+  const { pid, start } = (tryParseJson(content) ?? {}) as { pid?: unknown; start?: unknown };
+  if (typeof pid !== 'number' || !Number.isInteger(pid) || pid <= 0) return undefined;
+  return { pid, start: typeof start === 'string' ? start : undefined };
 }
 
 /** Whether the lock's holder is still running. If the system does not report start times, only the pid is checked. */

@@ -2,7 +2,7 @@
 export { DataDirInUseError, DataDirLock } from './data-dir-lock';
 export { MemoryKeyValues } from './key-values';
 export { auditLevel, type LevelProblem } from './level-audit';
-export { LevelStableStore } from './level-stable-store';
+export { LevelStableStore, type StableStore } from './level-stable-store';
 export { recreateStable } from './recreate';
 export { systemProcesses, type ProcessTable } from './process-table';
 export {
@@ -10,7 +10,6 @@ export {
   StableStoreError,
   type NodeIdentity,
   type SnapshotPointer,
-  type StableStore,
   type VoteState,
 } from './stable-store';
 export { retryOnFullDisk } from './retry-on-full-disk';

@@ -37,32 +37,20 @@ export class LevelKeyValues implements KeyValues {
 
   static async open(directory: string): Promise<LevelKeyValues> {
     const db = new Level<string, Buffer>(directory, OPTIONS);
-    try {
-      await db.open();
-    } catch (error) {
-      throw wrapError(error, `the database in ${directory} could not be opened`);
-    }
+    await db.open().catch(throwWithContext(`the database in ${directory} could not be opened`));
     return new LevelKeyValues(db);
   }
 
   async entries(): Promise<readonly (readonly [string, Buffer])[]> {
-    try {
-      return await this.db.iterator().all();
-    } catch (error) {
-      throw wrapError(error, 'the database could not be read');
-    }
+    return this.db.iterator().all().catch(throwWithContext('the database could not be read'));
   }
 
   async write(changes: readonly Change[]): Promise<void> {
     const operations = changes.map(([key, value]) =>
       value === undefined ? ({ type: 'del', key } as const) : ({ type: 'put', key, value } as const),
     );
-    try {
-      // Without `sync`, level resolves before the write is on disk.
-      await this.db.batch(operations, { sync: true });
-    } catch (error) {
-      throw wrapError(error, 'the database could not be written');
-    }
+    // Without `sync`, level resolves before the write is on disk.
+    await this.db.batch(operations, { sync: true }).catch(throwWithContext('the database could not be written'));
   }
 
   async close(): Promise<void> {
@@ -93,12 +81,16 @@ export class MemoryKeyValues implements KeyValues {
 /** Matches the errors of a full disk. The message is used because LevelDB does not pass on the system's error code. */
 const DISK_FULL_MESSAGE = /no space left on device|disk quota exceeded|file too large/i;
 
-function wrapError(error: unknown, context: string): KeyValuesError {
-  // `open` wraps the underlying error in another one, so look at the cause first.
-  const outer = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
-  const reason = outer.cause?.code === undefined ? outer : outer.cause;
-  return new KeyValuesError(errorKindOf(reason), `${context}: ${reason.message ?? 'unknown reason'}`, { cause: error });
-}
+const throwWithContext =
+  (context: string) =>
+  (error: unknown): never => {
+    // `open` wraps the underlying error in another one, so look at the cause first.
+    const outer = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
+    const reason = outer.cause?.code === undefined ? outer : outer.cause;
+    throw new KeyValuesError(errorKindOf(reason), `${context}: ${reason.message ?? 'unknown reason'}`, {
+      cause: error,
+    });
+  };
 
 function errorKindOf(reason: { code?: string; message?: string }): KeyValuesErrorKind {
   if (reason.code === 'LEVEL_LOCKED') return 'locked';

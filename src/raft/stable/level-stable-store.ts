@@ -19,7 +19,6 @@ import {
   StableStoreError,
   type NodeIdentity,
   type SnapshotPointer,
-  type StableStore,
   type VoteState,
 } from './stable-store';
 
@@ -35,8 +34,16 @@ const OPEN_CONCURRENCY = 32;
 
 const NO_VOTE: HardState = { term: 0, vote: '' };
 
-/** A StableStore with one `level` database and one vote file per group. See docs/internals/stable-storage.md. */
-export class LevelStableStore implements StableStore {
+export type StableStore = Pick<LevelStableStore, keyof LevelStableStore>;
+
+/**
+ * Stores the small records that must never be lost: votes, identity and snapshot pointers of all groups of a node.
+ * Reads come from memory. A write resolves when it is durable, and only then do reads return the new value. All
+ * rejections are StableStoreErrors.
+ *
+ * It uses one `level` database, and one vote file per group. See docs/internals/stable-storage.md.
+ */
+export class LevelStableStore {
   private readonly votes = new Map<number, GroupVotes>();
   private closed = false;
 
@@ -66,6 +73,7 @@ export class LevelStableStore implements StableStore {
     }
   }
 
+  /** The node that owns the data directory. Undefined in a new directory. */
   get identity(): NodeIdentity | undefined {
     const { identity } = this.contents;
     if (identity === undefined) return undefined;
@@ -73,10 +81,12 @@ export class LevelStableStore implements StableStore {
     return { clusterId, nodeName, nodeId, createdAt, partitions };
   }
 
+  /** Descriptions of damaged records that were skipped on opening. For votes, see `voteState`. */
   get damage(): readonly string[] {
     return this.contents.damage;
   }
 
+  /** Assigns a new directory to this node. */
   async initialise(identity: NodeIdentity): Promise<void> {
     if (this.contents.identity) {
       const message = `This data directory already belongs to node "${this.contents.identity.nodeName}".`;
@@ -85,6 +95,7 @@ export class LevelStableStore implements StableStore {
     await this.saveIdentity({ ...identity, formatVersion: STABLE_FORMAT_VERSION, incarnation: 1 }, []);
   }
 
+  /** Records that the node belongs to this cluster. Rejects if it already belongs to another one. */
   async joinCluster(clusterId: string, partitions: number): Promise<void> {
     const identity = this.requireIdentity();
     if (identity.clusterId !== '' && identity.clusterId !== clusterId) {
@@ -94,10 +105,16 @@ export class LevelStableStore implements StableStore {
     await this.saveIdentity({ ...identity, clusterId, partitions }, []);
   }
 
+  /** Undoes `joinCluster`, for a node that has neither voted nor written anything in the cluster. */
   async leaveCluster(): Promise<void> {
     await this.saveIdentity({ ...this.requireIdentity(), clusterId: '', partitions: 0 }, []);
   }
 
+  /**
+   * Turns the directory into a new node with another id and, in each group, term `highestTermSeen` and no vote. This is
+   * how a node with doubtful votes continues; the cluster replaces the old id with the new one in a single membership
+   * change.
+   */
   async reincarnate(nodeId: NodeId): Promise<void> {
     const identity = this.requireIdentity();
     const incarnation = identity.incarnation + 1;
@@ -117,10 +134,12 @@ export class LevelStableStore implements StableStore {
     }
   }
 
+  /** Returns the group numbers in ascending order. */
   groups(): readonly number[] {
     return [...this.votes.keys()].sort((a, b) => a - b);
   }
 
+  /** Creates a group with term 0 and no vote. Call it before anything else is written into the group's folder. */
   async createGroup(group: number): Promise<void> {
     this.requireIdentity();
     if (this.votes.has(group)) throw new StableStoreError('GROUP_EXISTS', `Group ${group} already exists.`);
@@ -130,6 +149,10 @@ export class LevelStableStore implements StableStore {
     this.votes.set(group, await this.createVotes(group, NO_VOTE));
   }
 
+  /**
+   * Removes the group and its folder. Use this only for a group that no longer exists or that this node is not a member
+   * of, because otherwise the node could vote twice. After a crash, the next start completes the removal.
+   */
   async deleteGroup(group: number): Promise<void> {
     await this.votesOf(group).close();
     const records = (['vote', 'snapshot', 'loss', 'end'] as const).map((name): Change => [
@@ -153,6 +176,9 @@ export class LevelStableStore implements StableStore {
     return { kind: 'doubtful', why, highestTermSeen, file: join(this.options.dataDir, 'stable'), position: 0 };
   }
 
+  /**
+   * Saves term and vote together. Asserts that the term never decreases and that a vote never changes within a term.
+   */
   async saveHardState(group: number, hardState: HardState): Promise<void> {
     this.assertOpen();
     await this.votesOf(group).save(hardState);
@@ -169,6 +195,7 @@ export class LevelStableStore implements StableStore {
     this.contents.snapshots.set(group, snapshot);
   }
 
+  /** Returns the last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   lossMark(group: number): LogPosition | undefined {
     return this.contents.losses.get(group);
   }
@@ -181,6 +208,7 @@ export class LevelStableStore implements StableStore {
     else this.contents.losses.delete(group);
   }
 
+  /** The end of the log when it was last closed. A log that now ends before it has lost entries. */
   logEnd(group: number): LogPosition | undefined {
     return this.contents.ends.get(group);
   }
@@ -192,6 +220,7 @@ export class LevelStableStore implements StableStore {
     this.contents.ends.set(group, end);
   }
 
+  /** Gossip addresses of peers that were alive when this was saved; at most MAX_KNOWN_PEERS. */
   knownPeers(): readonly string[] {
     return this.contents.peers;
   }
@@ -202,6 +231,7 @@ export class LevelStableStore implements StableStore {
     this.contents.peers = peers;
   }
 
+  /** Closes the store after the writes in progress. Later writes are rejected. */
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;

@@ -54,7 +54,7 @@ export function decodeResponse(bytes: Buffer): { readonly callId: number; readon
 /** Encodes an error response. Long strings are truncated, so that every error can be sent. */
 export function encodeFailure(callId: number, error: CallError): Buffer {
   const details = Object.entries(error.details).slice(0, MAX_DETAILS);
-  const writer = new WireWriter(256)
+  const writer = new WireWriter()
     .u32(callId)
     .text(truncateText(error.code, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The code')
     .text(truncateText(error.reason, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The reason')
