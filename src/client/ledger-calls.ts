@@ -6,6 +6,7 @@ import { type TransferProof } from '../proof/transfer-proof';
 import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/ledger-v1';
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
+import { SEND_METHOD } from './batching/send-codec';
 import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
 import { type Caller, type CallLimits } from './caller';
 import { type UnaryMethod } from './connection';
@@ -112,6 +113,16 @@ export class LedgerCalls {
 
   send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
     const request = LEDGER.Send.requestSerialize(sendOut(id, input));
+    if (input.dryRun === true) return this.dryRunSend(request, options);
+    return this.caller.untilDecided(options, (limits) =>
+      this.batchedWrite(limits, SEND_METHOD, request).then(({ outcome, offset }) => {
+        this.seen.observe(outcome.token, offset);
+        return outcome;
+      }),
+    );
+  }
+
+  private dryRunSend(request: Buffer, options: Timed<CallOptions>): Promise<FlowOutcome> {
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, LEDGER.Send, request).then((response) => {
         this.recordPosition(response.position);

@@ -2,17 +2,19 @@
 import fc from 'fast-check';
 import { flowOut } from '../../src/api/grpc/flow-calls';
 import { encodeSendResponse } from '../../src/api/grpc/groups/send-response';
+import { SEND_METHOD } from '../../src/client/batching/send-codec';
+import { flowOutcome } from '../../src/client/flows/flow-messages';
 import { type Command, encodeCommands } from '../../src/ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { MONEY_FLOWS_VERSION } from '../../src/ledger/tables/tables';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeRecords, RecordType } from '../../src/log/chunk';
-import { type SendRequest, type SendRequestOut } from '../../src/proto/ledger-v1';
+import { type SendRequest, type SendRequestOut, type TransactionResponse } from '../../src/proto/ledger-v1';
 import { serverDefinition } from '../../src/proto/load';
 import { type Access } from '../../src/security/access';
 import { ALL_GRANTS } from '../../src/security/permissions/permissions';
-import { readPlainSend } from '../../src/service/flows/plain-send';
+import { PlainSendReader } from '../../src/service/flows/plain-send';
 import { splitRecords, splitResult } from '../../src/service/flows/run-flow';
 import { knownSend } from '../../src/service/flows/send';
 
@@ -20,6 +22,7 @@ const method = serverDefinition('ledger.v1.Ledger')['Send']!;
 const access = { grants: ALL_GRANTS } as Access;
 const UUID = '0190a1b2-c3d4-7e5f-8a6b-7c8d9e0f1a2b';
 const PAYERS = ['bank', 'other-bank', 'poor', 'n'.repeat(128)];
+const reader = new PlainSendReader();
 const state = new LedgerState();
 let time = 1.7e15;
 
@@ -32,7 +35,15 @@ function apply(records: Buffer, count: number): OutcomeRow[] {
 beforeAll(() => {
   state.switchRules(MONEY_FLOWS_VERSION);
   const commands: Command[] = [
-    { kind: 'create_ledger', code: 'USD', scale: 2, autoOpen: false, rounding: 0 },
+    {
+      kind: 'create_ledger',
+      code: 'USD',
+      scale: 2,
+      autoOpen: false,
+      rounding: 0,
+      defaultMinBalance: 0n,
+      defaultMaxBalance: undefined,
+    },
     ...[...PAYERS, 'a', 'b', '!~'].map((name): Command => ({
       kind: 'open_account',
       name,
@@ -106,7 +117,7 @@ const request = fc
 
 /** Returns the result of the send, or nothing if the direct path declines it. */
 function compare(bytes: Buffer): string[] {
-  const plain = readPlainSend(bytes, state.reader);
+  const plain = reader.read(bytes, state.reader);
   if (plain === undefined) return [];
   const decoded = method.requestDeserialize(bytes) as SendRequest;
   expect(decoded.dry_run).toBe(false);
@@ -118,6 +129,8 @@ function compare(bytes: Buffer): string[] {
   const result = splitResult(split, commands, { outcomes, balances: [], position });
   const response = method.responseSerialize(flowOut(result));
   expect(encodeSendResponse(plain, outcomes, position).toString('hex')).toBe(response.toString('hex'));
+  const outcome = flowOutcome(method.responseDeserialize(response) as TransactionResponse);
+  expect(SEND_METHOD.responseDeserialize(response)).toEqual({ outcome, offset: position.offset });
   return [resultName((result.outcome as OutcomeRow).result)];
 }
 

@@ -63,7 +63,7 @@ function decodeResponse(bytes: Buffer): TransactionResponse {
   return response;
 }
 
-function readPosition(reader: ProtobufReader, response: TransactionResponse): void {
+export function readPosition(reader: ProtobufReader, response: Pick<TransactionResponse, 'token' | 'offset'>): void {
   const outer = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) response.token = reader.text();

@@ -94,11 +94,11 @@ export function formatUuid(bytes: Uint8Array): string {
   return String.fromCharCode(...uuidCodes);
 }
 
-/** Like `formatUuid`, but writes the text to `target` as ASCII. */
-export function writeUuidText(bytes: Uint8Array, target: Uint8Array): void {
+/** Like `formatUuid` for the 16 bytes from `start`, but writes the text to `target` as ASCII. */
+export function writeUuidText(bytes: Uint8Array, target: Uint8Array, start = 0): void {
   for (let i = 0, at = 0; i < 16; i++, at += 2) {
     if (isAfterHyphen(i)) target[at++] = HYPHEN;
-    const byte = bytes[i] as number;
+    const byte = bytes[start + i] as number;
     target[at] = HEX_CODES[byte >>> 4] as number;
     target[at + 1] = HEX_CODES[byte & 0x0f] as number;
   }

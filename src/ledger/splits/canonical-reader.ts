@@ -12,12 +12,10 @@ const recentTexts = new Array<string>(256).fill('');
 const MAX_RECENT_TEXT_LENGTH = 32;
 
 /** A part of a buffer. */
-export interface ByteRange {
-  readonly start: number;
-  readonly length: number;
+export class ByteRange {
+  start = 0;
+  length = 0;
 }
-
-export const NO_RANGE: ByteRange = { start: 0, length: 0 };
 
 export function textIn(bytes: Uint8Array, { start, length }: ByteRange): string {
   return textOf(bytes, start, start + length);
@@ -46,11 +44,18 @@ export function canonicalId(bytes: Uint8Array, range: ByteRange): TransferId | u
  * is reported as absent and is not consumed, so the message is canonical if `at` reaches its end.
  */
 export class CanonicalReader {
-  constructor(
-    private readonly bytes: Uint8Array,
-    public at: number,
-    private readonly end: number,
-  ) {}
+  bytes: Uint8Array = new Uint8Array(0);
+  at = 0;
+  private end = 0;
+  /** The end of the outer message, while a nested one is being read. */
+  private outerEnd = 0;
+  private readonly scratch = new ByteRange();
+
+  reset(bytes: Uint8Array, start: number, end: number): void {
+    this.bytes = bytes;
+    this.at = start;
+    this.end = end;
+  }
 
   get isAtEnd(): boolean {
     return this.at === this.end;
@@ -67,35 +72,34 @@ export class CanonicalReader {
     return 0;
   }
 
-  /** Reads a bytes field and returns its position, or NO_RANGE if another field is next. */
-  range(field: number): ByteRange {
+  /** Reads the position of a bytes field into `range`. If another field is next, returns false and empties the range. */
+  range(field: number, range: ByteRange): boolean {
     const before = this.at;
     const length = this.varint() === field * 8 + WireType.BYTES ? this.varint() : 0;
-    const start = this.at;
-    const isPresent = length > 0 && length <= this.end - start;
-    this.at = isPresent ? start + length : before;
-    return isPresent ? { start, length } : NO_RANGE;
+    if (length === 0 || length > this.end - this.at) return this.decline(before, range);
+    range.start = this.at;
+    range.length = length;
+    this.at += length;
+    return true;
   }
 
   /** Like `range`, for a string that has only ASCII characters. */
-  ascii(field: number): ByteRange {
+  ascii(field: number, range: ByteRange): boolean {
     const { bytes, at: before } = this;
-    const range = this.range(field);
+    if (!this.range(field, range)) return false;
     let bits = 0;
-    for (let at = range.start, end = at + range.length; at < end; at++) bits |= bytes[at] as number;
-    if (bits < 0x80) return range;
-    this.at = before;
-    return NO_RANGE;
+    for (let at = range.start, end = this.at; at < end; at++) bits |= bytes[at] as number;
+    return bits < 0x80 || this.decline(before, range);
   }
 
   /**
    * Like `ascii`, but returns a string, or undefined if the field is absent. Shares, ledgers and many amounts recur, and
    * comparing them with an earlier string is cheaper than creating one.
    */
-  text(field: number): string | undefined {
+  text(field: number, range = this.scratch): string | undefined {
+    if (!this.ascii(field, range)) return undefined;
     const { bytes } = this;
-    const { start, length } = this.ascii(field);
-    if (length === 0) return undefined;
+    const { start, length } = range;
     if (length > MAX_RECENT_TEXT_LENGTH) return textOf(bytes, start, start + length);
     let slot = 0;
     for (let i = 0; i < length; i++) slot = (slot * 31 + (bytes[start + i] as number)) & (recentTexts.length - 1);
@@ -105,10 +109,26 @@ export class CanonicalReader {
     return isSame ? recent : (recentTexts[slot] = textOf(bytes, start, start + length));
   }
 
-  /** Returns a reader for a nested message, or undefined if another field is next. */
-  message(field: number): CanonicalReader | undefined {
-    const { start, length } = this.range(field);
-    return length === 0 ? undefined : new CanonicalReader(this.bytes, start, start + length);
+  /** Enters a nested message, which must not contain another one. Returns false if another field is next. */
+  enter(field: number): boolean {
+    if (!this.range(field, this.scratch)) return false;
+    this.outerEnd = this.end;
+    this.end = this.at;
+    this.at = this.scratch.start;
+    return true;
+  }
+
+  /** Continues with the outer message. Returns false if the nested one has not been read to its end. */
+  leave(): boolean {
+    const { isAtEnd } = this;
+    this.end = this.outerEnd;
+    return isAtEnd;
+  }
+
+  private decline(fieldStart: number, range: ByteRange): false {
+    this.at = fieldStart;
+    range.start = range.length = 0;
+    return false;
   }
 
   /** Reads a varint. Returns 0 if it is truncated, too long, or padded with a zero byte. */

@@ -5,7 +5,9 @@ import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { divide, smaller, sumOf, weightsOf } from './shares';
 import { type Destination, type Leg, type Send, sendChoice, type Source, type SplitRequest } from './split';
-import { StoredParty } from './stored-send';
+import { StoredParty } from './stored-parties';
+
+const NO_SOURCES: Send['sources'] = [];
 
 /**
  * Returns the legs in order, or the reason why the whole send is refused.
@@ -18,18 +20,20 @@ export function sendLegs(
   extraOf?: (handle: number) => bigint,
 ): readonly Leg[] | ResultCode {
   const handles = send.sources.map((source) => handleOf(tables, source));
-  const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : [];
+  const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : NO_SOURCES;
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
   const requested = optionalMinor(ledger, request.amount);
   if (typeof requested === 'number') return requested;
-  const capacities: (bigint | undefined)[] = [];
-  for (const source of send.sources) {
+  // The arrays in this file are created at their final size, because the first `push` would allocate 17 elements.
+  const capacities = new Array<bigint | undefined>(handles.length);
+  for (let i = 0; i < handles.length; i++) {
+    const source = send.sources[i] as Source;
     const max = optionalMinor(ledger, source.max);
     if (typeof max === 'number') return max;
-    const handle = handles[capacities.length] ?? 0;
+    const handle = handles[i] ?? 0;
     const available = availableIn(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
-    capacities.push(available === undefined || max === undefined ? (available ?? max) : smaller(available, max));
+    capacities[i] = available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
   }
   if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
   if (requested === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
@@ -104,15 +108,16 @@ function amountsOf(
   ledger: LedgerEntry,
   sendsAll: boolean,
 ): bigint[] | ResultCode {
-  const fixed: (bigint | undefined)[] = [];
-  const shares: string[] = [];
+  const fixed = new Array<bigint | undefined>(destinations.length);
+  const shares = new Array<string>(destinations.length);
   let rest = total;
-  for (const destination of destinations) {
+  for (let i = 0; i < destinations.length; i++) {
+    const destination = destinations[i] as Destination;
     const amount = optionalMinor(ledger, destination.amount);
     if (typeof amount === 'number') return amount;
     if (amount !== undefined) rest -= amount;
-    fixed.push(amount);
-    shares.push(destination.share ?? '0/1');
+    fixed[i] = amount;
+    shares[i] = destination.share ?? '0/1';
   }
   if (rest < 0n) return sendsAll ? ResultCode.INSUFFICIENT_FUNDS : ResultCode.SEND_AMOUNTS_MISMATCH;
   if (!fixed.includes(undefined)) {
@@ -129,17 +134,18 @@ function amountsOf(
  * than sources and destinations together.
  */
 function matchInOrder(offered: bigint[], wanted: readonly bigint[]): Leg[] {
-  const legs: Leg[] = [];
+  const legs = new Array<Leg>(offered.length + wanted.length - 1);
+  let count = 0;
   let source = 0;
-  wanted.forEach((whole, destination) => {
-    for (let missing = whole; missing > 0n;) {
+  for (let destination = 0; destination < wanted.length; destination++) {
+    for (let missing = wanted[destination] as bigint; missing > 0n;) {
       const left = offered[source] ?? 0n;
       const amount = smaller(left, missing);
-      if (amount > 0n) legs.push({ selector: sendChoice(source, destination), amount });
+      if (amount > 0n) legs[count++] = { selector: sendChoice(source, destination), amount };
       offered[source] = left - amount;
       missing -= amount;
       if (left === amount) source++;
     }
-  });
-  return legs;
+  }
+  return count === legs.length ? legs : legs.slice(0, count);
 }

@@ -2,7 +2,7 @@ import { CommandRange, encodeCommands, LogRecordField } from '../commands/comman
 import { conditionsOfMember } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
-import { idFieldsOf, IdKind, type IdSource } from '../commands/transfer-fields';
+import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
 import { encodeLabels } from '../labels/labels';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransactionRules } from '../rules/transaction-rules';
@@ -16,7 +16,7 @@ import { sendLegs } from './send-legs';
 import { type Leg, legCommand, type SplitRequest } from './split';
 import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
-import { readStoredSend, setLegFields, storedDigest, StoredSend } from './stored-send';
+import { readUuidFields, setLegFields, storedDigest, StoredSend } from './stored-send';
 
 const LENGTH_BYTES = 4;
 const NO_BYTES = Buffer.alloc(0);
@@ -38,6 +38,9 @@ export type ApplyRecords = (body: Buffer, count: number) => void;
 /** Expands splits into ordinary transactions (see split.ts), which the usual rules then decide. */
 export class SplitRules {
   private readonly range = new CommandRange();
+  private readonly storedSend = new StoredSend();
+  private readonly readAnyRequest = (bytes: Buffer, start: number, end: number): SplitRequest | undefined =>
+    this.storedSend.read(bytes, start, end) ? this.storedSend : readRequest(bytes, start, end);
 
   constructor(
     private readonly tables: Tables,
@@ -77,7 +80,7 @@ export class SplitRules {
       range.find(body, start, next);
       const record =
         range.field === LogRecordField.SPLIT
-          ? readSplitRecord(body, range.start, range.end, readAnyRequest)
+          ? readSplitRecord(body, range.start, range.end, this.readAnyRequest)
           : undefined;
       if (record?.index !== records.length || record.size > remaining) return undefined;
       if (record.index > 0 && record.size !== size) return undefined;
@@ -176,7 +179,10 @@ export class SplitRules {
     const size = legs.length;
     if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
     else applyRecords(encodeLegs(split, legs), size);
-    legs.forEach(({ selector, amount }, index) => context.markLeg(size - index, selector, size, amount));
+    for (let index = 0; index < size; index++) {
+      const { selector, amount } = legs[index] as Leg;
+      context.markLeg(size - index, selector, size, amount);
+    }
   }
 
   private applyStoredLegs(
@@ -186,9 +192,7 @@ export class SplitRules {
     context: ApplyContext,
   ): void {
     this.transactionRules.applyComputed(body, legs.length, context, (fields, index) => {
-      const { idStart } = records[index] as SplitRecord;
-      fields.id.kind = IdKind.UUID;
-      for (let i = 0; i < 4; i++) fields.id.words[i] = body.readUInt32LE(idStart + 4 * i);
+      readUuidFields(fields.id, body, (records[index] as SplitRecord).idStart);
       setLegFields(fields, send, legs[index] as Leg);
     });
   }
@@ -224,10 +228,6 @@ export class SplitRules {
     writeWithoutLegs(this.tables, request, result, context);
     context.nextRecord();
   }
-}
-
-function readAnyRequest(bytes: Buffer, start: number, end: number): SplitRequest | undefined {
-  return readStoredSend(bytes, start, end) ?? readRequest(bytes, start, end);
 }
 
 function encodeLegs({ body, request, records }: Split, legs: readonly Leg[]): Buffer {

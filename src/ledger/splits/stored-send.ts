@@ -8,6 +8,7 @@ import { normaliseId, type TransferId } from '../commands/identifiers';
 import { copyOf } from '../commands/message-fields';
 import {
   AmountForm,
+  IdFields,
   idFieldsOf,
   IdKind,
   type IdSource,
@@ -16,128 +17,113 @@ import {
 } from '../commands/transfer-fields';
 import { copy128, fromBigInt128, highWord, lowWord } from '../commands/words';
 import { DECODED_MEMBERS } from '../rules/transaction-rules';
-import { type AccountTable } from '../tables/account-table';
-import { type ByteRange, canonicalId, CanonicalReader, NO_RANGE, textIn } from './canonical-reader';
-import { type Destination, type Leg, maxLegsOf, type Send, type Source, type SplitRequest } from './split';
+import { ByteRange, canonicalId, CanonicalReader, textIn } from './canonical-reader';
+import { type Leg, maxLegsOf, type Send, type SplitRequest } from './split';
 import { digestOf, Field, isAmount } from './split-codec';
+import { PartyReader, StoredParty } from './stored-parties';
 
 const MAX_CODE = 2 ** 32 - 1;
-const NO_CONDITIONS = [] as const;
+const NO_PARTY = new StoredParty();
 
-/** A source or a destination. Its name is decoded only if it is needed, which it is not in a successful send. */
-export class StoredParty implements Source, Destination {
-  /** The result of `findIn`, which saves each leg another search. */
-  handle = 0;
+class StoredOrder implements Send {
+  readonly action = 'send';
+  sources: readonly StoredParty[] = [];
+  destinations: readonly StoredParty[] = [];
+  isPending = false;
+  timeoutMs = 0;
+  private readonly sourceReader = new PartyReader('sources');
+  private readonly destinationReader = new PartyReader('destinations');
 
-  constructor(
-    private readonly bytes: Buffer,
-    readonly name: ByteRange,
-    readonly max: string | undefined,
-    readonly amount: string | undefined,
-    readonly share: string | undefined,
-  ) {}
-
-  get account(): string {
-    return textIn(this.bytes, this.name);
-  }
-
-  /** Returns the account's handle, or 0 if it does not exist. */
-  findIn(accounts: AccountTable): number {
-    this.handle = accounts.findName(this.bytes, this.name.start, this.name.length);
-    return this.handle;
+  read(reader: CanonicalReader): boolean {
+    const sources = this.sourceReader.read(reader, Field.SOURCES);
+    const destinations = sources && this.destinationReader.read(reader, Field.DESTINATIONS);
+    if (!sources || !destinations || !sources.every(isValidSource) || !destinations.every(isValidDestination))
+      return false;
+    this.sources = sources;
+    this.destinations = destinations;
+    this.isPending = reader.number(Field.PENDING, 1) === 1;
+    this.timeoutMs = reader.number(Field.TIMEOUT_MS);
+    return maxLegsOf(this) <= DECODED_MEMBERS;
   }
 }
 
-interface StoredOrder extends Send {
-  readonly sources: readonly StoredParty[];
-  readonly destinations: readonly StoredParty[];
+function isValidSource({ max }: StoredParty): boolean {
+  return isAmount(max);
 }
 
-/** A canonically encoded send with few legs and only ASCII text, and without labels, conditions or other partitions. */
+function isValidDestination({ amount, share }: StoredParty): boolean {
+  return (amount ?? share) !== undefined && isAmount(amount);
+}
+
+/**
+ * A canonically encoded send with few legs and only ASCII text, and without labels, conditions or other partitions. An
+ * instance is reused, because allocating the objects for each send would take longer than reading it.
+ */
 export class StoredSend implements SplitRequest {
+  readonly order = new StoredOrder();
+  amount: string | undefined = undefined;
+  ledger = '';
+  code = 0;
+  userData = 0n;
+  effectiveTime: number | undefined = undefined;
   readonly labels = undefined;
-  readonly conditions = NO_CONDITIONS;
-
-  /**
-   * @param ranges positions in `bytes`; `compared` contains the fields that the digest covers
-   * @param key the send's id
-   */
-  constructor(
-    private readonly bytes: Buffer,
-    readonly ranges: Readonly<Record<'id' | 'ledger' | 'metadata' | 'compared', ByteRange>>,
-    readonly key: IdSource,
-    readonly order: StoredOrder,
-    readonly amount: string | undefined,
-    readonly ledger: string,
-    readonly code: number,
-    readonly userData: bigint,
-    readonly effectiveTime: number | undefined,
-    readonly mayWait: boolean | undefined,
-    readonly listsRefusal: boolean | undefined,
-  ) {}
+  readonly conditions = [];
+  mayWait: boolean | undefined = undefined;
+  listsRefusal: boolean | undefined = undefined;
+  /** Positions in the buffer that the send was read from. `compared` contains the fields that the digest covers. */
+  readonly ranges = {
+    id: new ByteRange(),
+    ledger: new ByteRange(),
+    metadata: new ByteRange(),
+    compared: new ByteRange(),
+  };
+  private readonly uuidKey: IdSource = { id: new IdFields(), source: new Uint8Array(0) };
+  /** The send's id. */
+  key = this.uuidKey;
+  private readonly reader = new CanonicalReader();
 
   get id(): TransferId {
-    return normaliseId(textIn(this.bytes, this.ranges.id)) as TransferId;
+    return normaliseId(textIn(this.reader.bytes, this.ranges.id)) as TransferId;
   }
 
   get metadata(): Buffer {
     const { start, length } = this.ranges.metadata;
-    return copyOf(this.bytes, start, start + length);
+    return copyOf(this.reader.bytes, start, start + length);
+  }
+
+  /** Reads a send for the fast path. Returns false for any other request, whether valid or not. */
+  read(bytes: Buffer, start: number, end: number): boolean {
+    const { ranges, reader } = this;
+    reader.reset(bytes, start, end);
+    if (!reader.ascii(Field.ID, ranges.id)) return false;
+    this.amount = reader.text(Field.AMOUNT);
+    this.code = reader.number(Field.CODE, MAX_CODE);
+    const userData = reader.number(Field.USER_DATA);
+    this.userData = userData === 0 ? 0n : BigInt(userData);
+    reader.range(Field.METADATA, ranges.metadata);
+    this.effectiveTime = reader.number(Field.EFFECTIVE_TIME) || undefined;
+    if (!this.order.read(reader)) return false;
+    ranges.compared.start = start;
+    ranges.compared.length = reader.at - start;
+    this.ledger = reader.text(Field.LEDGER, ranges.ledger) ?? '';
+    this.mayWait = reader.number(Field.MAY_WAIT) !== 0 || undefined;
+    this.listsRefusal = reader.number(Field.LISTS_REFUSAL) !== 0 || undefined;
+    return reader.isAtEnd && this.amount !== '0' && isAmount(this.amount) && this.readKey(bytes);
+  }
+
+  private readKey(bytes: Buffer): boolean {
+    const id = canonicalId(bytes, this.ranges.id);
+    if (id === undefined) return false;
+    this.key = id.kind === 'text' ? idFieldsOf(id) : this.uuidKey;
+    if (id.kind === 'uuid') readUuidFields(this.key.id, id.bytes, 0);
+    return true;
   }
 }
 
-/** Reads a send for the fast path. Returns undefined for any other request, whether valid or not. */
-export function readStoredSend(bytes: Buffer, start: number, end: number): StoredSend | undefined {
-  const reader = new CanonicalReader(bytes, start, end);
-  const idRange = reader.ascii(Field.ID);
-  const amount = reader.text(Field.AMOUNT);
-  const code = reader.number(Field.CODE, MAX_CODE);
-  const userData = reader.number(Field.USER_DATA);
-  const metadata = reader.range(Field.METADATA);
-  const effectiveTime = reader.number(Field.EFFECTIVE_TIME);
-  const order = readOrder(reader, bytes);
-  const compared = { start, length: reader.at - start };
-  const ledger = reader.text(Field.LEDGER) ?? '';
-  const ledgerRange = ledger === '' ? NO_RANGE : { start: reader.at - ledger.length, length: ledger.length };
-  const mayWait = reader.number(Field.MAY_WAIT) !== 0;
-  const listsRefusal = reader.number(Field.LISTS_REFUSAL) !== 0;
-  if (order === undefined || !reader.isAtEnd || maxLegsOf(order) > DECODED_MEMBERS) return undefined;
-  const id = canonicalId(bytes, idRange);
-  if (id === undefined || amount === '0' || !isAmount(amount)) return undefined;
-  return new StoredSend(
-    bytes,
-    { id: idRange, ledger: ledgerRange, metadata, compared },
-    idFieldsOf(id),
-    order,
-    amount,
-    ledger,
-    code,
-    userData === 0 ? 0n : BigInt(userData),
-    effectiveTime || undefined,
-    mayWait || undefined,
-    listsRefusal || undefined,
-  );
-}
-
-function readOrder(reader: CanonicalReader, bytes: Buffer): StoredOrder | undefined {
-  const sources: StoredParty[] = [];
-  for (let item = reader.message(Field.SOURCES); item; item = reader.message(Field.SOURCES)) {
-    const name = item.ascii(1);
-    const max = item.text(2);
-    if (name.length === 0 || !item.isAtEnd || !isAmount(max)) return undefined;
-    sources.push(new StoredParty(bytes, name, max, undefined, undefined));
-  }
-  const destinations: StoredParty[] = [];
-  for (let item = reader.message(Field.DESTINATIONS); item; item = reader.message(Field.DESTINATIONS)) {
-    const name = item.ascii(1);
-    const amount = item.text(2);
-    const share = amount === undefined ? item.text(3) : undefined;
-    if (name.length === 0 || (amount ?? share) === undefined || !item.isAtEnd || !isAmount(amount)) return undefined;
-    destinations.push(new StoredParty(bytes, name, undefined, amount, share));
-  }
-  if (sources.length === 0 || destinations.length === 0) return undefined;
-  const isPending = reader.number(Field.PENDING, 1) === 1;
-  return { action: 'send', sources, destinations, isPending, timeoutMs: reader.number(Field.TIMEOUT_MS) };
+/** Sets an id to the UUID whose 16 bytes begin at `start`. */
+export function readUuidFields(id: IdFields, bytes: Buffer, start: number): void {
+  id.kind = IdKind.UUID;
+  for (let i = 0; i < 4; i++) id.words[i] = bytes.readInt32LE(start + 4 * i);
 }
 
 /** Returns `requestDigest(send)` as Latin-1 text. `bytes` is the buffer that the send was read from. */
@@ -153,12 +139,11 @@ export function storedDigest({ ranges: { compared } }: StoredSend, bytes: Buffer
 export function setLegFields(fields: TransferFields, send: StoredSend, leg: Leg): void {
   const { order, ranges } = send;
   const transaction = send.key.id;
-  const source = order.sources[leg.selector >>> 8];
-  const debit = source?.name ?? NO_RANGE;
-  const credit = order.destinations[leg.selector % 256]?.name ?? NO_RANGE;
+  const { name: debit, handle } = order.sources[leg.selector >>> 8] ?? NO_PARTY;
+  const credit = (order.destinations[leg.selector % 256] ?? NO_PARTY).name;
   fields.debit.nameStart = debit.start;
   fields.debit.nameLength = debit.length;
-  fields.debit.handleOfName = source?.handle ?? 0;
+  fields.debit.handleOfName = handle;
   fields.credit.nameStart = credit.start;
   fields.credit.nameLength = credit.length;
   fields.amountForm = AmountForm.MINOR;

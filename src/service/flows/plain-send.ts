@@ -5,18 +5,18 @@
  */
 import { amountErrorAt, normaliseAmount } from '../../ledger/commands/amounts';
 import { LogRecordField } from '../../ledger/commands/command-codec';
-import { idDeriver } from '../../ledger/commands/derived-id';
-import { hasTimestamp } from '../../ledger/commands/id-time';
-import { NAME_MAX_BYTES } from '../../ledger/commands/identifiers';
+import { writeDerivedId } from '../../ledger/commands/derived-id';
+import { timeOfIdMs } from '../../ledger/commands/id-time';
+import { NAME_MAX_BYTES, type TransferId } from '../../ledger/commands/identifiers';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { WireWriter } from '../../ledger/commands/wire';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
-import { type ByteRange, canonicalId, CanonicalReader, textIn } from '../../ledger/splits/canonical-reader';
+import { ByteRange, canonicalId, CanonicalReader } from '../../ledger/splits/canonical-reader';
 import { parseShare, REMAINING, weightsOf } from '../../ledger/splits/shares';
-import { MAX_DESTINATIONS, MAX_SOURCES } from '../../ledger/splits/split';
 import { Field, writeSplitPosition } from '../../ledger/splits/split-codec';
+import { PartyReader, type StoredParty } from '../../ledger/splits/stored-parties';
 import { sameBytes } from '../../ledger/tables/byte-arena';
 
 /** The numbers of the fields of `ledger.v1.SendRequest` that a plain send may have. */
@@ -35,29 +35,28 @@ const Request = {
 } as const;
 /** The field of `ledger.v1.Split` that contains the request. */
 const SPLIT_REQUEST = 4;
+/** The id is the first field of `ledger.v1.Split`, and follows its tag and its length. */
+const LEG_ID_OFFSET = 2;
+const UUID_BYTES = 16;
 const MAX_CODE = 2 ** 32 - 1;
 /** An estimate of the bytes that each record needs beyond those of the request. */
 const RECORD_OVERHEAD_BYTES = 48;
 
-/** A source or a destination. Requests and records use the same field numbers for them. */
-interface Party {
-  readonly name: ByteRange;
-  /** The maximum of a source, or the fixed amount of a destination. */
-  readonly amount: string | undefined;
-  /** A destination's share, in its stored form. */
-  readonly share: string | undefined;
-}
+type Parties = readonly StoredParty[];
 
-/** A valid send. All ranges refer to `request`. */
+/** A valid send. It has few objects, because they stay in memory until the send is committed. */
 export class PlainSend {
+  /**
+   * @param records the log records, each preceded by its length
+   * @param ranges a start and a length in `request` for the id, then for each source and each destination
+   * @param legIds the start of each record's id in `records`
+   */
   constructor(
     readonly request: Buffer,
-    readonly id: ByteRange,
-    readonly sources: readonly Party[],
-    readonly destinations: readonly Party[],
-    readonly legIds: readonly Buffer[],
-    /** The log records, each preceded by its length. */
     readonly records: Buffer,
+    readonly sourceCount: number,
+    readonly ranges: readonly number[],
+    readonly legIds: readonly number[],
   ) {}
 
   get count(): number {
@@ -65,105 +64,153 @@ export class PlainSend {
   }
 }
 
-/**
- * Reads a send directly from the bytes of its request. Returns undefined unless the request is valid and plain, and its
- * ledger is known.
- * @param request from a caller that may make any transfer
- * @param state must contain all accounts
- */
-export function readPlainSend(request: Buffer, state: LedgerReader): PlainSend | undefined {
-  const reader = new CanonicalReader(request, 0, request.length);
-  const idRange = reader.ascii(Request.ID);
-  const amount = reader.text(Request.AMOUNT);
-  const sources = readParties(reader, request, Request.FROM, MAX_SOURCES);
-  const destinations = sources && readParties(reader, request, Request.TO, MAX_DESTINATIONS);
-  if (amount === undefined || !sources || !destinations || !fitTogether(request, sources, destinations))
-    return undefined;
-  const isPending = reader.number(Request.PENDING, 1) === 1;
-  const timeoutMs = reader.number(Request.TIMEOUT_MS, isPending ? MAX_TIMEOUT_MS : 0);
-  const ledgerCode = reader.text(Request.LEDGER);
-  const code = reader.number(Request.CODE, MAX_CODE);
-  const userData = reader.number(Request.USER_DATA);
-  const metadata = reader.range(Request.METADATA);
-  const effectiveTime = reader.number(Request.EFFECTIVE_TIME);
-  if (!reader.isAtEnd || metadata.length > METADATA_MAX_BYTES || !isPlausibleMicros(effectiveTime)) return undefined;
-  const ledger =
-    ledgerCode === undefined ? state.account(textIn(request, sources[0]!.name))?.ledger : state.ledger(ledgerCode);
-  const total = ledger && storedAmount(amount, ledger);
-  const id = canonicalId(request, idRange);
-  if (!ledger || total === undefined || !id || (state.dedupAgeMs() > 0 && !hasTimestamp(id))) return undefined;
+export class PlainSendReader {
+  private readonly reader = new CanonicalReader();
+  private readonly sourceReader = new PartyReader('sources');
+  private readonly destinationReader = new PartyReader('destinations');
+  private readonly legId = { kind: 'uuid', bytes: Buffer.alloc(UUID_BYTES) } as const;
+  /** The fields of the current request. */
+  private readonly id = new ByteRange();
+  private amount = '';
+  private sources: Parties = [];
+  private destinations: Parties = [];
+  private isPending = false;
+  private timeoutMs = 0;
+  private ledgerCode: string | undefined = undefined;
+  private code = 0;
+  private userData = 0;
+  private readonly metadata = new ByteRange();
+  private effectiveTime = 0;
 
-  const size = sources.length + destinations.length - 1;
-  const derive = idDeriver(id);
-  const legIds: Buffer[] = [];
-  const out = new WireWriter(request.length + size * RECORD_OVERHEAD_BYTES);
-  for (let index = 0; index < size; index++) {
-    const legId = derive(index);
-    legIds.push(legId.bytes);
-    const record = out.beginRecord();
-    const split = out.beginNested(LogRecordField.SPLIT);
-    writeSplitPosition(out, legId, index, size);
-    if (index === 0) {
-      const nested = out.beginNested(SPLIT_REQUEST);
-      out.range(Field.ID, request, idRange.start, idRange.length);
-      out.string(Field.AMOUNT, total);
-      out.uint(Field.CODE, code);
-      out.uint(Field.USER_DATA, userData);
-      out.range(Field.METADATA, request, metadata.start, metadata.length);
-      out.uint(Field.EFFECTIVE_TIME, effectiveTime);
-      if (!writeParties(out, Field.SOURCES, request, sources, ledger)) return undefined;
-      if (!writeParties(out, Field.DESTINATIONS, request, destinations, ledger)) return undefined;
-      out.bool(Field.PENDING, isPending);
-      out.uint(Field.TIMEOUT_MS, timeoutMs);
-      out.string(Field.LEDGER, ledger.code);
-      out.bool(Field.LISTS_REFUSAL, true);
-      out.endNested(nested);
+  /**
+   * Returns undefined unless the request is valid and plain, and its ledger is known.
+   * @param request from a caller that may make any transfer
+   * @param state must contain all accounts
+   */
+  read(request: Buffer, state: LedgerReader): PlainSend | undefined {
+    if (!this.readFields(request)) return undefined;
+    const { destinations, ledgerCode, sources } = this;
+    if (!haveValidNames(sources, destinations) || !normaliseShares(destinations)) return undefined;
+    const ledger = ledgerCode === undefined ? state.account(sources[0]!.account)?.ledger : state.ledger(ledgerCode);
+    const amount = ledger && storedAmount(this.amount, ledger);
+    if (!ledger || !amount || !normaliseAmounts(sources, ledger) || !normaliseAmounts(destinations, ledger))
+      return undefined;
+    this.amount = amount;
+    const id = canonicalId(request, this.id);
+    const timeMs = id && timeOfIdMs(id);
+    if (id === undefined || (timeMs === undefined && state.dedupAgeMs() > 0)) return undefined;
+    return this.encode(request, id, timeMs, ledger);
+  }
+
+  private readFields(request: Buffer): boolean {
+    const { reader } = this;
+    reader.reset(request, 0, request.length);
+    reader.ascii(Request.ID, this.id);
+    this.amount = reader.text(Request.AMOUNT) ?? '';
+    const sources = this.sourceReader.read(reader, Request.FROM);
+    const destinations = sources && this.destinationReader.read(reader, Request.TO);
+    if (!sources || !destinations) return false;
+    this.sources = sources;
+    this.destinations = destinations;
+    this.isPending = reader.number(Request.PENDING, 1) === 1;
+    this.timeoutMs = reader.number(Request.TIMEOUT_MS, this.isPending ? MAX_TIMEOUT_MS : 0);
+    this.ledgerCode = reader.text(Request.LEDGER);
+    this.code = reader.number(Request.CODE, MAX_CODE);
+    this.userData = reader.number(Request.USER_DATA);
+    reader.range(Request.METADATA, this.metadata);
+    this.effectiveTime = reader.number(Request.EFFECTIVE_TIME);
+    return reader.isAtEnd && this.metadata.length <= METADATA_MAX_BYTES && isPlausibleMicros(this.effectiveTime);
+  }
+
+  private encode(request: Buffer, id: TransferId, timeMs: number | undefined, ledger: LedgerView): PlainSend {
+    const size = this.sources.length + this.destinations.length - 1;
+    const legIds = new Array<number>(size);
+    const out = new WireWriter(request.length + size * RECORD_OVERHEAD_BYTES);
+    for (let index = 0; index < size; index++) {
+      writeDerivedId(id, timeMs, index, this.legId.bytes);
+      const record = out.beginRecord();
+      const split = out.beginNested(LogRecordField.SPLIT);
+      const splitStart = out.length;
+      writeSplitPosition(out, this.legId, index, size);
+      if (index === 0) this.writeRequest(out, request, ledger);
+      const splitBytes = out.length - splitStart;
+      // This moves the message if its length needs more than one byte.
+      out.endNested(split);
+      legIds[index] = out.length - splitBytes + LEG_ID_OFFSET;
+      out.endRecord(record);
     }
-    out.endNested(split);
-    out.endRecord(record);
+    return new PlainSend(request, out.finish(), this.sources.length, this.ranges(), legIds);
   }
-  return new PlainSend(request, idRange, sources, destinations, legIds, out.finish());
-}
 
-/** Reads the sources or destinations of a send. Returns undefined unless there are 1 to `limit` and all are plain. */
-function readParties(reader: CanonicalReader, request: Buffer, field: number, limit: number): Party[] | undefined {
-  const parties: Party[] = [];
-  for (let item = reader.message(field); item; item = reader.message(field)) {
-    const name = item.range(1);
-    const amount = item.text(2);
-    const given = field === Request.TO && amount === undefined ? item.text(3) : undefined;
-    const share = given === undefined || given === REMAINING ? given : parseShare(given)?.text;
-    if (!item.isAtEnd || !isPlainName(request, name) || (given !== undefined && share === undefined)) return undefined;
-    parties.push({ name, amount, share });
+  private writeRequest(out: WireWriter, request: Buffer, ledger: LedgerView): void {
+    const start = out.beginNested(SPLIT_REQUEST);
+    out.range(Field.ID, request, this.id.start, this.id.length);
+    out.string(Field.AMOUNT, this.amount);
+    out.uint(Field.CODE, this.code);
+    out.uint(Field.USER_DATA, this.userData);
+    out.range(Field.METADATA, request, this.metadata.start, this.metadata.length);
+    out.uint(Field.EFFECTIVE_TIME, this.effectiveTime);
+    for (const source of this.sources) out.nested(Field.SOURCES, writeParty, source);
+    for (const destination of this.destinations) out.nested(Field.DESTINATIONS, writeParty, destination);
+    out.bool(Field.PENDING, this.isPending);
+    out.uint(Field.TIMEOUT_MS, this.timeoutMs);
+    out.string(Field.LEDGER, ledger.code);
+    out.bool(Field.LISTS_REFUSAL, true);
+    out.endNested(start);
   }
-  if (parties.length === 0 || parties.length > limit) return undefined;
-  const { name, amount, share } = parties[0]!;
-  const isOnlyDestination = field === Request.TO && parties.length === 1;
-  return isOnlyDestination && (amount ?? share) === undefined ? [{ name, amount, share: REMAINING }] : parties;
+
+  private ranges(): number[] {
+    const { destinations, id, sources } = this;
+    const ranges = new Array<number>(2 * (1 + sources.length + destinations.length));
+    for (let i = 0; 2 * i < ranges.length; i++) {
+      const range = i === 0 ? id : (i <= sources.length ? sources[i - 1] : destinations[i - 1 - sources.length])!.name;
+      ranges[2 * i] = range.start;
+      ranges[2 * i + 1] = range.length;
+    }
+    return ranges;
+  }
 }
 
-/** Whether the name is ASCII without blanks or control characters, which needs no normalising. */
-function isPlainName(request: Buffer, { start, length }: ByteRange): boolean {
-  for (let at = start; at < start + length; at++) if (request[at]! <= 0x20 || request[at]! >= 0x7f) return false;
-  return length > 0 && length <= NAME_MAX_BYTES;
-}
-
-/** Whether no source appears twice, every destination has an amount or a share, and the shares sum to 1. */
-function fitTogether(request: Buffer, sources: readonly Party[], destinations: readonly Party[]): boolean {
+/** Whether all names are plain, and no source appears a second time. */
+function haveValidNames(sources: Parties, destinations: Parties): boolean {
   for (const source of sources) {
-    for (const other of sources) if (other !== source && haveSameName(request, source, other)) return false;
-    for (const other of destinations) if (haveSameName(request, source, other)) return false;
+    for (const other of sources) if (other !== source && haveSameName(source, other)) return false;
+    for (const other of destinations) if (haveSameName(source, other)) return false;
   }
+  return sources.every(hasPlainName) && destinations.every(hasPlainName);
+}
+
+/** Whether the name has no blanks or control characters, so that it needs no normalising. */
+function hasPlainName({ bytes, name: { start, length } }: StoredParty): boolean {
+  for (let at = start; at < start + length; at++) if (bytes[at]! <= 0x20 || bytes[at]! >= 0x7f) return false;
+  return length <= NAME_MAX_BYTES;
+}
+
+function haveSameName({ bytes, name: a }: StoredParty, { name: b }: StoredParty): boolean {
+  return a.length === b.length && sameBytes(bytes, a.start, bytes, b.start, a.length);
+}
+
+/** Converts the shares to their stored form. Returns false if one is invalid or missing, or if they do not sum to 1. */
+function normaliseShares(destinations: Parties): boolean {
   const shares: string[] = [];
-  for (const { amount, share } of destinations) {
-    if (share !== undefined) shares.push(share);
-    else if (amount === undefined) return false;
+  for (const destination of destinations) {
+    if (destination.amount !== undefined) continue;
+    const given = destination.share ?? (destinations.length === 1 ? REMAINING : '');
+    destination.share = given === REMAINING ? given : parseShare(given)?.text;
+    if (destination.share === undefined) return false;
+    shares.push(destination.share);
   }
   return shares.length === 0 || weightsOf(shares) !== undefined;
 }
 
-function haveSameName(request: Buffer, { name: a }: Party, { name: b }: Party): boolean {
-  return a.length === b.length && sameBytes(request, a.start, request, b.start, a.length);
+/** Converts the amounts to their stored form. Returns false if one is not plain. */
+function normaliseAmounts(parties: Parties, ledger: LedgerView): boolean {
+  for (const party of parties) {
+    if (party.amount === undefined) continue;
+    party.amount = storedAmount(party.amount, ledger);
+    if (party.amount === undefined) return false;
+  }
+  return true;
 }
 
 /** Normalises an amount. Returns undefined unless it is a positive decimal that fits the ledger. */
@@ -172,22 +219,8 @@ function storedAmount(text: string, { scale, rounding }: LedgerView): string | u
   return 'text' in amount && amountErrorAt(amount.text, scale, rounding) === undefined ? amount.text : undefined;
 }
 
-/** Writes the sources or destinations of a send. Returns false if an amount is not plain. */
-function writeParties(
-  out: WireWriter,
-  field: number,
-  request: Buffer,
-  parties: readonly Party[],
-  ledger: LedgerView,
-): boolean {
-  for (const { name, amount, share = '' } of parties) {
-    const stored = amount === undefined ? '' : storedAmount(amount, ledger);
-    if (stored === undefined) return false;
-    const start = out.beginNested(field);
-    out.range(1, request, name.start, name.length);
-    out.string(2, stored);
-    out.string(3, share);
-    out.endNested(start);
-  }
-  return true;
+function writeParty(out: WireWriter, { bytes, name, amount = '', share = '' }: StoredParty): void {
+  out.range(1, bytes, name.start, name.length);
+  out.string(2, amount);
+  out.string(3, share);
 }

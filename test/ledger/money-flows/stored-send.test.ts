@@ -8,12 +8,15 @@ import { DecimalBytes } from '../../../src/ledger/commands/decimal-bytes';
 import { TransactionContent } from '../../../src/ledger/rules/transaction-content';
 import { legCommand, sendChoice, type Send, type SplitRequest } from '../../../src/ledger/splits/split';
 import { readRequest, requestDigest } from '../../../src/ledger/splits/split-codec';
-import { readStoredSend, setLegFields, storedDigest } from '../../../src/ledger/splits/stored-send';
+import { setLegFields, storedDigest, StoredSend } from '../../../src/ledger/splits/stored-send';
 import { check } from '../random-runs';
 import { recordsOf } from './flow-drawer';
 
 const FILE = 'money-flows/stored-send';
 const UUID = '0190a8c2-7b3e-7c1d-9f00-5e1f2a3b4c5d';
+
+/** All tests share it, so that a field that is left over from an earlier send would be noticed. */
+const send = new StoredSend();
 
 const account = fc.constantFrom('a', 'fees', 'x'.repeat(128));
 const decimal = fc.constantFrom('1', '0.25');
@@ -76,8 +79,7 @@ function fieldsOf(request: SplitRequest): unknown[] {
 
 /** Returns whether the fast path has accepted the bytes. */
 function agreesWithCodec(bytes: Buffer): boolean {
-  const send = readStoredSend(bytes, 0, bytes.length);
-  if (send === undefined) return false;
+  if (!send.read(bytes, 0, bytes.length)) return false;
   const request = readRequest(bytes, 0, bytes.length)!;
   expect(fieldsOf(send)).toEqual(fieldsOf(request));
   expect(send.key).toEqual(idFieldsOf(request.id));
@@ -117,7 +119,7 @@ test.each<[string, string, boolean]>([
 test('the leg of a stored send has the same content as its encoded command', () => {
   const property = fc.property(sends, fc.bigInt(1n, 10n ** 38n - 1n), (request, amount) => {
     const bytes = encoded(request);
-    const send = readStoredSend(bytes, 0, bytes.length)!;
+    expect(send.read(bytes, 0, bytes.length)).toBe(true);
     const leg = { selector: sendChoice(send.order.sources.length - 1, send.order.destinations.length - 1), amount };
     const record = encodeCommand(legCommand(request, leg, { id: normaliseId(UUID)!, index: 0, size: 1 }));
     const [range, decoded, computed] = [new CommandRange(), new TransferFields(), new TransferFields()];

@@ -7,7 +7,7 @@ import { serverDefinition } from '../../../proto/load';
 import { Malformed } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
-import { PlainSend, readPlainSend } from '../../../service/flows/plain-send';
+import { PlainSend, PlainSendReader } from '../../../service/flows/plain-send';
 import { splitRecords, splitResult } from '../../../service/flows/run-flow';
 import { knownSend } from '../../../service/flows/send';
 import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
@@ -16,7 +16,7 @@ import { type GrpcApi } from '../grpc-api';
 import { type GroupHandler, isSmallWrite } from './call-group';
 import { encodeSendResponse } from './send-response';
 
-/** A valid send that `readPlainSend` has declined, for example because it has labels. */
+/** A valid send that `PlainSendReader` has declined, for example because it has labels. */
 class DecodedSend implements EncodedRequest {
   readonly commands: readonly SplitCommand[];
   readonly records: Buffer;
@@ -33,6 +33,7 @@ type GroupedSend = PlainSend | DecodedSend;
 
 export class SendGroup implements GroupHandler<GroupedSend, TransactionResponseOut | Buffer> {
   private readonly method = serverDefinition('ledger.v1.Ledger').Send!;
+  private readonly plainReader = new PlainSendReader();
 
   constructor(private readonly api: GrpcApi) {}
 
@@ -41,7 +42,7 @@ export class SendGroup implements GroupHandler<GroupedSend, TransactionResponseO
     if (!transfers.mayTransferAll(access)) return undefined;
     const { reader } = node.ledger;
     if (reader.rulesVersion() < MONEY_FLOWS_VERSION) return undefined;
-    const send = readPlainSend(bytes, reader) ?? this.decodeFully(bytes, access);
+    const send = this.plainReader.read(bytes, reader) ?? this.decodeFully(bytes, access);
     return send && isSmallWrite(send, limits) ? send : undefined;
   }
 

@@ -20,7 +20,7 @@ export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRo
   while (outcomes[legs]?.leg !== undefined) legs++;
   const deciding = outcomes[decidingMember({ id: '', first: 0, count: Math.max(1, legs) }, outcomes)]!;
   return encodeWith((writer) => {
-    writer.rangeField(1, send.request, send.id.start, send.id.length);
+    writeRange(writer, 1, send, 0);
     writeItemResult(writer, 2, itemResult(deciding));
     for (let index = 0; index < legs; index++) writeLeg(writer, send, index, outcomes[index]!);
     const start = writer.beginMessage(5);
@@ -32,20 +32,23 @@ export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRo
 
 function writeLeg(writer: ProtobufWriter, send: PlainSend, index: number, outcome: OutcomeRow): void {
   const { selector } = outcome.leg!;
-  const debit = send.sources[selector >>> 8]!.name;
-  const credit = send.destinations[selector % 256]!.name;
   const { result, amount_moved: moved, amount_held: held } = transferResult(outcome);
   const leg = writer.beginMessage(3);
-  writeUuidText(send.legIds[index]!, idText);
+  writeUuidText(send.records, idText, send.legIds[index]);
   writer.bytesField(1, idText);
-  writer.rangeField(2, send.request, debit.start, debit.length);
-  writer.rangeField(3, send.request, credit.start, credit.length);
+  writeRange(writer, 2, send, 1 + (selector >>> 8));
+  writeRange(writer, 3, send, 1 + send.sourceCount + (selector % 256));
   const transfer = writer.beginMessage(4);
   writeItemResult(writer, 1, result!);
   writer.textField(2, moved);
   writer.textField(3, held);
   writer.endMessage(transfer);
   writer.endMessage(leg);
+}
+
+/** Copies the id or a name from the request. */
+function writeRange(writer: ProtobufWriter, field: number, { ranges, request }: PlainSend, index: number): void {
+  writer.rangeField(field, request, ranges[2 * index]!, ranges[2 * index + 1]!);
 }
 
 function writeItemResult(writer: ProtobufWriter, field: number, item: ItemResult<Int64>): void {

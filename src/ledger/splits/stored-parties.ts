@@ -1,0 +1,57 @@
+/** Reads the sources or destinations of a send in place. Requests and records use the same field numbers for them. */
+import { DECODED_MEMBERS } from '../rules/transaction-rules';
+import { type AccountTable } from '../tables/account-table';
+import { ByteRange, type CanonicalReader, textIn } from './canonical-reader';
+import { type Destination, type Source } from './split';
+
+/** A source or a destination. Its name is decoded only on demand, which a successful send never needs. */
+export class StoredParty implements Source, Destination {
+  bytes: Uint8Array = new Uint8Array(0);
+  readonly name = new ByteRange();
+  /** The fixed amount of a destination, or the maximum of a source. */
+  amount: string | undefined = undefined;
+  share: string | undefined = undefined;
+  /** The result of `findIn`, which saves each leg another search. */
+  handle = 0;
+
+  get account(): string {
+    return textIn(this.bytes, this.name);
+  }
+
+  get max(): string | undefined {
+    return this.amount;
+  }
+
+  /** Returns the account's handle, or 0 if it does not exist. */
+  findIn(accounts: AccountTable): number {
+    this.handle = accounts.findName(this.bytes, this.name.start, this.name.length);
+    return this.handle;
+  }
+}
+
+/** Reuses its objects, so each result is valid only until the next call. */
+export class PartyReader {
+  private readonly parties = Array.from({ length: DECODED_MEMBERS }, () => new StoredParty());
+  /** For each possible count, a list of that many parties. */
+  private readonly lists = this.parties.map((_, i) => this.parties.slice(0, i + 1));
+
+  constructor(private readonly side: 'sources' | 'destinations') {}
+
+  /**
+   * Returns undefined unless there are 1 to DECODED_MEMBERS parties, each with a name and without both an amount and a
+   * share. Amounts and shares are not validated.
+   */
+  read(reader: CanonicalReader, field: number): readonly StoredParty[] | undefined {
+    let count = 0;
+    while (reader.enter(field)) {
+      const party = this.parties[count++];
+      if (party === undefined || !reader.ascii(1, party.name)) return undefined;
+      party.bytes = reader.bytes;
+      party.handle = 0;
+      party.amount = reader.text(2);
+      party.share = this.side === 'destinations' && party.amount === undefined ? reader.text(3) : undefined;
+      if (!reader.leave()) return undefined;
+    }
+    return count === 0 ? undefined : this.lists[count - 1];
+  }
+}
