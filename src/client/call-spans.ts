@@ -3,7 +3,7 @@ import { type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { errorText } from '../platform/error-text';
 import { LedgerError } from './errors';
 
-const SAMPLED = 1;
+const SAMPLED_FLAG = 1;
 
 /** The span of one call within the caller's trace. */
 export interface CallSpan {
@@ -15,7 +15,7 @@ export interface CallSpan {
 /** Starts a child of the caller's active span. Returns undefined if there is no active span or it is not sampled. */
 export function startSpan(name: string): CallSpan | undefined {
   const parent = trace.getActiveSpan();
-  if (parent === undefined || (parent.spanContext().traceFlags & SAMPLED) === 0) return undefined;
+  if (parent === undefined || (parent.spanContext().traceFlags & SAMPLED_FLAG) === 0) return undefined;
   const span = trace.getTracer('ledger-node').startSpan(name, { kind: SpanKind.CLIENT });
   const { traceId, spanId } = span.spanContext();
   return { traceparent: `00-${traceId}-${spanId}-01`, end: (error) => endSpan(span, error) };

@@ -86,11 +86,11 @@ interface WriteOutcome {
   readonly result: string;
 }
 
-const UNDER_WAY = 'transfer_under_way';
-const UNAVAILABLE = 'partition_unavailable';
+const IN_PROGRESS_RESULT = 'transfer_under_way';
+const UNAVAILABLE_RESULT = 'partition_unavailable';
 
 function isUndecided({ result }: WriteOutcome): boolean {
-  return result === UNDER_WAY || result === UNAVAILABLE;
+  return result === IN_PROGRESS_RESULT || result === UNAVAILABLE_RESULT;
 }
 
 export class Caller {
@@ -130,8 +130,8 @@ export class Caller {
     const { directory, now } = this.options;
     const deadline = now() + plan.timeoutMs;
     const window = plan.kind === 'read' ? this.reads : this.writes;
-    const isOrdinary = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
-    if (!isOrdinary || !window.tryEnter()) return this.batchedLater(window, deadline, plan, method, request);
+    const canUseFastPath = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
+    if (!canUseFastPath || !window.tryEnter()) return this.batchedLater(window, deadline, plan, method, request);
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
     const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead();
     if (!connection.isReady) return this.batchedInWindow(window, deadline, plan, method, request);
@@ -173,11 +173,11 @@ export class Caller {
     let outcome = first;
     while (isUndecided(outcome) && deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs) {
       // Once the write has started, a later attempt must not report that nothing was done.
-      const hasStarted = outcome.result === UNDER_WAY;
+      const hasStarted = outcome.result === IN_PROGRESS_RESULT;
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
         const next = await write({ timeoutMs: deadline - now(), signal });
-        if (!hasStarted || next.result !== UNAVAILABLE) outcome = next;
+        if (!hasStarted || next.result !== UNAVAILABLE_RESULT) outcome = next;
       } catch (error) {
         throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
       }
@@ -361,9 +361,9 @@ export class Caller {
     remainingMs: number,
   ): Promise<void> {
     const { directory, random, timers } = this.options;
-    let pause = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(tries, 8)) * (0.5 + random() / 2);
+    let backoffMs = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(tries, 8)) * (0.5 + random() / 2);
     if (retryStrategyOf(error) === 'later' || SERVER_SPECIFIC_REASONS.has(error.reason))
-      pause = Math.max(pause, error.retryAfterMs ?? 0);
+      backoffMs = Math.max(backoffMs, error.retryAfterMs ?? 0);
     else {
       directory.failed(connection);
       // A failed refresh can be ignored: the next attempt will fail too, and its error is reported.
@@ -371,6 +371,6 @@ export class Caller {
       // The first retry is immediate.
       if (tries === 0) return;
     }
-    await sleep(timers, Math.max(0, Math.min(pause, remainingMs)));
+    await sleep(timers, Math.max(0, Math.min(backoffMs, remainingMs)));
   }
 }

@@ -6,7 +6,7 @@ import { type Directory } from './directory';
 import { type ServerConnection } from './environment';
 import { LedgerError } from './errors';
 
-const CLUSTER = clientDefinition('cluster.v1.Cluster');
+const CLUSTER_SERVICE = clientDefinition('cluster.v1.Cluster');
 
 export interface MemberView {
   readonly name: string;
@@ -70,7 +70,7 @@ export function status(directory: Directory, timeoutMs: number, stateHash: boole
     [...directory.connections(), ...directory.foreignConnections()].map(async (server): Promise<ServerStatus> => {
       const { address } = server;
       try {
-        const response = await server.unary(CLUSTER.Status, { state_hash: stateHash }, timeoutMs);
+        const response = await server.unary(CLUSTER_SERVICE.Status, { state_hash: stateHash }, timeoutMs);
         return { address, status: nodeStatus(response) };
       } catch (error) {
         if (error instanceof LedgerError) return { address, error };
@@ -116,7 +116,7 @@ export interface AccessKeyView {
 
 /** Takes a snapshot on one server and returns the index of its last entry. */
 export async function takeSnapshot(server: ServerConnection, timeoutMs: number): Promise<number> {
-  const { index } = await server.unary(CLUSTER.TakeSnapshot, {}, timeoutMs);
+  const { index } = await server.unary(CLUSTER_SERVICE.TakeSnapshot, {}, timeoutMs);
   return Number(index);
 }
 
@@ -138,7 +138,12 @@ export async function readRows(
   timeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<SqlRows> {
-  const { columns, offset, offsets, rows, truncated } = await server.unary(CLUSTER.Sql, request, timeoutMs, signal);
+  const { columns, offset, offsets, rows, truncated } = await server.unary(
+    CLUSTER_SERVICE.Sql,
+    request,
+    timeoutMs,
+    signal,
+  );
   return {
     columns,
     rows: rows.map(({ values }) => values.map(({ is_null: isNull, text }) => (isNull ? null : text))),

@@ -12,7 +12,7 @@ import { inSpan, startSpan } from './call-spans';
 import { ClientCredentials } from './credentials';
 import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from './errors';
 
-const STATUS = clientDefinition('cluster.v1.Cluster').Status;
+const STATUS_METHOD = clientDefinition('cluster.v1.Cluster').Status;
 /** Key of the response metadata that names the leader. */
 const LEADER_KEY = 'ledger-leader';
 /** Time allowed for connecting and learning which cluster the server belongs to. */
@@ -218,7 +218,13 @@ class Link {
   private async performHandshake(address: string): Promise<void> {
     try {
       const deadline = Date.now() + HANDSHAKE_TIMEOUT_MS;
-      const { cluster_id: clusterId } = await unary(this.client, address, STATUS, { state_hash: false }, { deadline });
+      const { cluster_id: clusterId } = await unary(
+        this.client,
+        address,
+        STATUS_METHOD,
+        { state_hash: false },
+        { deadline },
+      );
       if (this.state !== 'handshake') {
         const message = `${address}: the connection was lost right after it was made.`;
         throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, message, { address });

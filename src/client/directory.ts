@@ -31,7 +31,7 @@ const CLUSTER_CONFLICT_WAIT_MS = 250;
 /** Upper limit on the length of a server list. Real clusters are far smaller. */
 const MAX_SERVERS = 64;
 
-const GET_SERVERS = clientDefinition('log.v1.Log').GetServers;
+const GET_SERVERS_METHOD = clientDefinition('log.v1.Log').GetServers;
 
 interface Entry {
   readonly connection: ServerConnection;
@@ -186,8 +186,8 @@ export class Directory {
     if (entry?.connection !== connection) return;
     entry.failures += 1;
     const backoffMs = Math.min(MAX_AVOID_MS, MIN_AVOID_MS * 2 ** Math.min(entry.failures - 1, 8));
-    const pause = entry.failures < FAILURES_BEFORE_LONG_AVOID ? backoffMs : LONG_AVOID_MS;
-    entry.avoidUntil = this.options.environment.now() + pause;
+    const avoidMs = entry.failures < FAILURES_BEFORE_LONG_AVOID ? backoffMs : LONG_AVOID_MS;
+    entry.avoidUntil = this.options.environment.now() + avoidMs;
   }
 
   answered(connection: ServerConnection): void {
@@ -276,7 +276,7 @@ export class Directory {
 
   private async fetchServersFrom(entry: Entry): Promise<ServerList> {
     try {
-      const response: GetServersResponse = await entry.connection.unary(GET_SERVERS, {}, DISCOVERY_TIMEOUT_MS);
+      const response: GetServersResponse = await entry.connection.unary(GET_SERVERS_METHOD, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
       if (response.ledger_partitions > 1)
         this.placement = {
@@ -342,14 +342,14 @@ async function bestServerList(
       }),
     );
   const accepted = firstMatching(isAcceptable);
-  const any = firstMatching((servers) => servers.length > 0);
-  // Avoid an unhandled rejection, because `any` may reject long before it is awaited.
-  any.catch(() => undefined);
+  const firstNonEmpty = firstMatching((servers) => servers.length > 0);
+  // Avoid an unhandled rejection, because `firstNonEmpty` may reject long before it is awaited.
+  firstNonEmpty.catch(() => undefined);
   try {
     return await accepted;
   } catch {
     // No reachable leader was named, so an election is probably in progress. The server list is still useful.
-    return any.catch((error: unknown) => {
+    return firstNonEmpty.catch((error: unknown) => {
       throw noClusterError(error);
     });
   }

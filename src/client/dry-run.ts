@@ -19,7 +19,7 @@ import {
   type Timed,
 } from './types';
 
-const LEDGER = clientDefinition('ledger.v1.Ledger');
+const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
 
 /**
  * A dry run that is sent in parts. Each `send` sees the effects of the earlier ones, and `balances` ends the dry run.
@@ -153,7 +153,7 @@ class DryRunCall {
     private readonly server: ServerConnection,
     private readonly signal: AbortSignal,
   ) {
-    this.stream = server.openTypedDuplex(LEDGER.DryRunStream);
+    this.stream = server.openTypedDuplex(LEDGER_SERVICE.DryRunStream);
     this.responses = this.stream[Symbol.asyncIterator]() as AsyncIterator<DryRunResponse, undefined>;
     signal.addEventListener('abort', this.onAbort, { once: true });
   }

@@ -124,12 +124,12 @@ export function fromRpcStatus(
  * of it (REFUSED_STREAM, RFC 9113, 8.7). If grpc-js changes its wording, such errors are treated as CONNECTION_LOST,
  * which is the safe fallback.
  */
-const NOTHING_SENT =
+const NOTHING_SENT_PATTERN =
   /^(No connection established|Name resolution failed|Stream refused by server|Channel closed before call started)/;
 
 /** Rewrites TLS errors. grpc-js passes on OpenSSL's message, which doesn't tell the user what to change. */
 function transportMessage(details: string): string {
-  if (!NOTHING_SENT.test(details)) return details;
+  if (!NOTHING_SENT_PATTERN.test(details)) return details;
   const text = details.replace(/\s*Resolution note:\s*$/, '');
   if (text.includes('wrong version number')) {
     return 'The server does not use TLS. Leave out the authority: caFile, or ledger --ca.';
@@ -142,7 +142,7 @@ function transportMessage(details: string): string {
 function transportReason(error: ServiceError): string | undefined {
   if (error.code === status.DEADLINE_EXCEEDED) return ClientReason.DEADLINE;
   if (!TRANSPORT_CODES.has(error.code)) return undefined;
-  return NOTHING_SENT.test(error.details) ? ClientReason.NOT_CONNECTED : ClientReason.CONNECTION_LOST;
+  return NOTHING_SENT_PATTERN.test(error.details) ? ClientReason.NOT_CONNECTED : ClientReason.CONNECTION_LOST;
 }
 
 /** How a call should be retried after an error. */
@@ -253,8 +253,8 @@ export function timeoutError(timeoutMs: number, isOutcomeUnknown: boolean, last:
     return new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, `No answer within ${timeoutMs} ms.`);
   }
   // With SEAL_IN_PROGRESS the period has already been closed, so "nothing was done" would be wrong.
-  const effect = last.reason === 'SEAL_IN_PROGRESS' ? '' : '; nothing was done';
-  const message = `Gave up after ${timeoutMs} ms${effect}.${lastAttemptText}`;
+  const effectText = last.reason === 'SEAL_IN_PROGRESS' ? '' : '; nothing was done';
+  const message = `Gave up after ${timeoutMs} ms${effectText}.${lastAttemptText}`;
   return new LedgerError(last.code, last.reason, message, options);
 }
 

@@ -113,8 +113,8 @@ import {
 import { followUpInput, sendInput } from './flows/flow-arguments';
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
 
-const CLUSTER = clientDefinition('cluster.v1.Cluster');
-const LOG = clientDefinition('log.v1.Log');
+const CLUSTER_SERVICE = clientDefinition('cluster.v1.Cluster');
+const LOG_SERVICE = clientDefinition('log.v1.Log');
 const MAX_ADDRESSES = 64;
 /** Delay between attempts to reach a server while connecting. */
 const CONNECT_RETRY_DELAY_MS = 50;
@@ -428,7 +428,7 @@ export class LedgerClient {
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     checked(args.labelChange, labels, 'labels');
     const call = this.calls.labelTransfer(checked(args.name, id, 'id'), labels, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, SAFE_TO_RETRY);
+    return adviseOnFailure(call, SAFE_RETRY_ADVICE);
   }
 
   /**
@@ -501,7 +501,7 @@ export class LedgerClient {
   async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
     const ids = checked(args.ledgers, ledgers, 'ledgers').map(({ code }) => code);
     const call = this.calls.createLedgers(ledgers, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { ids, ...SAFE_TO_RETRY });
+    return adviseOnFailure(call, { ids, ...SAFE_RETRY_ADVICE });
   }
 
   /**
@@ -512,7 +512,7 @@ export class LedgerClient {
   async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
     const ids = checked(args.accounts, accounts, 'accounts').map(({ name }) => name);
     const call = this.calls.openAccounts(accounts, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { ids, ...SAFE_TO_RETRY });
+    return adviseOnFailure(call, { ids, ...SAFE_RETRY_ADVICE });
   }
 
   /**
@@ -526,7 +526,7 @@ export class LedgerClient {
       ({ account, handle }) => account ?? String(handle),
     );
     const call = this.calls.updateAccounts(changes, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { ids, ...SAFE_TO_RETRY });
+    return adviseOnFailure(call, { ids, ...SAFE_RETRY_ADVICE });
   }
 
   /**
@@ -629,8 +629,8 @@ export class LedgerClient {
    */
   async consistencyProof(older: SignedHead, newer?: SignedHead, options: ReadOptions = {}): Promise<ConsistencyProof> {
     const timed = this.timed(args.callOptions, options);
-    const log = { ...timed, partition: older.group };
-    const response = await this.calls.consistencyHashes(older.size, newer?.size ?? 0, log);
+    const logOptions = { ...timed, partition: older.group };
+    const response = await this.calls.consistencyHashes(older.size, newer?.size ?? 0, logOptions);
     return { older, newer: newer ?? (response.newer as SignedHead), path: response.path };
   }
 
@@ -658,7 +658,7 @@ export class LedgerClient {
   async produce(value: Value, options?: ProduceOptions): Promise<number> {
     const timed = this.timed(args.produceOptions, options);
     const call = produce(this.caller, '', checked(args.value, value, 'value'), timed);
-    return (await adviseOnFailure(call, CHECK_LOG)).offset;
+    return (await adviseOnFailure(call, LOG_RETRY_ADVICE)).offset;
   }
 
   /**
@@ -734,7 +734,7 @@ export class LedgerClient {
       timed: (shape, options) => this.timed(shape, options),
       resumeOptions: (options) => this.resumeOptions(options),
       forWrite: () => this.directory.forWrite(),
-      adviseOnFailure: (call) => adviseOnFailure(call, CHECK_LOG),
+      adviseOnFailure: (call) => adviseOnFailure(call, LOG_RETRY_ADVICE),
     });
   }
 
@@ -750,7 +750,13 @@ export class LedgerClient {
       name: checked(args.name, name, 'name'),
       partitions: checked(args.partition, partitions, 'partitions'),
     };
-    const { stream } = await this.writeToLeader('idempotent', LOG.CreateStream, request, options, SAFE_TO_RETRY);
+    const { stream } = await this.writeToLeader(
+      'idempotent',
+      LOG_SERVICE.CreateStream,
+      request,
+      options,
+      SAFE_RETRY_ADVICE,
+    );
     return streamView(stream!);
   }
 
@@ -762,7 +768,7 @@ export class LedgerClient {
    */
   async streams(options: CallOptions = {}): Promise<StreamView[]> {
     const plan = { ...this.timed(args.callOptions, options), target: 'follower', kind: 'read' } as const;
-    return (await this.caller.unary(plan, LOG.ListStreams, {})).streams.map(streamView);
+    return (await this.caller.unary(plan, LOG_SERVICE.ListStreams, {})).streams.map(streamView);
   }
 
   /**
@@ -774,7 +780,7 @@ export class LedgerClient {
    */
   async describeStream(name?: string, options: CallOptions = {}): Promise<StreamDescription> {
     const request = { name: name === undefined ? '' : checked(args.name, name, 'name') };
-    return streamDescription(await this.readFromLeader(LOG.DescribeStream, request, options));
+    return streamDescription(await this.readFromLeader(LOG_SERVICE.DescribeStream, request, options));
   }
 
   /**
@@ -785,7 +791,7 @@ export class LedgerClient {
    */
   async deleteStream(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('once', LOG.DeleteStream, { name }, options, CHECK_STREAMS);
+    await this.writeToLeader('once', LOG_SERVICE.DeleteStream, { name }, options, STREAM_RETRY_ADVICE);
   }
 
   /**
@@ -801,7 +807,7 @@ export class LedgerClient {
     const { filter, from, ...limits } = this.timed(args.webhookOptions, options);
     const target = { name: checked(args.name, name, 'name'), url: checked(args.name, url, 'url') };
     const request = { ...target, ...definedFields({ filter: filter && filterOut(filter), from }) };
-    return (await this.writeToLeader('once', LOG.CreateWebhook, request, limits, CHECK_WEBHOOKS)).secret;
+    return (await this.writeToLeader('once', LOG_SERVICE.CreateWebhook, request, limits, WEBHOOK_RETRY_ADVICE)).secret;
   }
 
   /**
@@ -812,7 +818,11 @@ export class LedgerClient {
    */
   async webhooks(options: ListWebhooksOptions & CallOptions = {}): Promise<WebhookView[]> {
     const { fullUrls, ...limits } = this.timed(args.listWebhooksOptions, options);
-    const { webhooks } = await this.readFromLeader(LOG.ListWebhooks, fullUrls ? { full_urls: true } : {}, limits);
+    const { webhooks } = await this.readFromLeader(
+      LOG_SERVICE.ListWebhooks,
+      fullUrls ? { full_urls: true } : {},
+      limits,
+    );
     // Older servers always send full URLs.
     return webhooks.map((webhook) => webhookView(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }));
   }
@@ -827,7 +837,8 @@ export class LedgerClient {
   async rotateWebhookSecret(name: string, options: RotateSecretOptions & CallOptions = {}): Promise<string> {
     const { overlapMs, ...limits } = this.timed(args.rotateSecretOptions, options);
     const request = { name: checked(args.name, name, 'name'), ...definedFields({ overlap_ms: overlapMs }) };
-    return (await this.writeToLeader('once', LOG.RotateWebhookSecret, request, limits, ROTATION_RETRY_ADVICE)).secret;
+    return (await this.writeToLeader('once', LOG_SERVICE.RotateWebhookSecret, request, limits, ROTATION_RETRY_ADVICE))
+      .secret;
   }
 
   /**
@@ -837,7 +848,7 @@ export class LedgerClient {
    */
   async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('once', LOG.DeleteWebhook, { name }, options, CHECK_WEBHOOKS);
+    await this.writeToLeader('once', LOG_SERVICE.DeleteWebhook, { name }, options, WEBHOOK_RETRY_ADVICE);
   }
 
   /**
@@ -848,7 +859,7 @@ export class LedgerClient {
    */
   async pauseWebhook(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('idempotent', LOG.PauseWebhook, { name }, options, SAFE_TO_RETRY);
+    await this.writeToLeader('idempotent', LOG_SERVICE.PauseWebhook, { name }, options, SAFE_RETRY_ADVICE);
   }
 
   /**
@@ -859,7 +870,7 @@ export class LedgerClient {
    */
   async resumeWebhook(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('idempotent', LOG.ResumeWebhook, { name }, options, SAFE_TO_RETRY);
+    await this.writeToLeader('idempotent', LOG_SERVICE.ResumeWebhook, { name }, options, SAFE_RETRY_ADVICE);
   }
 
   private readFromLeader<Request, Response>(
@@ -888,7 +899,7 @@ export class LedgerClient {
    * const members = await client.members();
    */
   async members(options: CallOptions = {}): Promise<MemberView[]> {
-    return (await this.readFromLeader(CLUSTER.Members, {}, options)).members.map(memberView);
+    return (await this.readFromLeader(CLUSTER_SERVICE.Members, {}, options)).members.map(memberView);
   }
 
   /**
@@ -899,8 +910,8 @@ export class LedgerClient {
    */
   async status(options: StatusOptions = {}): Promise<ServerStatus[]> {
     const { signal, stateHash = false, timeoutMs } = this.timed(args.statusOptions, options);
-    const all = this.directory.refresh().then(() => status(this.directory, timeoutMs, stateHash));
-    return unlessAborted(all, signal);
+    const statuses = this.directory.refresh().then(() => status(this.directory, timeoutMs, stateHash));
+    return unlessAborted(statuses, signal);
   }
 
   /**
@@ -936,7 +947,8 @@ export class LedgerClient {
     const request = { node_name: checked(args.text, name, 'name') };
     // Without a name the call is not idempotent: a retry would transfer leadership a second time.
     const kind = name === '' ? 'once' : 'idempotent';
-    return (await this.writeToLeader(kind, CLUSTER.TransferLeadership, request, options, CHECK_MEMBERS)).leader;
+    return (await this.writeToLeader(kind, CLUSTER_SERVICE.TransferLeadership, request, options, MEMBER_RETRY_ADVICE))
+      .leader;
   }
 
   /**
@@ -947,7 +959,13 @@ export class LedgerClient {
    */
   async addMember(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('idempotent', CLUSTER.AddMember, { node_name: name }, options, CHECK_MEMBERS);
+    await this.writeToLeader(
+      'idempotent',
+      CLUSTER_SERVICE.AddMember,
+      { node_name: name },
+      options,
+      MEMBER_RETRY_ADVICE,
+    );
   }
 
   /**
@@ -960,7 +978,9 @@ export class LedgerClient {
   async createAccessKey(name: string, options: CallOptions = {}): Promise<string> {
     checked(args.name, name, 'name');
     // The call is not retried, because the server would refuse the duplicate name and the first key would be lost.
-    return (await this.writeToLeader('once', CLUSTER.CreateAccessKey, { name }, options, CHECK_ACCESS_KEYS)).key;
+    return (
+      await this.writeToLeader('once', CLUSTER_SERVICE.CreateAccessKey, { name }, options, ACCESS_KEY_RETRY_ADVICE)
+    ).key;
   }
 
   /**
@@ -969,7 +989,7 @@ export class LedgerClient {
    * const keys = await client.accessKeys();
    */
   async accessKeys(options: CallOptions = {}): Promise<AccessKeyView[]> {
-    return (await this.readFromLeader(CLUSTER.ListAccessKeys, {}, options)).keys.map(accessKeyView);
+    return (await this.readFromLeader(CLUSTER_SERVICE.ListAccessKeys, {}, options)).keys.map(accessKeyView);
   }
 
   /**
@@ -980,7 +1000,7 @@ export class LedgerClient {
    */
   async revokeAccessKey(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('once', CLUSTER.RevokeAccessKey, { name }, options, CHECK_ACCESS_KEYS);
+    await this.writeToLeader('once', CLUSTER_SERVICE.RevokeAccessKey, { name }, options, ACCESS_KEY_RETRY_ADVICE);
   }
 
   /**
@@ -990,7 +1010,7 @@ export class LedgerClient {
    * console.log(await client.accessPolicy());
    */
   async accessPolicy(options: CallOptions = {}): Promise<string> {
-    return (await this.readFromLeader(CLUSTER.GetPolicy, {}, options)).policy;
+    return (await this.readFromLeader(CLUSTER_SERVICE.GetPolicy, {}, options)).policy;
   }
 
   /**
@@ -1002,7 +1022,7 @@ export class LedgerClient {
    */
   async setAccessPolicy(policy: string, options: CallOptions = {}): Promise<void> {
     checked(args.text, policy, 'policy');
-    await this.writeToLeader('idempotent', CLUSTER.SetPolicy, { policy }, options, SAFE_TO_RETRY);
+    await this.writeToLeader('idempotent', CLUSTER_SERVICE.SetPolicy, { policy }, options, SAFE_RETRY_ADVICE);
   }
 
   /**
@@ -1013,7 +1033,13 @@ export class LedgerClient {
    */
   async removeMember(name: string, options: CallOptions = {}): Promise<void> {
     checked(args.name, name, 'name');
-    await this.writeToLeader('idempotent', CLUSTER.RemoveMember, { node_name: name }, options, CHECK_MEMBERS);
+    await this.writeToLeader(
+      'idempotent',
+      CLUSTER_SERVICE.RemoveMember,
+      { node_name: name },
+      options,
+      MEMBER_RETRY_ADVICE,
+    );
   }
 
   /**
@@ -1023,7 +1049,7 @@ export class LedgerClient {
    * const { partitions } = await client.partitions();
    */
   async partitions(options: CallOptions = {}): Promise<PartitionList> {
-    return partitionList(await this.readFromLeader(CLUSTER.ListPartitions, {}, options));
+    return partitionList(await this.readFromLeader(CLUSTER_SERVICE.ListPartitions, {}, options));
   }
 
   /**
@@ -1035,7 +1061,7 @@ export class LedgerClient {
   async setPartitionReplicas(replicas: PartitionReplicas, options: CallOptions = {}): Promise<void> {
     checked(args.partitionReplicas, replicas, 'replicas');
     const request = { replicas: replicas === 'all' ? 0 : replicas };
-    await this.writeToLeader('idempotent', CLUSTER.SetPartitionReplicas, request, options, SAFE_TO_RETRY);
+    await this.writeToLeader('idempotent', CLUSTER_SERVICE.SetPartitionReplicas, request, options, SAFE_RETRY_ADVICE);
   }
 
   /**
@@ -1170,19 +1196,19 @@ function checkedAddresses(addresses: readonly string[]): readonly string[] {
   return addresses;
 }
 
-const SAFE_TO_RETRY: RetryAdvice = { advice: 'It is safe to repeat the call: nothing is done twice.' };
-const CHECK_STREAMS: RetryAdvice = { advice: 'Call streams() to check whether it was deleted.' };
+const SAFE_RETRY_ADVICE: RetryAdvice = { advice: 'It is safe to repeat the call: nothing is done twice.' };
+const STREAM_RETRY_ADVICE: RetryAdvice = { advice: 'Call streams() to check whether it was deleted.' };
 const ROTATION_RETRY_ADVICE: RetryAdvice = { advice: 'Rotate the secret again to get one that you know.' };
-const CHECK_LOG: RetryAdvice = {
+const LOG_RETRY_ADVICE: RetryAdvice = {
   advice: 'A value has no id: check whether it is in the log before you produce it again.',
 };
-const CHECK_ACCESS_KEYS: RetryAdvice = {
+const ACCESS_KEY_RETRY_ADVICE: RetryAdvice = {
   advice: 'Check with accessKeys(). If a key was created but you never received it, revoke it.',
 };
-const CHECK_WEBHOOKS: RetryAdvice = {
+const WEBHOOK_RETRY_ADVICE: RetryAdvice = {
   advice: 'Check with webhooks(). If a webhook was created but you never received its secret, delete it.',
 };
-const CHECK_MEMBERS: RetryAdvice = { advice: 'Check the result with members().' };
+const MEMBER_RETRY_ADVICE: RetryAdvice = { advice: 'Check the result with members().' };
 
 /**
  * If the write fails, adds retry advice to its error. The advice may be a function, so that it is built only on

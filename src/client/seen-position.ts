@@ -23,10 +23,10 @@ export class SeenPosition {
   };
 }
 
-function isSamePartition(one: string, other: string): boolean {
+function isSamePartition(firstToken: string, secondToken: string): boolean {
   return (
-    one.length === SINGLE_POSITION_LENGTH &&
-    other.length === SINGLE_POSITION_LENGTH &&
-    one.startsWith(other.slice(0, PARTITION_PREFIX_LENGTH))
+    firstToken.length === SINGLE_POSITION_LENGTH &&
+    secondToken.length === SINGLE_POSITION_LENGTH &&
+    firstToken.startsWith(secondToken.slice(0, PARTITION_PREFIX_LENGTH))
   );
 }

@@ -5,7 +5,7 @@ import { type CredentialOptions } from './types';
 import { invalidArgument } from './errors';
 
 export const DEFAULT_ADDRESS = 'localhost:8300';
-export const VARIABLES: Readonly<Record<keyof Context | 'context', string>> = {
+export const ENVIRONMENT_VARIABLES: Readonly<Record<keyof Context | 'context', string>> = {
   addr: 'LEDGER_ADDR',
   caFile: 'LEDGER_CA_FILE',
   certFile: 'LEDGER_CERT_FILE',
@@ -46,7 +46,7 @@ export function settingsWith(
   const context = contextNamed(name ?? valueOf(environment, 'context'), environment);
   const layers: readonly (readonly [sources: Readonly<Record<string, string>>, values: Context])[] = [
     [{ addr: '--addr' }, flags],
-    [VARIABLES, Object.fromEntries(CONTEXT_KEYS.map((key) => [key, valueOf(environment, key)]))],
+    [ENVIRONMENT_VARIABLES, Object.fromEntries(CONTEXT_KEYS.map((key) => [key, valueOf(environment, key)]))],
     [{ addr: 'the context' }, context],
   ];
   const [sources, { addr }] = layers.find(([, values]) => values.addr !== undefined) ?? [{}, { addr: DEFAULT_ADDRESS }];
@@ -63,8 +63,8 @@ export function settingsWith(
 }
 
 /** Returns the value of an environment variable. An empty variable counts as not set. */
-function valueOf(environment: Environment, name: keyof typeof VARIABLES): string | undefined {
-  return environment[VARIABLES[name]]?.trim() || undefined;
+function valueOf(environment: Environment, name: keyof typeof ENVIRONMENT_VARIABLES): string | undefined {
+  return environment[ENVIRONMENT_VARIABLES[name]]?.trim() || undefined;
 }
 
 function contextNamed(name: string | undefined, environment: Environment): Context {
@@ -72,9 +72,9 @@ function contextNamed(name: string | undefined, environment: Environment): Conte
   const contexts = readContexts(environment);
   const found = contexts.get(name);
   if (found) return found;
-  const existing = contexts.size > 0 ? `There are ${[...contexts.keys()].join(', ')}.` : 'There is none yet.';
+  const existingText = contexts.size > 0 ? `There are ${[...contexts.keys()].join(', ')}.` : 'There is none yet.';
   throw invalidArgument(
-    `No context is named "${name}" in ${contextsFile(environment)}. ${existing} Make it with: ledger context add ${name} --addr …`,
+    `No context is named "${name}" in ${contextsFile(environment)}. ${existingText} Make it with: ledger context add ${name} --addr …`,
   );
 }
 

@@ -212,10 +212,10 @@ function normalizeName(name: string): string {
  * match, because a different one usually means a different word.
  */
 function isMisspelling(actual: string, intended: string): boolean {
-  const allowed = Math.floor(intended.length / 4);
+  const maxDistance = Math.floor(intended.length / 4);
   if (actual === intended) return true;
-  if (actual[0] !== intended[0] || Math.abs(actual.length - intended.length) > allowed) return false;
-  return editDistance(actual, intended) <= allowed;
+  if (actual[0] !== intended[0] || Math.abs(actual.length - intended.length) > maxDistance) return false;
+  return editDistance(actual, intended) <= maxDistance;
 }
 
 /**
@@ -227,10 +227,10 @@ function editDistance(a: string, b: string): number {
   for (let i = 1; i <= a.length; i++) {
     const row = [i];
     for (let j = 1; j <= b.length; j++) {
-      const change = rows[i - 1]![j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1);
+      const substitutionCost = rows[i - 1]![j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1);
       const isSwap = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
-      const swap = isSwap ? rows[i - 2]![j - 2]! + 1 : Infinity;
-      row.push(Math.min(rows[i - 1]![j]! + 1, row[j - 1]! + 1, change, swap));
+      const swapCost = isSwap ? rows[i - 2]![j - 2]! + 1 : Infinity;
+      row.push(Math.min(rows[i - 1]![j]! + 1, row[j - 1]! + 1, substitutionCost, swapCost));
     }
     rows.push(row);
   }

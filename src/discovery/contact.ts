@@ -43,23 +43,23 @@ export class ClusterContact {
   private nextJoinAt = -Infinity;
   private nextResyncAt: number;
   private resyncs = 0;
-  private found: boolean;
+  private hasFoundCluster: boolean;
 
   constructor(private readonly options: ClusterContactOptions) {
     this.seeds = [...new Set(options.seeds)].filter((seed) => seed !== options.self);
-    this.found = this.seeds.length === 0;
+    this.hasFoundCluster = this.seeds.length === 0;
     this.nextResyncAt = options.clock.monotonicMs() + options.resyncMs;
   }
 
   /** True once a member of the cluster has answered, or if there are no seeds to contact. */
   get joined(): boolean {
-    return this.found;
+    return this.hasFoundCluster;
   }
 
   /** Called when an answer arrives from a member of the cluster that this node belongs to or is configured to join. */
   heardFromCluster(sender: string, clusterId: string): void {
-    if (this.found) return;
-    this.found = true;
+    if (this.hasFoundCluster) return;
+    this.hasFoundCluster = true;
     this.options.log.info({ sender, clusterId, attempts: this.attempts }, 'a member of the cluster answered');
   }
 
@@ -68,18 +68,18 @@ export class ClusterContact {
    * @param now milliseconds on the monotonic clock
    */
   round(now: number): void {
-    if (!this.found && now >= this.nextJoinAt) this.join(now);
+    if (!this.hasFoundCluster && now >= this.nextJoinAt) this.join(now);
     if (now >= this.nextResyncAt) this.resync(now);
   }
 
   private join(now: number): void {
     const { retryMinMs, retryMaxMs, random, log } = this.options;
-    const pause = Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(this.attempts, 20)) * (0.75 + 0.5 * random.next());
-    const fields = { seeds: this.seeds, attempt: this.attempts + 1, retryInMs: Math.round(pause) };
+    const delayMs = Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(this.attempts, 20)) * (0.75 + 0.5 * random.next());
+    const fields = { seeds: this.seeds, attempt: this.attempts + 1, retryInMs: Math.round(delayMs) };
     if (this.attempts === 0) log.info(fields, 'asking for the cluster');
     else log.warn(fields, 'no member of a cluster has answered yet; asking again');
     this.attempts += 1;
-    this.nextJoinAt = now + pause;
+    this.nextJoinAt = now + delayMs;
     this.options.pingJoinAddresses();
     this.options.sync(this.sample(this.seeds, SEEDS_PER_ATTEMPT));
   }
@@ -87,8 +87,8 @@ export class ClusterContact {
   private resync(now: number): void {
     const { resyncMs, random, sync } = this.options;
     const live = this.options.liveHosts();
-    const pause = resyncMs * Math.max(1, (live.length + 1) / MEMBERS_AT_FULL_RATE);
-    this.nextResyncAt = now + pause * (0.75 + 0.5 * random.next());
+    const delayMs = resyncMs * Math.max(1, (live.length + 1) / MEMBERS_AT_FULL_RATE);
+    this.nextResyncAt = now + delayMs * (0.75 + 0.5 * random.next());
     const unreachable = new Set([...this.options.failedHosts(), ...this.seeds]);
     for (const host of live) unreachable.delete(host);
     const includesLiveMember = this.resyncs++ % RESYNCS_PER_EXCHANGE === 0;

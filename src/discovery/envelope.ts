@@ -29,7 +29,7 @@ import { type Session } from './replay-window';
 
 const FORMAT_WITHOUT_NAME = 1;
 const FORMAT_WITH_NAME = 2;
-const PLAIN = 0;
+const NO_ENCRYPTION = 0;
 const AES_256_GCM = 1;
 const SESSION_BYTES = 8;
 const HEADER_BYTES = 2 + NONCE_BYTES;
@@ -100,17 +100,17 @@ export class EnvelopeSealer {
     const header = Buffer.alloc(HEADER_BYTES);
     const name = format === 'nameless' ? '' : this.clusterName;
     header.writeUInt8(name === '' ? FORMAT_WITHOUT_NAME : FORMAT_WITH_NAME, 0);
-    header.writeUInt8(this.keyring ? AES_256_GCM : PLAIN, 1);
+    header.writeUInt8(this.keyring ? AES_256_GCM : NO_ENCRYPTION, 1);
     this.sessionBytes.copy(header, 2);
     header.writeUInt32LE(this.counter, 2 + SESSION_BYTES);
     this.counter += 1;
     const sender = Buffer.from(this.sender, 'ascii');
-    const fixed = Buffer.alloc(SENDER_AT);
-    fixed.writeUIntLE(this.current.startedAt, 0, CLUSTER_ID_AT);
-    fixed.write(clusterId === '' ? JOINING_CLUSTER_ID : clusterId, CLUSTER_ID_AT, 'hex');
-    fixed.writeUInt8(sender.length, SENDER_LENGTH_AT);
+    const fixedPart = Buffer.alloc(SENDER_AT);
+    fixedPart.writeUIntLE(this.current.startedAt, 0, CLUSTER_ID_AT);
+    fixedPart.write(clusterId === '' ? JOINING_CLUSTER_ID : clusterId, CLUSTER_ID_AT, 'hex');
+    fixedPart.writeUInt8(sender.length, SENDER_LENGTH_AT);
     const nameParts = name === '' ? [] : [Buffer.of(name.length), Buffer.from(name, 'ascii')];
-    const body = Buffer.concat([fixed, sender, ...nameParts, message]);
+    const body = Buffer.concat([fixedPart, sender, ...nameParts, message]);
     if (this.keyring) return Buffer.concat([header, this.keyring.encrypt(header.subarray(2), header, body)]);
     const checksum = Buffer.alloc(CHECKSUM_BYTES);
     checksum.writeUInt32LE(crc32(body, crc32(header)));
@@ -134,8 +134,8 @@ export function openEnvelope(datagram: Buffer, keyring: Keyring | undefined): Op
   const format = datagram.readUInt8(0);
   if (format !== FORMAT_WITHOUT_NAME && format !== FORMAT_WITH_NAME) return 'malformed';
   const encryption = datagram.readUInt8(1);
-  if (encryption !== PLAIN && encryption !== AES_256_GCM) return 'malformed';
-  if (encryption === PLAIN && keyring) return 'plaintext_refused';
+  if (encryption !== NO_ENCRYPTION && encryption !== AES_256_GCM) return 'malformed';
+  if (encryption === NO_ENCRYPTION && keyring) return 'plaintext_refused';
   const header = datagram.subarray(0, HEADER_BYTES);
   let body: Buffer | undefined = datagram.subarray(HEADER_BYTES);
   if (encryption === AES_256_GCM) {

@@ -42,17 +42,19 @@ export interface GossipMember {
   readonly since: number;
 }
 
-const CLUSTER_ID = /^(?:[0-9a-f]{32})?$/;
-const NODE_ID = /^[0-9a-f]{16}$/;
-const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+const CLUSTER_ID_PATTERN = /^(?:[0-9a-f]{32})?$/;
+const NODE_ID_PATTERN = /^[0-9a-f]{16}$/;
+const NODE_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 const MAX_FORMAT_VERSION = 65_535;
 const MAX_PARTITIONS = 65_536;
 
 /** Returns a description of what is invalid in the tags, or undefined if they are valid. */
 export function tagsValidationError(tags: Tags): string | undefined {
-  if (!CLUSTER_ID.test(tags.clusterId)) return `the cluster id "${tags.clusterId}" is not empty and not 32 hex digits`;
-  if (!NODE_ID.test(tags.nodeId)) return `the node id "${tags.nodeId}" is not 16 hex digits`;
-  if (!NODE_NAME.test(tags.name)) return `the node name "${tags.name}" is not 1 to 63 letters, digits, ".", "_" or "-"`;
+  if (!CLUSTER_ID_PATTERN.test(tags.clusterId))
+    return `the cluster id "${tags.clusterId}" is not empty and not 32 hex digits`;
+  if (!NODE_ID_PATTERN.test(tags.nodeId)) return `the node id "${tags.nodeId}" is not 16 hex digits`;
+  if (!NODE_NAME_PATTERN.test(tags.name))
+    return `the node name "${tags.name}" is not 1 to 63 letters, digits, ".", "_" or "-"`;
   if (!isReachable(tags.rpcAddr)) return `the RPC address "${tags.rpcAddr}" is not host:port of at most 255 characters`;
   if (tags.role !== 'member' && tags.role !== 'joining')
     return `the role "${String(tags.role)}" is not member or joining`;

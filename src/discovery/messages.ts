@@ -89,22 +89,22 @@ export function parseMessages(bytes: Buffer): GossipMessage[] | undefined {
   return at === bytes.length ? messages : undefined;
 }
 
-const count = z.int().nonnegative();
-const bit = z.literal([0, 1]);
-const address = z.string().refine(isReachable);
-const PROBE = z.strictObject({ seq: count });
-const PING_REQUEST = z.strictObject({ seq: count, destination: address });
+const countSchema = z.int().nonnegative();
+const bitSchema = z.literal([0, 1]);
+const addressSchema = z.string().refine(isReachable);
+const PROBE_SCHEMA = z.strictObject({ seq: countSchema });
+const PING_REQUEST_SCHEMA = z.strictObject({ seq: countSchema, destination: addressSchema });
 
-const TAGS = z
+const TAGS_SCHEMA = z
   .strictObject({
     c: z.string(),
     i: z.string(),
     n: z.string(),
     r: z.string(),
-    j: bit,
-    v: bit,
-    f: count,
-    p: count.optional(),
+    j: bitSchema,
+    v: bitSchema,
+    f: countSchema,
+    p: countSchema.optional(),
   })
   .transform(({ c: clusterId, i: nodeId, n: name, r: rpcAddr, j, v, f: formatVersion, p: partitions }): Tags => {
     const role = j === 1 ? 'joining' : 'member';
@@ -121,13 +121,13 @@ const TAGS = z
   })
   .refine((tags) => tagsValidationError(tags) === undefined);
 
-const RECORD = z
+const RECORD_SCHEMA = z
   .strictObject({
-    h: address,
-    s: count.max(3),
-    i: count.max(MAX_INCARNATION),
-    a: count.max(MAX_AGE_MS).optional(),
-    t: TAGS,
+    h: addressSchema,
+    s: countSchema.max(3),
+    i: countSchema.max(MAX_INCARNATION),
+    a: countSchema.max(MAX_AGE_MS).optional(),
+    t: TAGS_SCHEMA,
   })
   .transform(({ h, s, i, a, t }) => ({ gossipAddr: h, tags: t, state: STATES[s]!, incarnation: i, goneForMs: a }))
   .refine(({ state, goneForMs }) => isLive(state) === (goneForMs === undefined));
@@ -136,14 +136,14 @@ function parseMessage(bytes: Buffer): GossipMessage | undefined {
   const type = bytes[0];
   const json = tryParseJson(bytes.toString('utf8', 1));
   if (type === PING || type === ACK) {
-    const probe = PROBE.safeParse(json).data;
+    const probe = PROBE_SCHEMA.safeParse(json).data;
     return probe && { type: type === PING ? 'ping' : 'ack', ...probe };
   }
   if (type === PING_REQ) {
-    const request = PING_REQUEST.safeParse(json).data;
+    const request = PING_REQUEST_SCHEMA.safeParse(json).data;
     return request && { type: 'pingReq', ...request };
   }
-  const record = type === SYNC || type === UPDATE ? RECORD.safeParse(json).data : undefined;
+  const record = type === SYNC || type === UPDATE ? RECORD_SCHEMA.safeParse(json).data : undefined;
   if (!record || (type === SYNC && record.state !== 'alive')) return undefined;
   return { type: type === SYNC ? 'sync' : 'update', record: { ...record, goneForMs: record.goneForMs ?? 0 } };
 }

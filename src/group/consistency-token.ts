@@ -25,18 +25,19 @@ export const MAX_TOKEN_LENGTH = Math.ceil(
 );
 
 /** Caches the most recent token, because all calls that are answered from the same batch or state get the same one. */
-let latest = { clusterId: '', group: -1, index: -1, token: '' };
+let lastEncoded = { clusterId: '', group: -1, index: -1, token: '' };
 
 export function encodeToken(clusterId: string, { group, index }: GroupPosition): string {
-  if (latest.index === index && latest.group === group && latest.clusterId === clusterId) return latest.token;
+  if (lastEncoded.index === index && lastEncoded.group === group && lastEncoded.clusterId === clusterId)
+    return lastEncoded.token;
   const bytes = Buffer.alloc(TOKEN_BYTES);
   bytes.writeUInt8(TOKEN_VERSION, 0);
   bytes.writeUInt8(group >>> 16, 1);
   bytes.writeUInt16LE(group & 0xffff, 2);
   bytes.writeBigUInt64LE(BigInt(index), 4);
   bytes.write(clusterId.slice(0, 16), CLUSTER_AT, 'hex');
-  latest = { clusterId, group, index, token: bytes.toString('base64url') };
-  return latest.token;
+  lastEncoded = { clusterId, group, index, token: bytes.toString('base64url') };
+  return lastEncoded.token;
 }
 
 /**

@@ -30,7 +30,7 @@ export async function createFirstLedger(
   { dev, dedupAge, placementKeys = false, partitionReplicas }: FirstLedgerOptions,
   events: EventLog,
 ): Promise<void> {
-  const usd = encodeCommand({
+  const createUsd = encodeCommand({
     kind: 'create_ledger',
     code: 'USD',
     scale: 2,
@@ -41,12 +41,14 @@ export async function createFirstLedger(
   });
   // The dedup age and the ledger go into one entry. Otherwise an id could be used before the age is set, and be
   // forgotten too early.
-  const limit = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
+  const dedupCommands = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
   // The placement goes into the same entry, so that no account can be opened before it is set.
-  const placement = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
-  const isSpread = partitionReplicas === '3';
-  const replication = isSpread ? [encodeCommand({ kind: 'set_replication', replicas: REPLICAS })] : [];
-  const records = [...limit, ...placement, ...replication, usd];
+  const placementCommands = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
+  const hasLimitedReplicas = partitionReplicas === '3';
+  const replicationCommands = hasLimitedReplicas
+    ? [encodeCommand({ kind: 'set_replication', replicas: REPLICAS })]
+    : [];
+  const records = [...dedupCommands, ...placementCommands, ...replicationCommands, createUsd];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;
   while (machine.reader.ledger('USD') === undefined) {
@@ -65,7 +67,7 @@ export async function createFirstLedger(
     }
   }
   warnIfDedupAgeDiffers(machine.reader.dedupAgeMs(), dedupAge, events);
-  if (isSpread && !machine.reader.replication()) {
+  if (hasLimitedReplicas && !machine.reader.replication()) {
     events.warn({}, '--partition-replicas has no effect: the cluster was created without it');
   }
   if (placementKeys && !machine.reader.hasPlacementKeys()) {
@@ -79,8 +81,11 @@ export async function createFirstLedger(
  */
 function warnIfDedupAgeDiffers(actual: number, configured: number | undefined, events: EventLog): void {
   if (configured === undefined || configured === actual) return;
-  const age = actual === 0 ? 'for ever' : `for ${actual} ms`;
-  events.warn({}, `--dedup-age has no effect: the cluster was created with another value, and remembers ids ${age}`);
+  const ageText = actual === 0 ? 'for ever' : `for ${actual} ms`;
+  events.warn(
+    {},
+    `--dedup-age has no effect: the cluster was created with another value, and remembers ids ${ageText}`,
+  );
 }
 
 /**

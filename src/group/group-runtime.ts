@@ -354,12 +354,12 @@ export class GroupRuntime {
     const handle = (method: number, handler: CallHandler): void =>
       this.options.transport.handleInGroup(this.id, method, handler);
     const remainingMs = (deadline: number): number => Math.max(1, deadline - this.now());
-    const submit = (call: IncomingCall) => this.writes.serve(call.body, remainingMs(call.deadline));
+    const serveSubmit = (call: IncomingCall) => this.writes.serve(call.body, remainingMs(call.deadline));
     const records = (call: IncomingCall) => peerRecords.serveRecords(this.records, call.body);
     const batches = (call: IncomingCall) => peerRecords.serveBatches(this.projectionFeed, call.body);
-    handle(PEER_CALLS.submit, quarantine.guardHandler(submit));
-    const submitTraced = (call: IncomingCall) => this.writes.serveTraced(call.body, remainingMs(call.deadline));
-    handle(PEER_CALLS.submitTraced, quarantine.guardHandler(submitTraced));
+    handle(PEER_CALLS.submit, quarantine.guardHandler(serveSubmit));
+    const serveTracedSubmit = (call: IncomingCall) => this.writes.serveTraced(call.body, remainingMs(call.deadline));
+    handle(PEER_CALLS.submitTraced, quarantine.guardHandler(serveTracedSubmit));
     handle(PEER_CALLS.records, quarantine.guardHandler(records));
     handle(PEER_CALLS.batches, quarantine.guardHandler(batches));
     handle(
@@ -369,8 +369,8 @@ export class GroupRuntime {
     const sender = new BackupSender(this.backup, this.scheduler);
     const backup = (call: IncomingCall) => sender.serve(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.backup, quarantine.guardHandler(backup));
-    const replicaCall = (call: IncomingCall) => serveReplicaCall(this, call.body, remainingMs(call.deadline));
-    if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guardHandler(replicaCall));
+    const serveCall = (call: IncomingCall) => serveReplicaCall(this, call.body, remainingMs(call.deadline));
+    if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guardHandler(serveCall));
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
@@ -448,7 +448,7 @@ export class GroupRuntime {
       checks: () => this.machine.logTree.checks,
       call: (to, method, body) => this.queryMember(to, method, body),
       handOver: () => this.leadership.handOver('', QUERY_TIMEOUT_MS),
-      forbidSnapshots: (why) => this.storage.snapshotter.disable(why),
+      forbidSnapshots: (reason) => this.storage.snapshotter.disable(reason),
       nameOf,
       events,
     });

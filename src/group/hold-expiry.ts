@@ -23,7 +23,7 @@ const POLL_INTERVAL_MS = 1_000;
 /** Maximum number of holds in one batch. Client batches have the same limit by default. */
 const MAX_HOLDS = 8190;
 const DEADLINE_MS = 10_000;
-const EXPIRE_HOLD = encodeCommand({ kind: 'expire_hold' });
+const EXPIRE_HOLD_RECORD = encodeCommand({ kind: 'expire_hold' });
 
 /** Builds one record for each expired hold, to release its funds. Returns undefined if no hold has expired. */
 export function expiryRecords(
@@ -33,7 +33,7 @@ export function expiryRecords(
   const next = reader.nextExpiry();
   if (next === undefined || next > nowMicros) return undefined;
   const count = reader.countExpiredHolds(nowMicros, MAX_HOLDS);
-  const records = Array.from({ length: count }, () => EXPIRE_HOLD);
+  const records = Array.from({ length: count }, () => EXPIRE_HOLD_RECORD);
   return { chunk: encodeValues(RecordType.Ledger, records), count };
 }
 

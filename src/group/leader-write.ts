@@ -27,14 +27,14 @@ const NO_OUTCOMES = Buffer.alloc(0);
 /** Returns the write that proposes a chunk to the replica and waits until it is applied. */
 export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): LeaderWrite {
   return async ({ type, kind, chunk, count, trace }, deadlineMs) => {
-    const from = trace && tracing ? tracing.now() : 0;
+    const startedAt = trace && tracing ? tracing.now() : 0;
     const entryKind = kind === 'system' ? EntryKind.system : EntryKind.records;
     const applied = await replica.submit(entryKind, chunk, count, deadlineMs);
     if (trace && tracing) {
-      const committed = Math.max(from, tracing.committedAt());
+      const committedAt = Math.max(startedAt, tracing.committedAt());
       trace.onApplied(tracing.group, applied.index, {
-        replicated: committed - from,
-        applied: tracing.now() - committed,
+        replicated: committedAt - startedAt,
+        applied: tracing.now() - committedAt,
       });
     }
     return {

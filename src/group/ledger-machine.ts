@@ -271,14 +271,14 @@ export class LedgerMachine implements StateMachine {
 
 /** Iterates over the parts one after the other. If the caller stops early, all of them are closed. */
 function concatenated(...parts: readonly Iterable<Buffer>[]): Iterable<Buffer> {
-  const open = parts.map((part) => part[Symbol.iterator]());
+  const iterators = parts.map((part) => part[Symbol.iterator]());
   function* all(): Generator<Buffer> {
-    for (const iterator of open) {
+    for (const iterator of iterators) {
       for (let next = iterator.next(); next.done !== true; next = iterator.next()) yield next.value;
     }
   }
   // A snapshot keeps old versions of changed rows until it is closed, even if it was never read.
   return withCleanup(all(), () => {
-    for (const iterator of open) iterator.return?.();
+    for (const iterator of iterators) iterator.return?.();
   });
 }

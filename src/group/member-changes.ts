@@ -39,19 +39,19 @@ interface Request {
 }
 
 /** A change that has not completed yet, and the reason. */
-interface Pending {
+interface PendingChange {
   readonly why: string;
   readonly began: boolean;
 }
 
-const PENDING_COMMIT: Pending = { why: 'the change is being committed', began: true };
+const PENDING_COMMIT: PendingChange = { why: 'the change is being committed', began: true };
 
 /** The leader's next action for a change. */
 type Step = { readonly change: ConfigurationChange } | 'done' | 'hand_over';
 
 const BEGAN_FIELD = z.boolean().default(false);
-const CHANGE_REQUEST = z.object({ change: z.enum(['add', 'remove']), name: z.string(), began: BEGAN_FIELD });
-const CHANGE_RESPONSE = z.object({ why: z.string().optional(), began: BEGAN_FIELD });
+const CHANGE_REQUEST_SCHEMA = z.object({ change: z.enum(['add', 'remove']), name: z.string(), began: BEGAN_FIELD });
+const CHANGE_RESPONSE_SCHEMA = z.object({ why: z.string().optional(), began: BEGAN_FIELD });
 
 /**
  * Adds and removes members at an operator's request. Every node accepts these calls and forwards them to the leader.
@@ -64,7 +64,7 @@ export class MemberChanges {
   async make(change: MemberChange, name: string, deadlineMs: number): Promise<void> {
     const { now, pause } = this.options;
     const deadline = now() + deadlineMs;
-    let last: Pending = { why: 'no leader is known', began: false };
+    let last: PendingChange = { why: 'no leader is known', began: false };
     while (now() < deadline) {
       const outcome = await this.attempt({ change, name, began: last.began }, deadline - now());
       if (outcome === 'done') return;
@@ -79,7 +79,7 @@ export class MemberChanges {
   async serve(body: Buffer): Promise<Buffer> {
     const { replica } = this.options;
     if (!replica.isLeader) throw new CallError('UNAVAILABLE', 'NOT_LEADER', 'this node does not lead', { sent: true });
-    const request = decodeBody(CHANGE_REQUEST, body);
+    const request = decodeBody(CHANGE_REQUEST_SCHEMA, body);
     try {
       const outcome = await this.stepOnLeader(request);
       return encodeJson(outcome === 'done' ? {} : outcome);
@@ -88,7 +88,7 @@ export class MemberChanges {
     }
   }
 
-  private async attempt(request: Request, deadlineMs: number): Promise<Pending | 'done'> {
+  private async attempt(request: Request, deadlineMs: number): Promise<PendingChange | 'done'> {
     const { replica, call } = this.options;
     if (replica.isLeader) return this.stepOnLeader(request);
     const { leader } = replica.status();
@@ -96,7 +96,7 @@ export class MemberChanges {
     try {
       const body = encodeJson(request);
       const { why, began } = decodeBody(
-        CHANGE_RESPONSE,
+        CHANGE_RESPONSE_SCHEMA,
         await call(leader, PEER_CALLS.changeMember, body, Math.ceil(deadlineMs)),
       );
       return why === undefined ? 'done' : { why, began };
@@ -137,7 +137,7 @@ export class MemberChanges {
   }
 
   /** Takes one step towards the change, on the leader. */
-  private async stepOnLeader({ change, name, began }: Request): Promise<Pending | 'done'> {
+  private async stepOnLeader({ change, name, began }: Request): Promise<PendingChange | 'done'> {
     const { replica, handOver } = this.options;
     const alive = change === 'remove' ? await this.liveVoters(name) : [];
     const status = replica.status();
@@ -155,7 +155,7 @@ export class MemberChanges {
   }
 }
 
-function pendingBecause(why: string): Pending {
+function pendingBecause(why: string): PendingChange {
   return { why, began: false };
 }
 

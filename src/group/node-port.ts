@@ -242,7 +242,7 @@ export interface RowsResult {
 export interface Readiness {
   readonly ready: boolean;
   /** Explains in one sentence why the node is or is not ready. */
-  readonly why: string;
+  readonly reason: string;
   /** A one-sentence warning for the operator, although the node is ready. */
   readonly warning?: string;
 }

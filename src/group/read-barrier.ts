@@ -60,10 +60,10 @@ export class ReadBarrier {
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       const age = this.replica.staleness();
-      const duration = Number.isFinite(age) ? `for ${Math.round(age)} ms` : 'since it started';
+      const durationText = Number.isFinite(age) ? `for ${Math.round(age)} ms` : 'since it started';
       throw new NodeError(
         'STALE_READ',
-        `This node has not heard ${duration} how far the log is committed, and the read allows ${maxStalenessMs} ms. ` +
+        `This node has not heard ${durationText} how far the log is committed, and the read allows ${maxStalenessMs} ms. ` +
           'Ask another node, or allow more.',
         { retryAfterMs: REFRESH_TIMEOUT_MS },
       );

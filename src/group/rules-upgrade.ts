@@ -4,7 +4,7 @@ import type { EventLog } from '../platform/environment';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { decodeBody, encodeJson, PEER_CALLS, PEER_IDENTITY, type QueryMember } from './peers/peer-calls';
+import { decodeBody, encodeJson, PEER_CALLS, PEER_IDENTITY_SCHEMA, type QueryMember } from './peers/peer-calls';
 
 interface RulesUpgradeOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
@@ -25,7 +25,7 @@ const DEADLINE_MS = 5_000;
 export class RulesUpgrade {
   private busy = false;
   /** The highest version that this node has proposed since it became leader. */
-  private proposed = 0;
+  private proposedVersion = 0;
   /** The result of an earlier proposal is unknown until the log is applied up to this index. */
   private unknownUpTo = 0;
   private waitingFor = '';
@@ -34,7 +34,7 @@ export class RulesUpgrade {
 
   /** The lowest version that a new member must support: the active one, or the one about to be activated. */
   get required(): number {
-    return Math.max(this.options.activeVersion(), this.options.replica.isLeader ? this.proposed : 0);
+    return Math.max(this.options.activeVersion(), this.options.replica.isLeader ? this.proposedVersion : 0);
   }
 
   /**
@@ -43,7 +43,7 @@ export class RulesUpgrade {
    */
   async step(agreed?: number): Promise<void> {
     const { replica, rules, activeVersion, events } = this.options;
-    if (!replica.isLeader) this.proposed = 0;
+    if (!replica.isLeader) this.proposedVersion = 0;
     if (this.busy || !replica.isLeader || activeVersion() >= rules.newest) return;
     this.busy = true;
     try {
@@ -67,7 +67,7 @@ export class RulesUpgrade {
     const current = replica.status();
     // Give up if the configuration has changed, because a newly added member has not been queried.
     if (!replica.isLeader || current.configurationIndex !== configurationIndex || version <= activeVersion()) return;
-    this.proposed = version;
+    this.proposedVersion = version;
     this.unknownUpTo = Number.MAX_SAFE_INTEGER;
     try {
       const { index } = await replica.submit(EntryKind.version, encodeRulesVersion(version), 0, DEADLINE_MS);
@@ -91,7 +91,7 @@ export class RulesUpgrade {
     const { replica, rules, call } = this.options;
     if (id === replica.id) return { name, version: rules.newest };
     try {
-      const response = decodeBody(PEER_IDENTITY, await call(id, PEER_CALLS.identify, encodeJson({})));
+      const response = decodeBody(PEER_IDENTITY_SCHEMA, await call(id, PEER_CALLS.identify, encodeJson({})));
       return { name, version: response.nodeId === id ? response.rulesVersion : 0 };
     } catch (error) {
       if (error instanceof CallError) return { name, version: 0 };

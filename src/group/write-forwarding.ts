@@ -67,11 +67,11 @@ export class WriteForwarding {
     const deadlineAt = this.options.now() + deadlineMs;
     let lastFailure = 'no leader is known';
     for (;;) {
-      const remaining = deadlineAt - this.options.now();
-      if (remaining <= 0) throw noLeader(lastFailure);
+      const remainingMs = deadlineAt - this.options.now();
+      if (remainingMs <= 0) throw noLeader(lastFailure);
       const leader = this.options.replica.leaderId;
       if (leader !== '') {
-        const reply = await this.attempt(leader, request, remaining);
+        const reply = await this.attempt(leader, request, remainingMs);
         if (typeof reply !== 'string') return reply;
         lastFailure = reply;
       }
@@ -121,10 +121,10 @@ export class WriteForwarding {
   }
 
   /** Makes one attempt. Resolves to an error message if the write was certainly not committed and can be retried. */
-  private async attempt(leader: NodeId, request: SubmitRequest, remaining: number): Promise<Committed | string> {
+  private async attempt(leader: NodeId, request: SubmitRequest, remainingMs: number): Promise<Committed | string> {
     if (leader === this.options.replica.id) {
       try {
-        return await this.options.write(request, remaining);
+        return await this.options.write(request, remainingMs);
       } catch (error) {
         if (error instanceof WriteRefusedError) throw new NodeError(error.reason, error.message, { code: error.code });
         if (!(error instanceof ReplicaError)) throw error;
@@ -135,7 +135,7 @@ export class WriteForwarding {
     }
     this.options.replica.wake();
     try {
-      return decodeCommitted(await this.forward(leader, request, remaining));
+      return decodeCommitted(await this.forward(leader, request, remainingMs));
     } catch (error) {
       if (error instanceof PeerBodyError) throw outcomeUnknown(error.message, this.options.nameOf(leader));
       if (!(error instanceof CallError)) throw error;
@@ -144,14 +144,14 @@ export class WriteForwarding {
     }
   }
 
-  private async forward(leader: NodeId, request: SubmitRequest, remaining: number): Promise<Buffer> {
+  private async forward(leader: NodeId, request: SubmitRequest, remainingMs: number): Promise<Buffer> {
     const { call, now } = this.options;
     const { trace } = request;
     const body = encodeSubmit(request);
-    if (trace === undefined) return call(leader, PEER_CALLS.submit, body, remaining);
-    const deadline = now() + remaining;
+    if (trace === undefined) return call(leader, PEER_CALLS.submit, body, remainingMs);
+    const deadline = now() + remainingMs;
     try {
-      return await call(leader, PEER_CALLS.submitTraced, encodeTraced(trace.parents, body), remaining);
+      return await call(leader, PEER_CALLS.submitTraced, encodeTraced(trace.parents, body), remainingMs);
     } catch (error) {
       // METHOD_UNKNOWN means that the leader runs an older version and has not executed the write. Resend it without
       // traces.

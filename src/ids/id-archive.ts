@@ -192,9 +192,9 @@ export class IdArchive implements RowArchive {
     const blocks: Blocks = new Map();
     const counts = candidateCounts(ids, candidates);
     const candidatesPerReader = Math.ceil(candidates.length / CONCURRENT_READS);
-    let assigned = 0;
-    const reader = async (): Promise<void> => {
-      const ownCandidates = candidates.slice(assigned, (assigned += candidatesPerReader));
+    let assignedCount = 0;
+    const readCandidates = async (): Promise<void> => {
+      const ownCandidates = candidates.slice(assignedCount, (assignedCount += candidatesPerReader));
       let next = this.rows;
       let wasInNextRow = false;
       for (const candidate of ownCandidates) {
@@ -209,14 +209,14 @@ export class IdArchive implements RowArchive {
         next = row.row + 1;
       }
     };
-    const readers = Array.from({ length: Math.min(CONCURRENT_READS, candidates.length) }, reader);
+    const readers = Array.from({ length: Math.min(CONCURRENT_READS, candidates.length) }, readCandidates);
     // Wait for all readers even after an error, so that no file is closed while one of them is still reading it.
     const pendingReads = Promise.allSettled(readers);
     this.pendingReads.add(pendingReads);
     const results = await pendingReads;
     this.pendingReads.delete(pendingReads);
     await this.closeReplaced();
-    for (const end of results) if (end.status === 'rejected') throw end.reason;
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
     this.counts.found += found.length;
     return found;
   }

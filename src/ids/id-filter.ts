@@ -8,7 +8,7 @@ const BUCKET_SHIFT = 3;
  * of a block that passed the Bloom filter, and the entry range of each one's bucket.
  */
 const PROBE_BLOCK_IDS = 64;
-const passed = new Uint32Array(PROBE_BLOCK_IDS);
+const passedIds = new Uint32Array(PROBE_BLOCK_IDS);
 const bucketStarts = new Uint32Array(PROBE_BLOCK_IDS);
 const bucketEnds = new Uint32Array(PROBE_BLOCK_IDS);
 
@@ -84,7 +84,7 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Stores the ids that pass the Bloom filter in `passed` and returns their count. Branch-free, so that memory reads
+   * Stores the ids that pass the Bloom filter in `passedIds` and returns their count. Branch-free, so that memory reads
    * overlap.
    */
   private applyBloomFilter(hashes: IdHashes, from: number, count: number): number {
@@ -94,21 +94,21 @@ export class IdFilter implements FilterParts {
     for (let id = from; id < from + count; id++) {
       const bucket = ((first[id] as number) >>> 1) >>> shift;
       const remainder = second[id] as number;
-      passed[passedCount] = id;
+      passedIds[passedCount] = id;
       passedCount += ((bloomBits[2 * bucket + (remainder & 1)] as number) >>> ((remainder >>> 1) & 31)) & 1;
     }
     return passedCount;
   }
 
   /**
-   * Looks up the buckets of the ids in `passed` and loads their first entries into the CPU cache. A filter does not fit
-   * in the cache, and short loops let the cache misses overlap.
+   * Looks up the buckets of the ids in `passedIds` and loads their first entries into the CPU cache. A filter does not
+   * fit in the cache, and short loops let the cache misses overlap.
    */
   private prefetch(hashes: IdHashes, passedCount: number): void {
     const { starts, remainders, shift } = this;
     let prefetched = 0;
     for (let i = 0; i < passedCount; i++) {
-      const bucket = ((hashes.first[passed[i] as number] as number) >>> 1) >>> shift;
+      const bucket = ((hashes.first[passedIds[i] as number] as number) >>> 1) >>> shift;
       bucketStarts[i] = starts[bucket] as number;
       bucketEnds[i] = starts[bucket + 1] as number;
     }
@@ -118,7 +118,7 @@ export class IdFilter implements FilterParts {
 
   private compare(hashes: IdHashes, i: number, onCandidate: (id: number, place: number) => void): void {
     const { remainders, highRemainders, minPrefix, maxPrefix } = this;
-    const id = passed[i] as number;
+    const id = passedIds[i] as number;
     const time = hashes.times[id] as number;
     if (time < minPrefix || time > maxPrefix) return;
     const second = hashes.second[id] as number;

@@ -61,14 +61,14 @@ export class IdRun {
 
   /** Reads and verifies the block that holds a row. */
   async readBlock(row: number): Promise<Buffer> {
-    const inRun = row - this.name.first;
-    return this.checked(await readBytes(this.file, blockPosition(inRun), BLOCK_BYTES), inRun);
+    const rowInRun = row - this.name.first;
+    return this.checked(await readBytes(this.file, blockPosition(rowInRun), BLOCK_BYTES), rowInRun);
   }
 
   readBlockSync(row: number): Buffer {
-    const inRun = row - this.name.first;
+    const rowInRun = row - this.name.first;
     const block = Buffer.alloc(BLOCK_BYTES);
-    return this.checked(block.subarray(0, this.readIntoSync(block, blockPosition(inRun))), inRun);
+    return this.checked(block.subarray(0, this.readIntoSync(block, blockPosition(rowInRun))), rowInRun);
   }
 
   /** Location of the extras of a block's rows; undefined if they have none in this run. */
@@ -91,10 +91,10 @@ export class IdRun {
 
   /** Returns the extras of one row, given its block and the result of `readExtras` for that block. */
   extrasOfRow(row: number, block: Buffer, extras: Buffer): Uint8Array {
-    const inBlock = row % BLOCK_ROWS;
+    const rowInBlock = row % BLOCK_ROWS;
     const { lengthsFrom } = this.header;
-    const from = extrasBefore(block, inBlock, row - inBlock, lengthsFrom);
-    return extras.subarray(from, extrasBefore(block, inBlock + 1, row - inBlock, lengthsFrom));
+    const from = extrasBefore(block, rowInBlock, row - rowInBlock, lengthsFrom);
+    return extras.subarray(from, extrasBefore(block, rowInBlock + 1, row - rowInBlock, lengthsFrom));
   }
 
   /** Reads all rows and returns the hashes of their ids, for building an index. */
@@ -119,9 +119,9 @@ export class IdRun {
   /** Yields the words of all rows, one block at a time. They are valid only until the next block is read. */
   *scanSync(): Generator<Uint32Array, void, undefined> {
     const read = Buffer.allocUnsafeSlow(READ_BLOCKS * BLOCK_BYTES);
-    for (let inRun = 0; inRun < this.name.count; inRun += READ_ROWS) {
-      const filled = read.subarray(0, this.readIntoSync(read, blockPosition(inRun)));
-      for (const { buffer, byteOffset } of checkedBlocks(this.file.path, this.name, inRun, filled)) {
+    for (let rowInRun = 0; rowInRun < this.name.count; rowInRun += READ_ROWS) {
+      const filled = read.subarray(0, this.readIntoSync(read, blockPosition(rowInRun)));
+      for (const { buffer, byteOffset } of checkedBlocks(this.file.path, this.name, rowInRun, filled)) {
         yield new Uint32Array(buffer, byteOffset, BLOCK_ROWS * TRANSFER_WORDS);
       }
     }
@@ -144,9 +144,9 @@ export class IdRun {
     }
   }
 
-  private checked(block: Buffer, inRun: number): Buffer {
-    const first = this.name.first + inRun - (inRun % BLOCK_ROWS);
-    checkBlock(this.file.path, blockPosition(inRun), block, first);
+  private checked(block: Buffer, rowInRun: number): Buffer {
+    const first = this.name.first + rowInRun - (rowInRun % BLOCK_ROWS);
+    checkBlock(this.file.path, blockPosition(rowInRun), block, first);
     return block;
   }
 }
@@ -184,10 +184,10 @@ export async function verifyRun(
 export async function verifyChecksums(file: RandomAccessFile, name: RunName): Promise<void> {
   const { lengthsFrom } = await checkedHeader(file, name);
   const read = Buffer.allocUnsafe(READ_BLOCKS * BLOCK_BYTES);
-  for (let inRun = 0; inRun < name.count; inRun += READ_ROWS) {
-    const filled = read.subarray(0, await file.read(read, blockPosition(inRun)));
-    for (const [i, block] of checkedBlocks(file.path, name, inRun, filled).entries()) {
-      const first = name.first + inRun + i * BLOCK_ROWS;
+  for (let rowInRun = 0; rowInRun < name.count; rowInRun += READ_ROWS) {
+    const filled = read.subarray(0, await file.read(read, blockPosition(rowInRun)));
+    for (const [i, block] of checkedBlocks(file.path, name, rowInRun, filled).entries()) {
+      const first = name.first + rowInRun + i * BLOCK_ROWS;
       const bytes = name.extras === 0 ? 0 : extrasBefore(block, BLOCK_ROWS, first, lengthsFrom);
       if (bytes > 0) await extrasIn(file, { first, position: extrasPosition(name) + extrasAt(block), bytes });
     }
@@ -227,11 +227,15 @@ const READ_ROWS = READ_BLOCKS * BLOCK_ROWS;
 
 /**
  * Splits the bytes of one read into blocks, and verifies them. Throws IdFileDamageError.
- * @param inRun the number of the first row within the run
+ * @param rowInRun the number of the first row within the run
  */
-function checkedBlocks(path: string, name: RunName, inRun: number, read: Buffer): Buffer[] {
+function checkedBlocks(path: string, name: RunName, rowInRun: number, read: Buffer): Buffer[] {
   const blocks: Buffer[] = [];
-  for (let row = inRun, at = 0; row < Math.min(name.count, inRun + READ_ROWS); row += BLOCK_ROWS, at += BLOCK_BYTES) {
+  for (
+    let row = rowInRun, at = 0;
+    row < Math.min(name.count, rowInRun + READ_ROWS);
+    row += BLOCK_ROWS, at += BLOCK_BYTES
+  ) {
     const block = read.subarray(at, at + BLOCK_BYTES);
     checkBlock(path, blockPosition(row), block, name.first + row);
     blocks.push(block);
@@ -251,9 +255,9 @@ async function* readUnits(file: RandomAccessFile, name: RunName): AsyncGenerator
   const read = Buffer.alloc(READ_BLOCKS * BLOCK_BYTES);
   const words = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
   const bytes = new Uint8Array(words.buffer);
-  for (let inRun = 0; inRun < name.count; inRun += READ_ROWS) {
-    const filled = read.subarray(0, await file.read(read, blockPosition(inRun)));
-    for (const block of checkedBlocks(file.path, name, inRun, filled)) {
+  for (let rowInRun = 0; rowInRun < name.count; rowInRun += READ_ROWS) {
+    const filled = read.subarray(0, await file.read(read, blockPosition(rowInRun)));
+    for (const block of checkedBlocks(file.path, name, rowInRun, filled)) {
       bytes.set(block.subarray(0, BLOCK_ROWS * ROW_BYTES));
       yield { words, at: extrasAt(block) };
     }

@@ -52,7 +52,7 @@ export interface IdStoreOptions extends RunFolder {
  * waits for this.
  */
 export class IdStore {
-  private archived: IdArchive;
+  private idArchive: IdArchive;
   private writing: Promise<void> | undefined;
   private repairing: Promise<void> | undefined;
   private retryAt = 0;
@@ -74,7 +74,7 @@ export class IdStore {
     this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
     this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS_BYTES });
     this.indexes = new IndexManager(options, options.events, this.maker);
-    this.archived = this.archiveOf([], []);
+    this.idArchive = this.archiveOf([], []);
   }
 
   /** Opens the store. It creates the folder if necessary, and removes incomplete files. */
@@ -108,12 +108,12 @@ export class IdStore {
   }
 
   get archive(): IdArchive {
-    return this.archived;
+    return this.idArchive;
   }
 
   /** The runs that a snapshot of the current state needs. */
   attachments(): readonly Attachment[] {
-    return this.archived.runs.map(({ name }) => ({ name: runFile(name), bytes: runBytes(name) }));
+    return this.idArchive.runs.map(({ name }) => ({ name: runFile(name), bytes: runBytes(name) }));
   }
 
   /**
@@ -121,15 +121,15 @@ export class IdStore {
    */
   async restore(attachments: readonly Attachment[]): Promise<IdArchive> {
     await this.idle();
-    const previous = this.archived;
+    const previous = this.idArchive;
     const runs: IdRun[] = [];
     try {
       for (const { name } of attachments) runs.push(await this.openNext(name, runs.at(-1)));
       const indexes = await (this.isOffline
         ? this.indexes.openInMemory(runs, this.options.wanted)
         : this.indexes.open(runs));
-      this.archived = this.archiveOf(runs, indexes);
-      this.plan.begin(this.archived.rows);
+      this.idArchive = this.archiveOf(runs, indexes);
+      this.plan.begin(this.idArchive.rows);
     } catch (error) {
       for (const run of runs) await run.close();
       const isDamage = error instanceof IdFileDamageError;
@@ -140,8 +140,8 @@ export class IdStore {
       });
     }
     await previous.close();
-    if (this.mayMerge) this.mergeInBackground(this.archived);
-    return this.archived;
+    if (this.mayMerge) this.mergeInBackground(this.idArchive);
+    return this.idArchive;
   }
 
   /**
@@ -149,7 +149,7 @@ export class IdStore {
    * and the promise rejects with IdFileDamageError.
    */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
-    return this.archived.lookUp(ids)?.catch((error: unknown) => this.repairAndLookUp(ids, error));
+    return this.idArchive.lookUp(ids)?.catch((error: unknown) => this.repairAndLookUp(ids, error));
   }
 
   /**
@@ -168,7 +168,7 @@ export class IdStore {
   private async repairAndLookUp(ids: Uint32Array, error: unknown): Promise<readonly ArchivedRow[]> {
     if (!(error instanceof IdFileDamageError)) throw error;
     await this.repair(error);
-    return (await this.archived.lookUp(ids)) ?? [];
+    return (await this.idArchive.lookUp(ids)) ?? [];
   }
 
   /** Rebuilds a corrupt index. Repairs run one at a time. Rejects with the error if the rows themselves are corrupt. */
@@ -187,7 +187,7 @@ export class IdStore {
   private async repairOne(error: IdFileDamageError): Promise<void> {
     // A merge in progress may repair or replace the index.
     await this.idle();
-    const isRepaired = await this.indexes.repair(this.archived, error).catch(async (failure: unknown) => {
+    const isRepaired = await this.indexes.repair(this.idArchive, error).catch(async (failure: unknown) => {
       // The rows are corrupt as well. Quarantine their file, or the process would exit here after every restart.
       if (failure instanceof IdFileDamageError) await this.quarantine(failure);
       throw failure;
@@ -218,7 +218,7 @@ export class IdStore {
   afterBatch(table: TransferTable): void {
     const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS_BYTES } = this.options;
     table.dropArchived(keptRows, keptExtras);
-    const isFull = this.plan.next(table, this.archived.rows) > 0;
+    const isFull = this.plan.next(table, this.idArchive.rows) > 0;
     if (!isFull || table.count < this.retryAt || this.writing || this.stopped) return;
     this.writing = this.write(table).finally(() => (this.writing = undefined));
   }
@@ -226,13 +226,13 @@ export class IdStore {
   /** Starts merging indexes in the background. Call `removeOrphans` first, since merges create and remove files. */
   beginMerging(): void {
     this.mayMerge = true;
-    this.mergeInBackground(this.archived);
+    this.mergeInBackground(this.idArchive);
   }
 
   /** Merges adjacent indexes of similar size until none are left to merge. This also happens after each new run. */
   async mergeIndexes(): Promise<void> {
     await this.idle();
-    await this.indexes.mergeAll(this.archived, () => this.stopped);
+    await this.indexes.mergeAll(this.idArchive, () => this.stopped);
   }
 
   /** Resolves when no write or merge is in progress. */
@@ -245,7 +245,7 @@ export class IdStore {
     await this.repairing?.catch(() => undefined);
     await this.idle();
     await this.maker.close();
-    await this.archived.close();
+    await this.idArchive.close();
   }
 
   /** Renames a corrupt file, so that it is not used after the next start. */
@@ -263,7 +263,7 @@ export class IdStore {
   async removeOrphans(needed: ReadonlySet<string>): Promise<void> {
     const { files, directory } = this.options;
     const keptNames = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
-    for (const { name } of this.archived.indexList) keptNames.add(indexFile(name));
+    for (const { name } of this.idArchive.indexList) keptNames.add(indexFile(name));
     for (const file of await files.list(directory)) {
       const isRunOrIndex = (parseRunFileName(file) ?? parseIndexFileName(file)) !== undefined;
       if (isRunOrIndex && !keptNames.has(file)) await files.unlink(join(directory, file));
@@ -273,10 +273,10 @@ export class IdStore {
   /**
    * Starts a merge pass. It is needed because received runs and runs with rebuilt indexes each have their own index.
    */
-  private mergeInBackground(archived: IdArchive): void {
+  private mergeInBackground(idArchive: IdArchive): void {
     if (this.isOffline || this.writing) return;
     this.writing = this.indexes
-      .mergeAll(archived, () => this.stopped)
+      .mergeAll(idArchive, () => this.stopped)
       .catch((error: unknown) => {
         const { events, directory } = this.options;
         events.error({ err: error, directory }, 'could not merge indexes of ids; will retry after the next run');
@@ -298,17 +298,17 @@ export class IdStore {
   /** Writes all full runs. If a run cannot be written, its rows stay in memory and the write is retried later. */
   private async write(table: TransferTable): Promise<void> {
     const { events, directory } = this.options;
-    const { archived } = this;
+    const { idArchive } = this;
     let rows = 0;
     try {
-      while ((rows = this.plan.next(table, archived.rows)) > 0 && !this.stopped) {
-        const writtenIndex = await this.maker.write(new TableRows(table, archived.rows, rows, archived.chain));
-        if (this.archived !== archived) return;
-        archived.append(
+      while ((rows = this.plan.next(table, idArchive.rows)) > 0 && !this.stopped) {
+        const writtenIndex = await this.maker.write(new TableRows(table, idArchive.rows, rows, idArchive.chain));
+        if (this.idArchive !== idArchive) return;
+        idArchive.append(
           await IdRun.open(this.options, writtenIndex.name),
           await this.indexes.openWritten(writtenIndex),
         );
-        await this.indexes.mergeAll(archived, () => this.stopped);
+        await this.indexes.mergeAll(idArchive, () => this.stopped);
       }
     } catch (error) {
       this.retryAt = table.count + Math.ceil(rows / RETRY_FRACTION);

@@ -86,7 +86,7 @@ class IndexMerge {
   private readonly highRemainders: Uint8Array;
   /** For each output bucket within the current wide bucket, the position of its next entry. */
   private readonly next: Uint32Array;
-  private merged = 0;
+  private mergedCount = 0;
   /** Merged entries that are not written yet, two words each. */
   private writeBuffer = new Int32Array(2 * ENTRIES_PER_WRITE);
   private written = 0;
@@ -107,21 +107,21 @@ class IndexMerge {
 
   async writeTo(writer: IndexWriter): Promise<void> {
     const buckets = 2 ** this.wideBits;
-    for (let wide = 0; wide < buckets; wide++) {
+    for (let wideBucket = 0; wideBucket < buckets; wideBucket++) {
       let found = 0;
       for (const stream of this.streams) {
-        const loading = stream.begin(wide, this.wideBits);
+        const loading = stream.begin(wideBucket, this.wideBits);
         if (loading) await loading;
         found += stream.to - stream.from;
       }
-      if (this.merged + found > this.written + this.writeBuffer.length / 2) await this.flushBuffer(writer, found);
-      this.begin(wide);
+      if (this.mergedCount + found > this.written + this.writeBuffer.length / 2) await this.flushBuffer(writer, found);
+      this.begin(wideBucket);
       for (const stream of this.streams) this.copyEntries(stream);
-      this.merged += found;
+      this.mergedCount += found;
     }
     await this.flushBuffer(writer, 0);
-    this.starts[2 ** this.bits] = this.merged;
-    invariant(this.merged === this.name.count, 'A merged index must have all entries of its sources.');
+    this.starts[2 ** this.bits] = this.mergedCount;
+    invariant(this.mergedCount === this.name.count, 'A merged index must have all entries of its sources.');
   }
 
   filter(): IdFilter {
@@ -134,8 +134,8 @@ class IndexMerge {
 
   /** Writes the merged entries and ensures that the buffer has capacity for `capacity` more. */
   private async flushBuffer(writer: IndexWriter, capacity: number): Promise<void> {
-    await writer.add(this.writeBuffer.subarray(0, 2 * (this.merged - this.written)));
-    this.written = this.merged;
+    await writer.add(this.writeBuffer.subarray(0, 2 * (this.mergedCount - this.written)));
+    this.written = this.mergedCount;
     if (2 * capacity > this.writeBuffer.length) this.writeBuffer = new Int32Array(2 * capacity);
   }
 
@@ -143,7 +143,7 @@ class IndexMerge {
    * Counts the entries of each output bucket within a wide bucket, and derives the buckets' start positions from the
    * counts.
    */
-  private begin(wide: number): void {
+  private begin(wideBucket: number): void {
     const { next, starts, streams } = this;
     const [shift, mask] = [31 - this.bits, next.length - 1];
     next.fill(0);
@@ -152,10 +152,10 @@ class IndexMerge {
         next[(((words[at] as number) >>> 1) >>> shift) & mask]! += 1;
       }
     }
-    let position = this.merged;
+    let position = this.mergedCount;
     for (let part = 0; part < next.length; part++) {
       const count = next[part] as number;
-      starts[wide * next.length + part] = next[part] = position;
+      starts[wideBucket * next.length + part] = next[part] = position;
       position += count;
     }
   }

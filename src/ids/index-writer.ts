@@ -25,7 +25,7 @@ export class IndexWriter {
   private readonly writeBuffer = new Int32Array(BLOCKS_PER_WRITE * BLOCK_WORDS);
   private entries = 0;
   private isOpen = true;
-  private unsynced = 0;
+  private unsyncedBytes = 0;
 
   private constructor(
     private readonly folder: RunFolder,
@@ -46,13 +46,14 @@ export class IndexWriter {
   async add(entries: Int32Array): Promise<void> {
     for (let at = 0; at < entries.length;) {
       const blockInBuffer = Math.floor(this.entries / BLOCK_ENTRIES) % BLOCKS_PER_WRITE;
-      const inBlock = this.entries % BLOCK_ENTRIES;
-      const takenCount = Math.min(BLOCK_ENTRIES - inBlock, (entries.length - at) / 2);
+      const entryInBlock = this.entries % BLOCK_ENTRIES;
+      const takenCount = Math.min(BLOCK_ENTRIES - entryInBlock, (entries.length - at) / 2);
       // The machine is little-endian, like the file; see words.ts.
-      this.writeBuffer.set(entries.subarray(at, at + 2 * takenCount), blockInBuffer * BLOCK_WORDS + 2 * inBlock);
+      this.writeBuffer.set(entries.subarray(at, at + 2 * takenCount), blockInBuffer * BLOCK_WORDS + 2 * entryInBlock);
       at += 2 * takenCount;
       this.entries += takenCount;
-      if (blockInBuffer === BLOCKS_PER_WRITE - 1 && inBlock + takenCount === BLOCK_ENTRIES) await this.flushBuffer();
+      if (blockInBuffer === BLOCKS_PER_WRITE - 1 && entryInBlock + takenCount === BLOCK_ENTRIES)
+        await this.flushBuffer();
     }
   }
 
@@ -86,10 +87,10 @@ export class IndexWriter {
     const bytes = (blocks - first) * INDEX_BLOCK_BYTES;
     const position = entriesPosition({ rows: this.name.count, bits: this.bits }) + first * INDEX_BLOCK_BYTES;
     await this.file.write([writeBuffer.subarray(0, bytes)], position);
-    this.unsynced += bytes;
-    if (this.unsynced < SYNC_EVERY_BYTES) return;
+    this.unsyncedBytes += bytes;
+    if (this.unsyncedBytes < SYNC_EVERY_BYTES) return;
     await this.file.datasync();
-    this.unsynced = 0;
+    this.unsyncedBytes = 0;
   }
 }
 

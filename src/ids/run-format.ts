@@ -111,11 +111,11 @@ export function encodeRunHeader(header: RunHeader): Buffer {
 
 /** Decodes the header of a run. Throws IdFileDamageError if the header is damaged or does not match the name. */
 export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): RunHeader {
-  const damaged = (problem: string): IdFileDamageError => new IdFileDamageError(file, 0, problem);
-  if (bytes.length < RUN_HEADER_BYTES) throw damaged(`it ends after ${bytes.length} bytes`);
-  if (bytes.readUInt32LE(0) !== MAGIC) throw damaged('it does not begin with the header of a run');
+  const damageError = (problem: string): IdFileDamageError => new IdFileDamageError(file, 0, problem);
+  if (bytes.length < RUN_HEADER_BYTES) throw damageError(`it ends after ${bytes.length} bytes`);
+  if (bytes.readUInt32LE(0) !== MAGIC) throw damageError('it does not begin with the header of a run');
   if (crc32(bytes.subarray(CRC_AT + 4, RUN_HEADER_BYTES)) !== bytes.readUInt32LE(CRC_AT)) {
-    throw damaged('the checksum of its header does not match');
+    throw damageError('the checksum of its header does not match');
   }
   const version = bytes.readUInt16LE(4);
   const isKnown = version === VERSION_WITHOUT_EXTRAS || version === VERSION;
@@ -130,7 +130,7 @@ export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): Run
   };
   const matchesName = header.first === name.first && header.count === name.count && header.extras === name.extras;
   if (!matchesName || header.chainAfter.toString('hex') !== name.chain)
-    throw damaged('its header does not match its name');
+    throw damageError('its header does not match its name');
   return header;
 }
 

@@ -147,10 +147,10 @@ export class RunReceiver implements AttachmentStore {
   }
 
   private enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.queue.then(work);
+    const result = this.queue.then(work);
     // The caller handles the error. The next call must run regardless.
-    this.queue = done.catch(() => undefined);
-    return done;
+    this.queue = result.catch(() => undefined);
+    return result;
   }
 
   private async removeOtherPartialFiles(kept: string): Promise<void> {

@@ -59,9 +59,9 @@ export interface RunFolder {
 
 /** Writes a run. The file is complete and durable when the promise resolves. */
 export async function writeRun({ files, directory, seed }: RunFolder, source: RunSource): Promise<WrittenRun> {
-  const temporary = join(directory, `${source.first}-${source.count}.rows${TEMPORARY_SUFFIX}`);
+  const temporaryPath = join(directory, `${source.first}-${source.count}.rows${TEMPORARY_SUFFIX}`);
   const hashes = new IdHashes(source.count, seed);
-  const file = await createOrReplace(files, temporary);
+  const file = await createOrReplace(files, temporaryPath);
   let written: { readonly chain: Buffer; readonly extras: number };
   try {
     written = await writeBlocks(file, source, hashes);
@@ -74,7 +74,7 @@ export async function writeRun({ files, directory, seed }: RunFolder, source: Ru
   }
   const { chain, extras } = written;
   const name = { first: source.first, count: source.count, chain: chain.toString('hex'), extras };
-  await files.rename(temporary, join(directory, runFile(name)));
+  await files.rename(temporaryPath, join(directory, runFile(name)));
   await files.syncDirectory(directory);
   return { name, hashes };
 }
@@ -90,7 +90,7 @@ async function writeBlocks(
   let chain = source.chainBefore;
   let at = RUN_HEADER_BYTES;
   let extrasAt = 0;
-  let unsynced = 0;
+  let unsyncedBytes = 0;
   for (let row = source.first; row < end;) {
     let filled = 0;
     const blockExtras: Buffer[] = [];
@@ -115,10 +115,10 @@ async function writeBlocks(
     await file.write([writeBuffer.subarray(0, filled)], at);
     if (blockExtras.length > 0) await file.write(blockExtras, extrasStart + previousExtrasAt);
     at += filled;
-    unsynced += filled + extrasAt - previousExtrasAt;
-    if (unsynced < SYNC_EVERY_BYTES) continue;
+    unsyncedBytes += filled + extrasAt - previousExtrasAt;
+    if (unsyncedBytes < SYNC_EVERY_BYTES) continue;
     await file.datasync();
-    unsynced = 0;
+    unsyncedBytes = 0;
   }
   return { chain, extras: extrasAt };
 }

@@ -32,7 +32,7 @@ export class LogScrub {
   passes = 0;
   steps = 0;
   private resume: (() => void) | undefined;
-  private skipped = 0;
+  private skippedTicks = 0;
   private ticksLeft = 0;
   private running = false;
   private stopped = false;
@@ -42,11 +42,11 @@ export class LogScrub {
   /** Lets the scrub take its next step. Must be called regularly. */
   tick(): void {
     this.ticksLeft -= 1;
-    if (this.stopped || (this.options.busy() && this.skipped < MAX_SKIPPED_TICKS)) {
-      this.skipped += 1;
+    if (this.stopped || (this.options.busy() && this.skippedTicks < MAX_SKIPPED_TICKS)) {
+      this.skippedTicks += 1;
       return;
     }
-    this.skipped = 0;
+    this.skippedTicks = 0;
     const { resume } = this;
     this.resume = undefined;
     if (resume) resume();
@@ -62,12 +62,12 @@ export class LogScrub {
   private begin(): void {
     this.running = true;
     this.ticksLeft = PASS_TICKS;
-    void this.pass().finally(() => {
+    void this.runPass().finally(() => {
       this.running = false;
     });
   }
 
-  private async pass(): Promise<void> {
+  private async runPass(): Promise<void> {
     for (const segment of [...this.options.segments()]) {
       if (this.stopped) return;
       // The segment may have been dropped since the pass began.

@@ -27,7 +27,7 @@ const MAX_FLUSH_BATCHES = 1000;
 const FILE_CHECK_INTERVAL_MS = 20;
 
 /** The value of {@link ChangeStep.lastKeptIndex} for a change that drops no entries. */
-export const KEEPS_ALL = Number.MAX_SAFE_INTEGER;
+export const NO_TRUNCATION = Number.MAX_SAFE_INTEGER;
 
 interface AppendStep {
   readonly kind: 'append';
@@ -77,12 +77,12 @@ export class LogWriter {
   bytes = 0;
   private steps: (AppendStep | ChangeStep)[] = [];
   private head = 0;
-  private added = 0;
-  private done = 0;
+  private addedSteps = 0;
+  private completedSteps = 0;
   private waiters: Waiter[] = [];
   private running: Promise<void> | undefined;
   private changes: ChangeStep[] = [];
-  /** The value that `done` will have when the most recent truncation or reset has completed. */
+  /** The value that `completedSteps` will have when the most recent truncation or reset has completed. */
   private lastTruncationStep = 0;
   private removals: Removal[] = [];
   private removing: Promise<void> | undefined;
@@ -112,13 +112,13 @@ export class LogWriter {
     const step: ChangeStep = { kind: 'change', run, lastKeptIndex };
     this.changes.push(step);
     this.add(step);
-    if (lastKeptIndex < KEEPS_ALL) this.lastTruncationStep = this.added;
+    if (lastKeptIndex < NO_TRUNCATION) this.lastTruncationStep = this.addedSteps;
     return this.settled();
   }
 
   /** Removes the oldest files of the log after all earlier steps. */
   remove(run: () => Promise<void>): Promise<void> {
-    return this.removeAfter(this.added, run);
+    return this.removeAfter(this.addedSteps, run);
   }
 
   /**
@@ -152,8 +152,8 @@ export class LogWriter {
    */
   settled(): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
-    if (this.done === this.added) return Promise.resolve();
-    return new Promise<void>((resolve, reject) => this.waiters.push({ steps: this.added, resolve, reject }));
+    if (this.completedSteps === this.addedSteps) return Promise.resolve();
+    return new Promise<void>((resolve, reject) => this.waiters.push({ steps: this.addedSteps, resolve, reject }));
   }
 
   /** Opens an existing segment and continues writing to it. */
@@ -223,7 +223,7 @@ export class LogWriter {
 
   private add(step: AppendStep | ChangeStep): void {
     this.steps.push(step);
-    this.added += 1;
+    this.addedSteps += 1;
     this.wake();
   }
 
@@ -253,7 +253,7 @@ export class LogWriter {
   }
 
   private async removeAll(): Promise<void> {
-    for (let removal = this.removals[0]; removal && removal.after <= this.done; removal = this.removals[0]) {
+    for (let removal = this.removals[0]; removal && removal.after <= this.completedSteps; removal = this.removals[0]) {
       this.removals.shift();
       try {
         await removal.run();
@@ -337,7 +337,7 @@ export class LogWriter {
 
   private finish(steps: number): void {
     this.head += steps;
-    this.done += steps;
+    this.completedSteps += steps;
     if (this.head === this.steps.length) {
       this.steps = [];
       this.head = 0;
@@ -345,9 +345,9 @@ export class LogWriter {
       this.steps = this.steps.slice(this.head);
       this.head = 0;
     }
-    let ready = 0;
-    while (ready < this.waiters.length && this.waiters[ready]!.steps <= this.done) ready += 1;
-    for (const waiter of this.waiters.splice(0, ready)) waiter.resolve();
+    let readyCount = 0;
+    while (readyCount < this.waiters.length && this.waiters[readyCount]!.steps <= this.completedSteps) readyCount += 1;
+    for (const waiter of this.waiters.splice(0, readyCount)) waiter.resolve();
   }
 
   /**

@@ -303,8 +303,8 @@ export class OutcomeStore {
    */
   private async registerFile(segment: Segment, file: RandomAccessFile): Promise<OpenedOutcomes> {
     for (const other of [...this.opened.keys()]) {
-      const excess = this.opened.size >= MAX_OPEN_FILES;
-      if (excess || !this.options.log.hasSegment(other)) await this.closeFile(other);
+      const isAtLimit = this.opened.size >= MAX_OPEN_FILES;
+      if (isAtLimit || !this.options.log.hasSegment(other)) await this.closeFile(other);
     }
     const entry = { file, dirty: false };
     this.opened.set(segment, entry);

@@ -109,8 +109,8 @@ class HighestIndexScanner {
         else if (magic === FLUSH_MARK_MAGIC) this.visitMark(bytes, at, start + at);
       }
     }
-    const unreadable = Math.max(0, this.nonZeroEnd - this.validEnd);
-    return this.index + Math.ceil(unreadable / BATCH_HEADER_BYTES);
+    const unreadableBytes = Math.max(0, this.nonZeroEnd - this.validEnd);
+    return this.index + Math.ceil(unreadableBytes / BATCH_HEADER_BYTES);
   }
 
   private async visitBatch(at: number): Promise<void> {

@@ -109,8 +109,8 @@ class Recovery {
    */
   private async removeLeftovers(): Promise<string[]> {
     const names = await this.files.files.list(this.files.directory);
-    const all = new Set(names);
-    const leftovers = names.filter((name) => name.endsWith(SPARE_SUFFIX) || isOrphan(name, all));
+    const allNames = new Set(names);
+    const leftovers = names.filter((name) => name.endsWith(SPARE_SUFFIX) || isOrphan(name, allNames));
     for (const name of leftovers) await this.files.files.unlink(join(this.files.directory, name));
     if (leftovers.length > 0) await this.files.syncDirectory();
     return names.filter((name) => !leftovers.includes(name));
@@ -188,9 +188,9 @@ class Recovery {
       header.before.index === (firstIndex ?? header.before.index + 1) - 1 &&
       header.before.index >= 0;
     if (isValid) return header;
-    const missing = firstIndex ?? (this.end?.index ?? 0) + 1;
+    const missingIndex = firstIndex ?? (this.end?.index ?? 0) + 1;
     throw new LogDamageError(
-      { file: file.path, position: 0, fromIndex: missing, toIndex: missing },
+      { file: file.path, position: 0, fromIndex: missingIndex, toIndex: missingIndex },
       header === 'damaged'
         ? 'The header of a segment cannot be read.'
         : `A segment of group ${header.group} that begins with entry ${header.before.index + 1} does not belong here.`,

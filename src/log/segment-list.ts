@@ -67,9 +67,9 @@ export class SegmentList {
    * @returns the removed segments, oldest first
    */
   takePrefix(upTo: number): Segment[] {
-    let drop = 0;
-    while (drop < this.segments.length - 1 && this.segments[drop]!.lastIndex <= upTo) drop += 1;
-    return this.segments.splice(0, drop);
+    let dropCount = 0;
+    while (dropCount < this.segments.length - 1 && this.segments[dropCount]!.lastIndex <= upTo) dropCount += 1;
+    return this.segments.splice(0, dropCount);
   }
 
   /** Replaces all segments with this one, and returns the old segments. */

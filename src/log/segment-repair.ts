@@ -212,8 +212,8 @@ class SegmentRepair {
   /** Returns the first index of the next segment, or undefined if there is none. */
   private async nextSegment(before: LogBoundary): Promise<number | undefined> {
     const names = await this.files.files.list(this.files.directory);
-    const later = names.map(firstIndexOf).filter((index) => index !== undefined && index > before.index + 1);
-    return later.length > 0 ? Math.min(...later.map(Number)) : undefined;
+    const laterIndexes = names.map(firstIndexOf).filter((index) => index !== undefined && index > before.index + 1);
+    return laterIndexes.length > 0 ? Math.min(...laterIndexes.map(Number)) : undefined;
   }
 
   /**

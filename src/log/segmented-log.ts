@@ -6,7 +6,7 @@ import { compactedError, DamageMonitor, DiskReads } from './disk-reads';
 import { LogClosedError, LogContinuityError, type LogFailedError } from './log-errors';
 import { LogScrub } from './log-scrub';
 import type { LogBoundary, LogStats, LogStore } from './log-store';
-import { KEEPS_ALL, LogWriter } from './log-writer';
+import { NO_TRUNCATION, LogWriter } from './log-writer';
 import { clearRecordedLoss } from './lost-entries';
 import { type LogRecovery, type OpenedLog, recover } from './recovery';
 import type { Segment } from './segment';
@@ -109,7 +109,7 @@ export class SegmentedLog implements LogStore {
   private readonly reads: DiskReads;
   private readonly planner: SegmentPlanner;
   private end: LogBoundary;
-  private durable: number;
+  private lastDurableIndex: number;
   private closing: Promise<void> | undefined;
 
   private constructor(
@@ -121,7 +121,7 @@ export class SegmentedLog implements LogStore {
     this.segments = new SegmentList(opened.segments);
     this.terms = opened.terms;
     this.end = opened.end;
-    this.durable = opened.end.index;
+    this.lastDurableIndex = opened.end.index;
     this.cache = new TailCache(options.cacheBytes, opened.end.index + 1);
     this.reads = new DiskReads(options.files, (error) => this.damage.report(error));
     this.planner = new SegmentPlanner(files, options);
@@ -150,7 +150,7 @@ export class SegmentedLog implements LogStore {
 
   /** Changes the cache limit that was set by the option `cacheBytes`. */
   limitCache(maxBytes: number): void {
-    this.cache.limitTo(maxBytes, this.durable);
+    this.cache.limitTo(maxBytes, this.lastDurableIndex);
   }
 
   get firstIndex(): number {
@@ -182,7 +182,7 @@ export class SegmentedLog implements LogStore {
   }
 
   get durableIndex(): number {
-    return this.durable;
+    return this.lastDurableIndex;
   }
 
   termAt(index: number): number | undefined {
@@ -201,14 +201,14 @@ export class SegmentedLog implements LogStore {
     segment.reserve(header);
     this.end = boundaryAfter(header);
     this.terms.append(header.index, header.term);
-    this.cache.append(batch, this.durable);
+    this.cache.append(batch, this.lastDurableIndex);
     this.writer.append(segment, batch, header);
   }
 
   async sync(): Promise<number> {
     this.assertOpen('to sync');
     await this.writer.settled();
-    return this.durable;
+    return this.lastDurableIndex;
   }
 
   async truncateSuffix(from: number): Promise<void> {
@@ -226,7 +226,7 @@ export class SegmentedLog implements LogStore {
     const truncatesFile = lastKept.lastIndex > last;
     lastKept.truncateSuffix(end);
     this.end = end;
-    this.durable = Math.min(this.durable, last);
+    this.lastDurableIndex = Math.min(this.lastDurableIndex, last);
     this.terms.truncateSuffix(from);
     this.cache.truncateSuffix(from);
     this.reads.truncatedTo(last);
@@ -262,7 +262,7 @@ export class SegmentedLog implements LogStore {
     const segment = this.planner.first(before);
     const dropped = this.segments.replaceAll(segment);
     this.end = before;
-    this.durable = before.index;
+    this.lastDurableIndex = before.index;
     this.terms.restart(before.index, before.term);
     this.cache.restart(segment.firstIndex);
     this.reads.truncatedTo(0);
@@ -284,7 +284,7 @@ export class SegmentedLog implements LogStore {
     if (inMemory) return inMemory;
     // The entry must be on the disk, because batches are removed from memory only after they are durable.
     const segment = this.segments.ofIndex(from)!;
-    return this.reads.read(segment, from, Math.min(segment.lastIndex, this.durable), maxBytes);
+    return this.reads.read(segment, from, Math.min(segment.lastIndex, this.lastDurableIndex), maxBytes);
   }
 
   async indexOfOffset(offset: number): Promise<number | undefined> {
@@ -314,7 +314,7 @@ export class SegmentedLog implements LogStore {
     await writer.change(
       () => writer.begin(segment),
       // Starting a new segment drops no entries.
-      KEEPS_ALL,
+      NO_TRUNCATION,
     );
   }
 
@@ -325,8 +325,10 @@ export class SegmentedLog implements LogStore {
    */
   scrub(busy: () => boolean, onFailed: (error: unknown) => void): LogScrub {
     const segments = (): Segment[] =>
-      this.segments.all().filter(({ firstIndex, lastIndex }) => firstIndex <= Math.min(lastIndex, this.durable));
-    return new LogScrub({ segments, durableIndex: () => this.durable, reads: this.reads, busy, onFailed });
+      this.segments
+        .all()
+        .filter(({ firstIndex, lastIndex }) => firstIndex <= Math.min(lastIndex, this.lastDurableIndex));
+    return new LogScrub({ segments, durableIndex: () => this.lastDurableIndex, reads: this.reads, busy, onFailed });
   }
 
   /** Calls `onFatal` if the files of the log were deleted or replaced. Call this about once a second. */
@@ -357,7 +359,7 @@ export class SegmentedLog implements LogStore {
    */
   async clearRecordedLoss(): Promise<void> {
     this.assertOpen('to settle a loss');
-    await this.writer.change(() => clearRecordedLoss(this.files), KEEPS_ALL);
+    await this.writer.change(() => clearRecordedLoss(this.files), NO_TRUNCATION);
   }
 
   close(): Promise<void> {
@@ -394,15 +396,15 @@ export class SegmentedLog implements LogStore {
   }
 
   private async truncateFile(segment: Segment, lastIndex: number): Promise<void> {
-    const empty = lastIndex < segment.firstIndex;
-    const end = empty ? SEGMENT_HEADER_BYTES : await this.reads.endOf(segment, lastIndex);
+    const isEmpty = lastIndex < segment.firstIndex;
+    const end = isEmpty ? SEGMENT_HEADER_BYTES : await this.reads.endOf(segment, lastIndex);
     await this.files.truncate(segment.path, end);
     segment.recordFileTruncation(lastIndex, end);
   }
 
   private becameDurable(index: number): void {
-    this.durable = Math.max(this.durable, index);
-    this.cache.shrink(this.durable);
+    this.lastDurableIndex = Math.max(this.lastDurableIndex, index);
+    this.cache.shrink(this.lastDurableIndex);
   }
 
   /** Returns the log boundary after entry `index`. Synchronous, because a truncation must take effect immediately. */

@@ -69,7 +69,7 @@ class TailAnalyzer {
   private readonly window: SegmentWindow;
   private readonly candidates: SegmentWindow;
   /** Index of the first entry that is missing or damaged. */
-  private readonly expected: number;
+  private readonly expectedIndex: number;
 
   constructor(
     file: RandomAccessFile,
@@ -79,7 +79,7 @@ class TailAnalyzer {
   ) {
     this.window = new SegmentWindow(file, size, false);
     this.candidates = new SegmentWindow(file, size, false, STEP_BYTES);
-    this.expected = scan.end.index + 1;
+    this.expectedIndex = scan.end.index + 1;
   }
 
   async analyze(): Promise<TailAnalysis> {
@@ -104,7 +104,7 @@ class TailAnalyzer {
     if (neverWritten || (await this.zeroSectors(start, end)) > mark.zeroSectors) return this.cut(dirtyEnd);
     const validBatch = await this.findBatch(endPosition + BATCH_ALIGNMENT, end);
     if (validBatch) return this.damaged(validBatch.index);
-    return this.cut(dirtyEnd, Math.max(this.expected, mark.firstIndex + mark.batches - 1));
+    return this.cut(dirtyEnd, Math.max(this.expectedIndex, mark.firstIndex + mark.batches - 1));
   }
 
   /** Analyzes non-zero bytes at or after the position where the next flush mark should be. */
@@ -116,7 +116,7 @@ class TailAnalyzer {
     const mark = await this.window.view(markAt, FLUSH_MARK_BYTES);
     const batch = await this.window.view(markAt + FLUSH_MARK_BYTES, BATCH_HEADER_BYTES);
     const wasFlush = mark?.readUInt32LE(0) === FLUSH_MARK_MAGIC || batch?.readUInt32LE(0) === BATCH_MAGIC;
-    return this.cut(dirtyEnd, wasFlush ? this.expected : undefined);
+    return this.cut(dirtyEnd, wasFlush ? this.expectedIndex : undefined);
   }
 
   private cut(to: number, lostAcknowledged?: number): TailAnalysis {
@@ -129,7 +129,7 @@ class TailAnalyzer {
    * @param validIndex index of the first good entry after the damage
    */
   private damaged(validIndex: number): TailAnalysis {
-    return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, validIndex - 1) };
+    return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expectedIndex, validIndex - 1) };
   }
 
   /** Returns the position after the last byte that is not zero, or `from` if all bytes from there on are zero. */
@@ -170,7 +170,7 @@ class TailAnalyzer {
       for (let at = 0; at + 4 <= bytes.length; at += BATCH_ALIGNMENT) {
         if (bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
         const header = await intactBatchAt(this.candidates, start + at);
-        if (header && header.index >= this.expected) return header;
+        if (header && header.index >= this.expectedIndex) return header;
       }
     }
     return undefined;

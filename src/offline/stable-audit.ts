@@ -65,7 +65,7 @@ export async function auditStable(
 }
 
 async function auditDatabaseFiles(files: FileSystem, directory: string, report: OnFinding): Promise<void> {
-  for (const { kind, file, position, what: description } of await auditLevel(files, directory)) {
+  for (const { kind, file, position, description } of await auditLevel(files, directory)) {
     if (kind === 'damage')
       report({ kind: 'damage', file, position, what: `${description} It is a file of the database.` });
     else
@@ -121,7 +121,7 @@ async function auditVote(
 ): Promise<void> {
   const position = await firstDamagedSlot(files, path);
   if (vote?.kind === 'doubtful') {
-    const description = `This node no longer knows how it voted: ${vote.why}.`;
+    const description = `This node no longer knows how it voted: ${vote.reason}.`;
     report({ kind: 'damage', file: path, position: position ?? 0, what: description });
   } else if (position !== undefined && vote === undefined) {
     report({ kind: 'damage', file: path, position, what: 'A slot of the vote file is damaged.' });

@@ -50,7 +50,10 @@ const MAX_CLAIMS_PER_WRITE = 4_096;
  * that a slow leader is not sent even more chunks.
  */
 const LINGER_MS = 1_000;
-/** Interval between checks whether all partitions have activated new rules, which they do shortly after partition 0. */
+/**
+ * How often to check whether all partitions have activated the new rules. Partition 0 activates them first, and the
+ * others follow shortly.
+ */
 const RULES_POLL_MS = 20;
 
 export class IdClaims {

@@ -25,15 +25,15 @@ export class ChangeSignal {
   next(ms: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.resolve();
     return new Promise((resolve) => {
-      const done = (): void => {
-        this.waiters.delete(done);
+      const finish = (): void => {
+        this.waiters.delete(finish);
         cancel();
-        signal?.removeEventListener('abort', done);
+        signal?.removeEventListener('abort', finish);
         resolve();
       };
-      const cancel = this.after(ms, done);
-      this.waiters.add(done);
-      signal?.addEventListener('abort', done);
+      const cancel = this.after(ms, finish);
+      this.waiters.add(finish);
+      signal?.addEventListener('abort', finish);
     });
   }
 }

@@ -6,13 +6,13 @@ export interface ClusterIdentity {
   readonly clusterName?: string | undefined;
 }
 
-const CLUSTER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export const CLUSTER_NAME_RULE =
   'a cluster name has 1 to 63 letters, digits, ".", "_" or "-", and starts with a letter or a digit';
 
 export function isClusterName(text: string): boolean {
-  return CLUSTER_NAME.test(text);
+  return CLUSTER_NAME_PATTERN.test(text);
 }
 
 /**

@@ -79,15 +79,15 @@ export function reserveFor(segmentBytes: number): number {
 const CLEANUP_HEADROOM_BYTES = 4 * 1024 * 1024;
 
 export class DiskSpace implements WatchedDisk {
-  private free = Infinity;
-  private alarm = false;
+  private lastFreeBytes = Infinity;
+  private isAlarmRaised = false;
   private checkCount = 0;
   /** Number of writes that have failed because of a full disk since the alarm was raised. */
   private failedWrites = 0;
   private waiters: Waiter[] = [];
   private pendingCheck: Promise<void> | undefined;
   private stopChecking: (() => void) | undefined;
-  private unknown = false;
+  private hasMeasureFailed = false;
   private closed = false;
 
   private constructor(private readonly options: DiskSpaceOptions) {}
@@ -103,15 +103,15 @@ export class DiskSpace implements WatchedDisk {
   }
 
   get full(): boolean {
-    return this.alarm;
+    return this.isAlarmRaised;
   }
 
   get freeBytes(): number {
-    return this.free;
+    return this.lastFreeBytes;
   }
 
   hasSpaceFor(bytes: number): boolean {
-    return !this.alarm && this.free - bytes >= this.options.reserveBytes;
+    return !this.isAlarmRaised && this.lastFreeBytes - bytes >= this.options.reserveBytes;
   }
 
   get cleanupHeadroomBytes(): number {
@@ -120,10 +120,10 @@ export class DiskSpace implements WatchedDisk {
 
   waitForSpace(bytes: number): Promise<void> {
     if (this.closed) return Promise.reject(shutdownError());
-    const pause = Math.min(MAX_BACKOFF_CHECKS, 2 ** this.failedWrites);
+    const backoffChecks = Math.min(MAX_BACKOFF_CHECKS, 2 ** this.failedWrites);
     this.failedWrites += 1;
     const waiting = new Promise<void>((resolve, reject) => {
-      this.waiters.push({ bytes, notBefore: this.checkCount + pause, resolve, reject });
+      this.waiters.push({ bytes, notBefore: this.checkCount + backoffChecks, resolve, reject });
     });
     this.updateAlarm();
     return waiting;
@@ -149,11 +149,11 @@ export class DiskSpace implements WatchedDisk {
 
   private async measure(): Promise<void> {
     try {
-      this.free = await this.options.files.freeBytes(this.options.directory);
-      this.unknown = false;
+      this.lastFreeBytes = await this.options.files.freeBytes(this.options.directory);
+      this.hasMeasureFailed = false;
     } catch (error) {
-      if (!this.unknown) this.options.onMeasureError?.(error);
-      this.unknown = true;
+      if (!this.hasMeasureFailed) this.options.onMeasureError?.(error);
+      this.hasMeasureFailed = true;
       return;
     }
     if (this.closed) return;
@@ -166,17 +166,17 @@ export class DiskSpace implements WatchedDisk {
   }
 
   private mayRetry({ bytes, notBefore }: Waiter): boolean {
-    return this.checkCount >= notBefore && this.free >= bytes;
+    return this.checkCount >= notBefore && this.lastFreeBytes >= bytes;
   }
 
   private updateAlarm(): void {
     const { reserveBytes, onChange } = this.options;
-    const requiredBytes = this.alarm ? reserveBytes + reserveBytes / 4 : reserveBytes;
-    const full = this.waiters.length > 0 || this.free < requiredBytes;
+    const requiredBytes = this.isAlarmRaised ? reserveBytes + reserveBytes / 4 : reserveBytes;
+    const full = this.waiters.length > 0 || this.lastFreeBytes < requiredBytes;
     if (!full) this.failedWrites = 0;
-    if (full === this.alarm) return;
-    this.alarm = full;
-    onChange?.(full, this.free);
+    if (full === this.isAlarmRaised) return;
+    this.isAlarmRaised = full;
+    onChange?.(full, this.lastFreeBytes);
   }
 }
 
@@ -209,12 +209,12 @@ class DiskHandle implements WatchedDisk {
   waitForSpace(bytes: number): Promise<void> {
     if (this.closed) return Promise.reject(shutdownError());
     return new Promise((resolve, reject) => {
-      const giveUp = (): void => reject(shutdownError());
-      this.waiting.add(giveUp);
+      const rejectOnShutdown = (): void => reject(shutdownError());
+      this.waiting.add(rejectOnShutdown);
       void this.disk
         .waitForSpace(bytes)
         .then(resolve, reject)
-        .finally(() => this.waiting.delete(giveUp));
+        .finally(() => this.waiting.delete(rejectOnShutdown));
     });
   }
 
@@ -224,7 +224,7 @@ class DiskHandle implements WatchedDisk {
 
   close(): void {
     this.closed = true;
-    for (const giveUp of this.waiting) giveUp();
+    for (const rejectOnShutdown of this.waiting) rejectOnShutdown();
   }
 }
 

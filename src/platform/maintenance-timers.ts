@@ -40,12 +40,13 @@ export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
 
   /** Sets the timer for the job that is due next. */
   private scheduleNext(): void {
-    let first = Infinity;
-    for (const { dueAt } of this.jobs) first = Math.min(first, dueAt);
-    if (first === this.wakesAt) return;
+    let earliestDueAt = Infinity;
+    for (const { dueAt } of this.jobs) earliestDueAt = Math.min(earliestDueAt, dueAt);
+    if (earliestDueAt === this.wakesAt) return;
     this.cancel?.();
-    this.wakesAt = first;
-    this.cancel = first === Infinity ? undefined : this.after(Math.max(1, first - this.now()), () => this.run());
+    this.wakesAt = earliestDueAt;
+    this.cancel =
+      earliestDueAt === Infinity ? undefined : this.after(Math.max(1, earliestDueAt - this.now()), () => this.run());
   }
 
   private run(): void {

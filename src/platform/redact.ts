@@ -4,26 +4,30 @@
 export const REDACTED = '***';
 
 /** Matches everything up to the last `@` of a URL, because passwords are often written without escaping. */
-const USER_INFO = /\b([a-z][a-z0-9+]{1,15}):\/\/(\S{1,2000})@/gi;
+const USER_INFO_PATTERN = /\b([a-z][a-z0-9+]{1,15}):\/\/(\S{1,2000})@/gi;
 /** Placeholders that our own messages use in example URLs. They are not redacted. */
-const EXAMPLE_USER_INFO = /^(user(:password)?|token)$/i;
-const NAMED_VALUE = /((?:password|passwd|pwd|secret|token|api[-_]?key|signature)=)(?:'[^']{0,2000}'|[^\s&"']+)/gi;
-const ISSUED_SECRET = /\b(lnkey_|whsec_)[\w+/=-]{8,}/g;
-const JWT = /(?<![\w-])eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g;
-const PRIVATE_KEY = /(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[^-]*/g;
+const EXAMPLE_USER_INFO_PATTERN = /^(user(:password)?|token)$/i;
+const SECRET_ASSIGNMENT_PATTERN =
+  /((?:password|passwd|pwd|secret|token|api[-_]?key|signature)=)(?:'[^']{0,2000}'|[^\s&"']+)/gi;
+const ISSUED_SECRET_PATTERN = /\b(lnkey_|whsec_)[\w+/=-]{8,}/g;
+const JWT_PATTERN = /(?<![\w-])eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g;
+const PRIVATE_KEY_PATTERN = /(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[^-]*/g;
 
 /** Hides credentials in URLs, values such as `password=…`, access keys, webhook secrets, JWTs and private keys. */
 export function redactSecrets(text: string): string {
   return text
-    .replace(USER_INFO, (_, scheme: string, userInfo: string) => `${scheme}://${redactUserInfo(scheme, userInfo)}@`)
-    .replace(NAMED_VALUE, `$1${REDACTED}`)
-    .replace(ISSUED_SECRET, `$1${REDACTED}`)
-    .replace(JWT, REDACTED)
-    .replace(PRIVATE_KEY, `$1${REDACTED}`);
+    .replace(
+      USER_INFO_PATTERN,
+      (_, scheme: string, userInfo: string) => `${scheme}://${redactUserInfo(scheme, userInfo)}@`,
+    )
+    .replace(SECRET_ASSIGNMENT_PATTERN, `$1${REDACTED}`)
+    .replace(ISSUED_SECRET_PATTERN, `$1${REDACTED}`)
+    .replace(JWT_PATTERN, REDACTED)
+    .replace(PRIVATE_KEY_PATTERN, `$1${REDACTED}`);
 }
 
 function redactUserInfo(scheme: string, userInfo: string): string {
-  if (EXAMPLE_USER_INFO.test(userInfo)) return userInfo;
+  if (EXAMPLE_USER_INFO_PATTERN.test(userInfo)) return userInfo;
   // In a Postgres URL the first part is a user name and can be shown. Other systems also accept an access token in its
   // place.
   if (!/^postgres/i.test(scheme)) return REDACTED;

@@ -15,8 +15,8 @@ export const HASH_BYTES = 32;
  * As in RFC 6962 (2.1), a prefix byte distinguishes leaf hashes from inner node hashes, so that neither can be passed
  * off as the other.
  */
-const LEAF = Buffer.of(0);
-const NODE = Buffer.of(1);
+const LEAF_PREFIX = Buffer.of(0);
+const NODE_PREFIX = Buffer.of(1);
 
 /** The root of an empty tree is the hash of the empty string. */
 const EMPTY_ROOT: Buffer = sha256(Buffer.alloc(0));
@@ -35,11 +35,11 @@ export function sha256(bytes: Buffer): Buffer {
  * @param outcomesHash SHA-256 of the concatenated outcome rows of its records, if there are any
  */
 export function leafHash(batchHash: Buffer, outcomesHash: Buffer): Buffer {
-  return sha256(Buffer.concat([LEAF, batchHash, outcomesHash]));
+  return sha256(Buffer.concat([LEAF_PREFIX, batchHash, outcomesHash]));
 }
 
 export function nodeHash(left: Buffer, right: Buffer): Buffer {
-  return sha256(Buffer.concat([NODE, left, right]));
+  return sha256(Buffer.concat([NODE_PREFIX, left, right]));
 }
 
 /**
@@ -148,8 +148,10 @@ export class MerkleTree {
    * leaves of those blocks.
    */
   blocksSplitBy(...sizes: readonly number[]): ReadonlySet<number> {
-    const cut = sizes.filter((size) => size % BLOCK_LEAVES !== 0).map((size) => Math.floor(size / BLOCK_LEAVES));
-    return new Set(cut.filter((block) => block < this.blocks));
+    const partialBlocks = sizes
+      .filter((size) => size % BLOCK_LEAVES !== 0)
+      .map((size) => Math.floor(size / BLOCK_LEAVES));
+    return new Set(partialBlocks.filter((block) => block < this.blocks));
   }
 
   /** The range of entries whose leaves a proof of `leaf` needs; undefined if the tree still has them. */

@@ -37,8 +37,8 @@ export function splitProof<Proof extends Pick<RecordProof, 'batch'>>(
 ): { readonly start: Proof; readonly decision: Proof } | undefined {
   const bytes = proof.batch;
   if (bytes.length < HEADER_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return undefined;
-  const hashes = bytes.readUInt32LE(8);
-  const outcomesAt = HEADER_BYTES + hashes * HASH_BYTES;
+  const hashCount = bytes.readUInt32LE(8);
+  const outcomesAt = HEADER_BYTES + hashCount * HASH_BYTES;
   const batchAt = outcomesAt + bytes.readUInt32LE(12);
   const decisionAt = batchAt + bytes.readUInt32LE(16);
   if (decisionAt > bytes.length) return undefined;
@@ -47,7 +47,7 @@ export function splitProof<Proof extends Pick<RecordProof, 'batch'>>(
     start: {
       ...proof,
       record: bytes.readUInt32LE(4),
-      path: Array.from({ length: hashes }, (_, i) => hashAt(HEADER_BYTES + i * HASH_BYTES)),
+      path: Array.from({ length: hashCount }, (_, i) => hashAt(HEADER_BYTES + i * HASH_BYTES)),
       outcomes: bytes.subarray(outcomesAt, batchAt),
       batch: bytes.subarray(batchAt, decisionAt),
     },

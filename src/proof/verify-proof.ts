@@ -172,11 +172,13 @@ function recordOfExcerpt({ batch, record, outcomes, path, head }: TransferProof)
 export function publishedKeyOf(
   signed: Pick<SignedHead, 'clusterId' | 'nodeId'>,
   { clusterId, keys }: PublishedKeys,
-  what: 'head' | 'seal',
+  signedKind: 'head' | 'seal',
 ): Buffer {
-  if (signed.clusterId !== clusterId) throw new ProofError(`The ${what} belongs to another cluster than the keys.`);
+  if (signed.clusterId !== clusterId)
+    throw new ProofError(`The ${signedKind} belongs to another cluster than the keys.`);
   const key = keys.get(signed.nodeId);
-  if (key === undefined) throw new ProofError(`There is no key of node ${signed.nodeId}, which signed the ${what}.`);
+  if (key === undefined)
+    throw new ProofError(`There is no key of node ${signed.nodeId}, which signed the ${signedKind}.`);
   return key;
 }
 
@@ -231,13 +233,16 @@ function wrongTransferError(record: number, id: string): ProofError {
 
 /** The record as a `ledger.v1.LogRecord`. Returns undefined if this is not a ledger record. */
 function commandAt({ batch, record, outcomes }: RecordInBatch): Buffer | undefined {
-  let before = 0;
+  let precedingRecords = 0;
   for (const chunk of chunksOf(batch)) {
-    if (record < before + chunk.count) {
+    if (record < precedingRecords + chunk.count) {
       if (chunk.type !== RecordType.Ledger) return undefined;
-      return commandValue(chunk.width, decidedRecord(chunk, record - before, outcomes, record * OUTCOME_ROW_BYTES));
+      return commandValue(
+        chunk.width,
+        decidedRecord(chunk, record - precedingRecords, outcomes, record * OUTCOME_ROW_BYTES),
+      );
     }
-    before += chunk.count;
+    precedingRecords += chunk.count;
   }
   return undefined;
 }

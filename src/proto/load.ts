@@ -67,11 +67,11 @@ export function clientDefinition<N extends ServiceName>(name: N): Services[N] {
 export function serverDefinition(name: ServiceName): ServiceDefinition {
   const definitions: PackageDefinition = publishedPackage();
   const service = definitions[name] as Record<string, LoadedMethod>;
-  const strict: Record<string, MethodDefinition<object, object>> = {};
+  const strictMethods: Record<string, MethodDefinition<object, object>> = {};
   for (const [method, definition] of Object.entries(service)) {
-    strict[method] = { ...definition, requestDeserialize: strictDecoder(definition, definitions) };
+    strictMethods[method] = { ...definition, requestDeserialize: strictDecoder(definition, definitions) };
   }
-  return strict;
+  return strictMethods;
 }
 
 type LoadedMethod = MethodDefinition<object, object> & { requestType: MessageTypeDefinition<object, object> };

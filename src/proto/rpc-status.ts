@@ -31,7 +31,7 @@ export interface RpcStatus {
 }
 
 /** The detail types. A map is written in its wire form, a repeated entry of key and value, which reflection can read. */
-export const ERROR_DETAILS = {
+export const ERROR_DETAILS_PROTO = {
   ErrorInfo: {
     fields: {
       reason: { type: 'string', id: 1 },
@@ -52,7 +52,7 @@ export const ERROR_DETAILS = {
   },
 };
 
-const STATUS = {
+const STATUS_PROTO = {
   fields: {
     code: { type: 'int32', id: 1 },
     message: { type: 'string', id: 2 },
@@ -75,7 +75,10 @@ type Detail = { type_url: string; value: Buffer };
 let definitions: PackageDefinition | undefined;
 
 function codec<Name extends keyof Messages>(name: Name): MessageTypeDefinition<Messages[Name], Messages[Name]> {
-  definitions ??= fromJSON({ nested: { ...ERROR_DETAILS, Status: STATUS } }, { longs: Number, defaults: true });
+  definitions ??= fromJSON(
+    { nested: { ...ERROR_DETAILS_PROTO, Status: STATUS_PROTO } },
+    { longs: Number, defaults: true },
+  );
   return definitions[name] as unknown as MessageTypeDefinition<Messages[Name], Messages[Name]>;
 }
 

@@ -56,7 +56,7 @@ interface FieldShape {
 /** The expected wire format of one message type, by field number. */
 export type WireShape = readonly (FieldShape | undefined)[];
 
-const WIRE_OF_TYPE: Readonly<Record<string, number>> = {
+const WIRE_TYPES: Readonly<Record<string, number>> = {
   TYPE_FIXED64: FIXED64,
   TYPE_SFIXED64: FIXED64,
   TYPE_DOUBLE: FIXED64,
@@ -82,7 +82,7 @@ export function compileShape(
   if (depth > MAX_DEPTH) throw new Error(`The message type ${type.name} nests deeper than ${MAX_DEPTH} levels.`);
   const fields: FieldShape[] = [];
   for (const field of type.field) {
-    const wire = WIRE_OF_TYPE[field.type] ?? VARINT;
+    const wire = WIRE_TYPES[field.type] ?? VARINT;
     const name = path + field.name;
     let message: WireShape | undefined;
     if (field.type === 'TYPE_MESSAGE') {

@@ -116,8 +116,8 @@ export class Admission {
     // out why a node does not catch up.
     const needsNoPolicy = permission.needs === 'credentials' || policyFile !== undefined;
     const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
-    const settled = needsNoPolicy && isCertified ? undefined : policy.ensureCaughtUp();
-    return settled ? settled.then(authenticate) : authenticate();
+    const catchUp = needsNoPolicy && isCertified ? undefined : policy.ensureCaughtUp();
+    return catchUp ? catchUp.then(authenticate) : authenticate();
   }
 
   private createAccess(call: string, permission: CallPermission, authenticated: Authenticated): Access {

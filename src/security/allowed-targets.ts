@@ -15,7 +15,7 @@ export interface TargetRules {
 export const NO_TARGETS: TargetRules = { names: [], networks: [], isPublicAllowed: false };
 
 /** IPv4 networks that are not reached over the internet (RFC 6890), and multicast. */
-const notPublic = networkList([
+const nonPublicNetworks = networkList([
   '0.0.0.0/8',
   '10.0.0.0/8',
   '100.64.0.0/10',
@@ -28,7 +28,7 @@ const notPublic = networkList([
   '224.0.0.0/3',
 ]);
 /** IPv6 networks whose addresses contain an IPv4 address. */
-const tunnels = networkList(['2001::/32', '2002::/16']);
+const tunnelNetworks = networkList(['2001::/32', '2002::/16']);
 const globalUnicast = networkList(['2000::/3']);
 
 function networkList(networks: readonly string[]): BlockList {
@@ -74,8 +74,8 @@ export class AllowedTargets {
 }
 
 function isPublic(address: string): boolean {
-  if (isIP(address) === 4) return !notPublic.check(address, 'ipv4');
-  return globalUnicast.check(address, 'ipv6') && !tunnels.check(address, 'ipv6');
+  if (isIP(address) === 4) return !nonPublicNetworks.check(address, 'ipv4');
+  return globalUnicast.check(address, 'ipv6') && !tunnelNetworks.check(address, 'ipv6');
 }
 
 function familyOf(address: string): 'ipv4' | 'ipv6' {

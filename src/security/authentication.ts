@@ -27,9 +27,9 @@ export interface AuthenticationOptions {
   readonly isRequired: () => boolean;
 }
 
-const BEARER = /^Bearer +([\w.~+/-]+=*) *$/i;
+const BEARER_PATTERN = /^Bearer +([\w.~+/-]+=*) *$/i;
 /** A JWT consists of three base64url parts. */
-const JWT = /^[\w-]+\.[\w-]+\.[\w-]*$/;
+const JWT_PATTERN = /^[\w-]+\.[\w-]+\.[\w-]*$/;
 
 export class Authentication {
   constructor(private readonly options: AuthenticationOptions) {}
@@ -47,7 +47,7 @@ export class Authentication {
    * certificate can forward the caller's identity.
    */
   authenticate({ authorization, connection }: Credentials): Authenticated | Promise<Authenticated> {
-    const token = authorization === undefined ? undefined : BEARER.exec(authorization)?.[1];
+    const token = authorization === undefined ? undefined : BEARER_PATTERN.exec(authorization)?.[1];
     // Authorization schemes other than Bearer are ignored, because they are meant for an intermediate proxy.
     if (token === undefined) {
       const { by, subject } = connection;
@@ -56,7 +56,7 @@ export class Authentication {
       return { caller: { by, subject }, revalidate };
     }
     const { tokens, keys, isRequired } = this.options;
-    if (tokens && JWT.test(token)) return authenticateJwt(tokens, token);
+    if (tokens && JWT_PATTERN.test(token)) return authenticateJwt(tokens, token);
     const find = (): Caller => {
       const caller = keys?.find(token);
       if (caller) return caller;

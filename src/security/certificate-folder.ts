@@ -37,8 +37,8 @@ export class CertificateFolder {
   /** Creates the folder and its authorities if there are none. */
   static async open(path: string): Promise<CertificateFolder> {
     await mkdir(path, { recursive: true, mode: 0o700 });
-    const gossip = join(path, 'gossip.key');
-    if (!existsSync(gossip)) await save(gossip, `${randomBytes(GOSSIP_KEY_BYTES).toString('base64')}\n`);
+    const gossipKeyPath = join(path, 'gossip.key');
+    if (!existsSync(gossipKeyPath)) await save(gossipKeyPath, `${randomBytes(GOSSIP_KEY_BYTES).toString('base64')}\n`);
     const clients = await loadOrCreateAuthority(join(path, 'ca'), 'ledger-node clients and servers');
     return new CertificateFolder(
       path,
@@ -54,26 +54,26 @@ export class CertificateFolder {
   async addNode(name: string, hosts: readonly string[], days: number): Promise<NodeFiles> {
     const folder = join(this.path, 'nodes', name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    const file = (fileName: string): string => join(folder, fileName);
-    const certificateHosts = hosts.length > 0 ? hosts : await hostsOf(file('server.crt'));
+    const pathOf = (fileName: string): string => join(folder, fileName);
+    const certificateHosts = hosts.length > 0 ? hosts : await hostsOf(pathOf('server.crt'));
     const names = [...new Set([name, ...LOOPBACK, ...certificateHosts])];
     const server = await this.clients.issue({ commonName: name, uses: ['serverAuth'], hosts: names, days });
     const peer = await this.peers.issue({ commonName: name, uses: ['serverAuth', 'clientAuth'], hosts: [name], days });
-    await savePair(file('server'), server);
-    await savePair(file('peer'), peer);
-    await save(file('ca.crt'), this.clients.pair.cert);
-    await save(file('peer-ca.crt'), this.peers.pair.cert);
-    await save(file('gossip.key'), await readFile(join(this.path, 'gossip.key'), 'utf8'));
+    await savePair(pathOf('server'), server);
+    await savePair(pathOf('peer'), peer);
+    await save(pathOf('ca.crt'), this.clients.pair.cert);
+    await save(pathOf('peer-ca.crt'), this.peers.pair.cert);
+    await save(pathOf('gossip.key'), await readFile(join(this.path, 'gossip.key'), 'utf8'));
     return {
       folder,
       flags: {
-        'server-tls-cert-file': file('server.crt'),
-        'server-tls-key-file': file('server.key'),
-        'server-tls-ca-file': file('ca.crt'),
-        'peer-tls-cert-file': file('peer.crt'),
-        'peer-tls-key-file': file('peer.key'),
-        'peer-tls-ca-file': file('peer-ca.crt'),
-        'encrypt-key-file': file('gossip.key'),
+        'server-tls-cert-file': pathOf('server.crt'),
+        'server-tls-key-file': pathOf('server.key'),
+        'server-tls-ca-file': pathOf('ca.crt'),
+        'peer-tls-cert-file': pathOf('peer.crt'),
+        'peer-tls-key-file': pathOf('peer.key'),
+        'peer-tls-ca-file': pathOf('peer-ca.crt'),
+        'encrypt-key-file': pathOf('gossip.key'),
       },
     };
   }

@@ -4,7 +4,7 @@ import type { PeerCertificate } from 'node:tls';
  * Matches a URI. The pattern is strict, so that an access key name or a common name such as `shop:till` is not mistaken
  * for one.
  */
-const URI = /^(?:[a-z][a-z0-9+.-]*:\/\/|urn:)[!-~]+$/i;
+const URI_PATTERN = /^(?:[a-z][a-z0-9+.-]*:\/\/|urn:)[!-~]+$/i;
 
 /** Returns the certificate's common name, or undefined unless it has exactly one. */
 export function commonNameOf(certificate: PeerCertificate): string | undefined {
@@ -20,7 +20,7 @@ export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefi
   if (name === undefined || extraUris.length > 0) return undefined;
   const text = name.slice('URI:'.length);
   const uri = text.startsWith('"') ? (JSON.parse(text) as string) : text;
-  return URI.test(uri) ? uri : undefined;
+  return URI_PATTERN.test(uri) ? uri : undefined;
 }
 
 /**

@@ -8,7 +8,7 @@ import { type Caller } from './caller';
 const PREFIX = 'lnkey_';
 const SECRET_BYTES = 32;
 /** A key is `PREFIX` followed by the secret in base64url. */
-const KEY = /^lnkey_[\w-]{43}$/;
+const KEY_PATTERN = /^lnkey_[\w-]{43}$/;
 
 export function newAccessKey(): string {
   return PREFIX + randomBytes(SECRET_BYTES).toString('base64url');
@@ -25,7 +25,7 @@ export class IssuedKeys implements AccessKeys {
   constructor(private readonly reader: () => Pick<LedgerReader, 'accessKey'>) {}
 
   find(key: string): Caller | undefined {
-    const found = KEY.test(key) ? this.reader().accessKey(accessKeyHash(key)) : undefined;
+    const found = KEY_PATTERN.test(key) ? this.reader().accessKey(accessKeyHash(key)) : undefined;
     return found && { subject: found.name, by: 'key' };
   }
 }

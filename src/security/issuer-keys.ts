@@ -86,16 +86,16 @@ export class RemoteKeys implements IssuerKeys {
 
   private async fetchAndLog(): Promise<KeySet> {
     const { issuer, log, now } = this.options;
-    const wait = this.attemptedAt + MIN_FETCH_INTERVAL_MS - now();
-    if (wait > 0) await pause(wait);
+    const waitMs = this.attemptedAt + MIN_FETCH_INTERVAL_MS - now();
+    if (waitMs > 0) await pause(waitMs);
     try {
       const keys = await this.fetchKeys();
       if (this.isFailing) log?.info({ issuer }, 'the keys of the issuer can be fetched again');
       this.isFailing = false;
       return keys;
     } catch (error) {
-      const effect = this.cached ? 'the last ones stay in use' : 'tokens cannot be checked';
-      const message = `the keys of the issuer cannot be fetched, so ${effect}: ${errorText(error)}`;
+      const effectText = this.cached ? 'the last ones stay in use' : 'tokens cannot be checked';
+      const message = `the keys of the issuer cannot be fetched, so ${effectText}: ${errorText(error)}`;
       if (!this.isFailing) log?.warn({ issuer }, message);
       this.isFailing = true;
       throw error;

@@ -26,7 +26,7 @@ export class PolicyFreshness {
   private confirmedTerm = 0;
   private confirmedAt = -Infinity;
   /** The confirmation that the newest write is waiting for. */
-  private last: Promise<void> | undefined;
+  private lastConfirmation: Promise<void> | undefined;
 
   /** @param now a monotonic clock, in milliseconds */
   constructor(
@@ -50,15 +50,15 @@ export class PolicyFreshness {
 
   /** See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their order. */
   confirm(timeoutMs: number): Promise<void> | undefined {
-    const { last } = this;
+    const { lastConfirmation } = this;
     const ownCatchUp = this.isCurrent() ? undefined : this.catchUp(timeoutMs);
-    if (!ownCatchUp && !last) return undefined;
+    if (!ownCatchUp && !lastConfirmation) return undefined;
     // The failure of an earlier confirmation is reported to the write that was waiting for it, and is ignored here.
-    const confirmed = Promise.allSettled([last, ownCatchUp]).then(() => {
-      if (this.last === confirmed) this.last = undefined;
+    const confirmed = Promise.allSettled([lastConfirmation, ownCatchUp]).then(() => {
+      if (this.lastConfirmation === confirmed) this.lastConfirmation = undefined;
       return ownCatchUp;
     });
-    this.last = confirmed;
+    this.lastConfirmation = confirmed;
     return confirmed;
   }
 

@@ -26,21 +26,21 @@ export const RESCUE_GRANTS: Grants = {
 };
 
 /** A valid rescue key consists of the characters that are allowed in a bearer token. */
-const KEY = /^[\w.~+/-]{32,256}=*$/;
-const BAD_USAGE = 2;
+const KEY_PATTERN = /^[\w.~+/-]{32,256}=*$/;
+const USAGE_EXIT_CODE = 2;
 
 /** Returns the cluster's keys together with the one in the file. Rejects with a StartupError if the file cannot be used. */
 export async function withRescueKey(keys: AccessKeys, file: string): Promise<AccessKeys> {
   const refuse = (reason: string): never => {
     throw new StartupError(
       `--rescue-key-file ${file}: ${reason}. Make a key with: ledger-node keygen > FILE`,
-      BAD_USAGE,
+      USAGE_EXIT_CODE,
     );
   };
   const bytes = await readFile(file).catch((error: Error) => refuse(error.message));
   // Windows PowerShell redirects output as UTF-16.
   const key = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').trim();
-  if (!KEY.test(key)) refuse('the file must hold one key of 32 to 256 letters and digits');
+  if (!KEY_PATTERN.test(key)) refuse('the file must hold one key of 32 to 256 letters and digits');
   const hash = accessKeyHash(key);
   return {
     find: (presentedKey) =>

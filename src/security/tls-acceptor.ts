@@ -7,7 +7,7 @@ import { describeTlsError } from './tls-errors';
 import { tlsOptionsOf } from './tls-material';
 
 /** First byte of a TLS handshake record. */
-const TLS_RECORD = 0x16;
+const TLS_HANDSHAKE_BYTE = 0x16;
 const DEFAULT_HANDSHAKE_MS = 10_000;
 const MAX_HANDSHAKES = 512;
 
@@ -90,7 +90,7 @@ export class TlsAcceptor {
       return;
     }
     socket.unshift(first);
-    if (first[0] === TLS_RECORD) {
+    if (first[0] === TLS_HANDSHAKE_BYTE) {
       this.server.emit('connection', socket);
       return;
     }

@@ -26,7 +26,7 @@ export interface TlsMaterial {
 
 const MAX_FILE_BYTES = 1 << 20;
 /** Caches the TLS options, because every connection to a peer needs them. */
-const TLS_OPTIONS = new WeakMap<TlsMaterial, TlsMaterial>();
+const tlsOptionsCache = new WeakMap<TlsMaterial, TlsMaterial>();
 
 /** Thrown if certificates or a key cannot be used. The message names the file and says what to do. */
 export class TlsFileError extends StartupError {
@@ -55,8 +55,8 @@ export async function readTlsFiles(use: TlsUse, files: TlsFiles): Promise<TlsMat
 /** The options for a TLS server or client. The material must have passed `checkTlsMaterial`. */
 export function tlsOptionsOf(material: TlsMaterial): TlsMaterial {
   if (material.ca === undefined) return material;
-  const options = TLS_OPTIONS.get(material) ?? { ...material, ca: withTrustAnchors(material.ca) };
-  TLS_OPTIONS.set(material, options);
+  const options = tlsOptionsCache.get(material) ?? { ...material, ca: withTrustAnchors(material.ca) };
+  tlsOptionsCache.set(material, options);
   return options;
 }
 

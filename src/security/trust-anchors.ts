@@ -13,11 +13,11 @@ const DER_OF_USAGE: ReadonlyMap<string, Buffer> = new Map([
   [CLIENT_AUTH, Buffer.from('06082b06010505070302', 'hex')],
 ]);
 const DER_SEQUENCE = 0x30;
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const CERTIFICATE_PATTERN = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** The certificates in a PEM file, in their order. Throws if one of them is damaged. */
 export function certificatesIn(pem: Buffer): X509Certificate[] {
-  return [...pem.toString('latin1').matchAll(CERTIFICATE)].map(([block]) => new X509Certificate(block));
+  return [...pem.toString('latin1').matchAll(CERTIFICATE_PATTERN)].map(([block]) => new X509Certificate(block));
 }
 
 export function isIssuedBy(child: X509Certificate, issuer: X509Certificate): boolean {
@@ -31,7 +31,7 @@ export function isIssuedBy(child: X509Certificate, issuer: X509Certificate): boo
 export function withTrustAnchors(pem: Buffer): Buffer {
   const all = certificatesIn(pem);
   let next = 0;
-  const text = pem.toString('latin1').replace(CERTIFICATE, (original) => {
+  const text = pem.toString('latin1').replace(CERTIFICATE_PATTERN, (original) => {
     const certificate = all[next++]!;
     // OpenSSL does not check the dates of a trusted certificate that is not self-signed.
     const isCurrent = Date.parse(certificate.validTo) > Date.now();

@@ -41,10 +41,10 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
 const RETRY_AFTER_MS: Partial<Record<ErrorCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
 
 /** Reasons for which a plain retry is not appropriate: the caller has to check the state first. */
-const NO_RETRY = new Set(['OUTCOME_UNKNOWN']);
+const NON_RETRYABLE_REASONS = new Set(['OUTCOME_UNKNOWN']);
 
 /** Maximum length of an error message. It is limited because the message is sent in a header, percent-encoded. */
-const MAX_MESSAGE = 512;
+const MAX_MESSAGE_LENGTH = 512;
 
 export interface ApiErrorOptions {
   /** Overrides the code that the catalogue has for the reason. */
@@ -81,7 +81,7 @@ export class ApiError extends Error {
     const code = options.code ?? codeOf(reason as Reason);
     this.code = code;
     this.fieldViolations = options.fieldViolations ?? [];
-    this.retryAfterMs = options.retryAfterMs ?? (NO_RETRY.has(reason) ? undefined : RETRY_AFTER_MS[code]);
+    this.retryAfterMs = options.retryAfterMs ?? (NON_RETRYABLE_REASONS.has(reason) ? undefined : RETRY_AFTER_MS[code]);
     this.details = options.details ?? {};
     this.detail = options.detail === undefined ? undefined : sanitizeMessage(options.detail);
     this.httpStatus = options.httpStatus ?? HTTP_STATUS[code];
@@ -145,6 +145,6 @@ export function toApiError(error: unknown, where: string, onUnexpectedError: OnU
 
 /** Truncates the text and replaces unpaired surrogates, so that it is safe in a header. */
 function sanitizeMessage(message: string): string {
-  const truncated = message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
+  const truncated = message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH)}…` : message;
   return truncated.replace(/\p{Surrogate}/gu, '\ufffd');
 }

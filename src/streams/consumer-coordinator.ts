@@ -34,21 +34,25 @@ export interface ConsumerCoordinatorOptions extends Omit<ConsumerSessionsOptions
 
 const QUERY_TIMEOUT_MS = 1_000;
 
-const OFFSET = z.object({ partition: z.int(), nextOffset: z.int() });
-const POSITIONS = z.array(OFFSET.extend({ epoch: z.int() }));
-const CHANGE = z.object({ consumer: z.string(), stream: z.string(), to: z.literal('delete').or(z.array(OFFSET)) });
-const HEARTBEAT = z.object({
+const OFFSET_SCHEMA = z.object({ partition: z.int(), nextOffset: z.int() });
+const POSITIONS_SCHEMA = z.array(OFFSET_SCHEMA.extend({ epoch: z.int() }));
+const CHANGE_SCHEMA = z.object({
+  consumer: z.string(),
+  stream: z.string(),
+  to: z.literal('delete').or(z.array(OFFSET_SCHEMA)),
+});
+const HEARTBEAT_SCHEMA = z.object({
   consumer: z.string(),
   stream: z.string(),
   createdAt: z.int(),
   member: z.string(),
   round: z.int(),
-  holds: POSITIONS,
-  gaveBack: POSITIONS,
+  holds: POSITIONS_SCHEMA,
+  gaveBack: POSITIONS_SCHEMA,
   leaves: z.boolean().default(false),
 });
-const HEARTBEAT_RESPONSE = z.object({ createdAt: z.int(), partitions: POSITIONS, againMillis: z.int() });
-const MEMBERS = z.object({ beats: z.array(HEARTBEAT) });
+const HEARTBEAT_RESPONSE_SCHEMA = z.object({ createdAt: z.int(), partitions: POSITIONS_SCHEMA, againMillis: z.int() });
+const MEMBERS_SCHEMA = z.object({ beats: z.array(HEARTBEAT_SCHEMA) });
 
 /**
  * Joins this node's clients to named consumers. While this node leads group 0, it also handles the heartbeats of
@@ -97,8 +101,10 @@ export class ConsumerCoordinator {
     const { others, call, hasEnded } = this.options;
     const queryNode = async (node: NodeId): Promise<readonly ConsumerHeartbeat[] | undefined> => {
       try {
-        return decodeBody(MEMBERS, await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS))
-          .beats;
+        return decodeBody(
+          MEMBERS_SCHEMA,
+          await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS),
+        ).beats;
       } catch (error) {
         if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
         return hasEnded(node) ? [] : undefined;
@@ -111,12 +117,12 @@ export class ConsumerCoordinator {
 
   /** Handles a member's heartbeat from another node (PEER_CALLS.consumerHeartbeat). */
   async serve(body: Buffer): Promise<Buffer> {
-    return encodeJson(await this.sessions.heartbeat(decodeBody(HEARTBEAT, body)).catch(throwAsCallError));
+    return encodeJson(await this.sessions.heartbeat(decodeBody(HEARTBEAT_SCHEMA, body)).catch(throwAsCallError));
   }
 
   /** Handles a peer's request to reset or delete a consumer (PEER_CALLS.consumerChange). */
   async serveChange(body: Buffer): Promise<Buffer> {
-    await this.sessions.change(decodeBody(CHANGE, body)).catch(throwAsCallError);
+    await this.sessions.change(decodeBody(CHANGE_SCHEMA, body)).catch(throwAsCallError);
     return encodeJson({});
   }
 
@@ -140,7 +146,7 @@ export class ConsumerCoordinator {
     try {
       if (leaderId === replica.id) return await this.sessions.heartbeat(heartbeat);
       const response = await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs);
-      return decodeBody(HEARTBEAT_RESPONSE, response);
+      return decodeBody(HEARTBEAT_RESPONSE_SCHEMA, response);
     } catch (error) {
       throw nodeErrorOf(error);
     }
@@ -163,7 +169,7 @@ function nodeErrorOf(error: unknown): unknown {
   return refusal ? new NodeError(refusal, error.message) : noLeader(error.message);
 }
 
-function noLeader(why: string): NodeError {
-  const message = `The leader of group 0, which coordinates consumers, did not answer (${why}).`;
+function noLeader(reason: string): NodeError {
+  const message = `The leader of group 0, which coordinates consumers, did not answer (${reason}).`;
   return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
 }

@@ -42,7 +42,7 @@ export class ConsumerMember implements ConsumerMembership {
   private createdAt = 0;
   private againMillis = 0;
   /** When the last acknowledged heartbeat was sent. */
-  private lastAckedSentAt: number;
+  private lastAckedHeartbeatAt: number;
   private endError: Error | undefined;
   private isLeaving = false;
   private heartbeatLoop: Promise<void> | undefined;
@@ -52,7 +52,7 @@ export class ConsumerMember implements ConsumerMembership {
   private constructor(private readonly options: ConsumerMemberOptions) {
     this.changes = options.signal();
     this.leaving = options.signal();
-    this.lastAckedSentAt = options.now();
+    this.lastAckedHeartbeatAt = options.now();
   }
 
   /**
@@ -133,12 +133,12 @@ export class ConsumerMember implements ConsumerMembership {
     while (!this.isLeaving && this.endError === undefined) {
       await this.leaving.next(this.gaveBack.length > 0 ? RETRY_DELAY_MS : this.againMillis);
       if (this.isLeaving) return;
-      const remainingMs = this.lastAckedSentAt + this.options.sessionTimeoutMs - this.options.now();
+      const remainingMs = this.lastAckedHeartbeatAt + this.options.sessionTimeoutMs - this.options.now();
       try {
         await this.heartbeat(Math.max(1, Math.min(HEARTBEAT_DEADLINE_MS, remainingMs)));
       } catch (error) {
         this.againMillis = RETRY_DELAY_MS;
-        if (this.options.now() >= this.lastAckedSentAt + this.options.sessionTimeoutMs) this.releaseAll();
+        if (this.options.now() >= this.lastAckedHeartbeatAt + this.options.sessionTimeoutMs) this.releaseAll();
         if (isNonRetryable(error)) this.end(error);
       }
     }
@@ -156,7 +156,7 @@ export class ConsumerMember implements ConsumerMembership {
     const [holds, gaveBack] = [this.held.map(position), this.gaveBack.map(position)];
     const heartbeat = { consumer, stream, createdAt, member, round, holds, gaveBack, leaves };
     const response = await this.options.heartbeat(heartbeat, deadlineMs);
-    this.lastAckedSentAt = sentAt;
+    this.lastAckedHeartbeatAt = sentAt;
     this.createdAt = response.createdAt;
     this.againMillis = response.againMillis;
     this.gaveBack = [];
@@ -165,11 +165,11 @@ export class ConsumerMember implements ConsumerMembership {
 
   private applyAssignment(partitions: readonly PartitionPosition[]): void {
     const { held } = this;
-    const keeps = (assignment: AssignedPartition): boolean =>
+    const isKept = (assignment: AssignedPartition): boolean =>
       partitions.some(({ partition, epoch }) => partition === assignment.partition && epoch === assignment.epoch);
-    const kept = held.filter(keeps);
+    const kept = held.filter(isKept);
     if (kept.length === held.length && kept.length === partitions.length) return;
-    this.gaveBack = held.filter((assignment) => !keeps(assignment));
+    this.gaveBack = held.filter((assignment) => !isKept(assignment));
     const added = partitions.filter(({ partition }) => kept.every((assignment) => assignment.partition !== partition));
     this.setHeld([...kept, ...added]);
   }

@@ -53,9 +53,9 @@ export class PositionWriter {
 
   private flush(): void {
     const { replica } = this.options;
-    const current = replica.status().term;
-    const writes = this.waiting.filter(({ term }) => term === current);
-    const stale = this.waiting.filter(({ term }) => term !== current);
+    const currentTerm = replica.status().term;
+    const writes = this.waiting.filter(({ term }) => term === currentTerm);
+    const stale = this.waiting.filter(({ term }) => term !== currentTerm);
     this.waiting = [];
     for (const { reject } of stale) {
       reject(new ReplicaError('NOT_LEADER', 'Another node may have led group 0 meanwhile.', replica.leaderId));

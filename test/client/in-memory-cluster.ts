@@ -98,7 +98,7 @@ export class InMemoryServer {
         this.cluster.leader = name === '' ? 'node-2' : name;
         return this.cluster.leader;
       },
-      readiness: () => ({ ready: true, why: '' }),
+      readiness: () => ({ ready: true, reason: '' }),
       leaderName: () => this.cluster.leader,
     };
     const view = new Proxy(shared, {

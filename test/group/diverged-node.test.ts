@@ -1,7 +1,7 @@
 /** A bit flips in one node's memory. The node detects it, logs it and stops serving, while the others continue. */
 import { Hot } from '../../src/ledger/tables/account-table';
 import type { Tables } from '../../src/ledger/tables/tables';
-import { CHECK_EVERY } from '../../src/group/integrity/log-tree';
+import { CHECK_INTERVAL_ENTRIES } from '../../src/group/integrity/log-tree';
 import type { NodeBackend } from '../../src/node/backend/node-backend';
 import type { LedgerClient } from '../../src/client';
 import { rulesUpTo } from '../support/test-rules';
@@ -46,7 +46,7 @@ const leader = (): string => NAMES.find((name) => insides(name).group.replica.is
 
 /** Writes enough entries to reach the next state check. */
 async function untilNextCheck(): Promise<void> {
-  for (let i = 0; i < CHECK_EVERY; i++) {
+  for (let i = 0; i < CHECK_INTERVAL_ENTRIES; i++) {
     const transfer = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '0.01' };
     expect((await client.transfer(transfer, { timeoutMs: 60_000 })).result).toBe('ok');
   }
@@ -78,7 +78,7 @@ test.each([
     await eventually('all to have compared', async () => {
       const texts = await Promise.all(NAMES.map((name) => insides(name).backend.cluster.metricsText()));
       return texts.every(
-        (text) => Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= CHECK_EVERY,
+        (text) => Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= CHECK_INTERVAL_ENTRIES,
       );
     });
     for (const name of NAMES) expect(insides(name).backend.cluster.readiness().ready).toBe(true);
@@ -89,7 +89,7 @@ test.each([
     await untilNextCheck();
     const { backend, group } = insides(broken);
     await eventually('it to be noticed', () => !backend.cluster.readiness().ready);
-    expect(backend.cluster.readiness().why).toMatch(
+    expect(backend.cluster.readiness().reason).toMatch(
       /At entry \d+, the state of this node differs from that of the majority/,
     );
     expect(
@@ -127,7 +127,7 @@ test.each([
       expect(insides(name).backend.cluster.readiness().ready).toBe(true);
       expect(await insides(name).backend.cluster.metricsText()).toContain('ledger_state_diverged{group="0"} 0');
     }
-    const expected = (CHECK_EVERY * 3) / 100;
+    const expected = (CHECK_INTERVAL_ENTRIES * 3) / 100;
     expect((await client.balance('Bob', { timeoutMs: 60_000 })).posted).toBe(expected.toFixed(2));
 
     // The node took no snapshot of the corrupt state, so a restart rebuilds the correct state from the log.
@@ -136,7 +136,7 @@ test.each([
     await untilNextCheck();
     await eventually('it to be compared again', async () => {
       const text = await insides(broken).backend.cluster.metricsText();
-      return Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= 4 * CHECK_EVERY;
+      return Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= 4 * CHECK_INTERVAL_ENTRIES;
     });
     expect(insides(broken).backend.cluster.readiness().ready).toBe(true);
   },

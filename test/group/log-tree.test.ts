@@ -2,7 +2,7 @@ import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { SnapshotFormatError } from '../../src/ledger/snapshot/snapshot-format';
 import { BatchKind, readHeader } from '../../src/log/batch';
 import { encodeValues } from '../../src/log/chunk';
-import { CHECK_EVERY, CHECKS_KEPT, LogTree, LogTreeReader } from '../../src/group/integrity/log-tree';
+import { CHECK_INTERVAL_ENTRIES, CHECKS_KEPT, LogTree, LogTreeReader } from '../../src/group/integrity/log-tree';
 import { leafOf, sha256 } from '../../src/proof/merkle-tree';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { BatchChain } from '../support/batch-chain';
@@ -47,10 +47,10 @@ const rootOf = (machine: LedgerMachine): string => machine.logTree.tree.root().t
 describe('the Merkle tree over the log', () => {
   test('has the same root and checks on every node', () => {
     const [one, other] = [machineOf(1), machineOf(99)];
-    new Log().apply([one, other], CHECK_EVERY * 2 + 3);
-    expect(one.logTree.tree.size).toBe(CHECK_EVERY * 2 + 3);
+    new Log().apply([one, other], CHECK_INTERVAL_ENTRIES * 2 + 3);
+    expect(one.logTree.tree.size).toBe(CHECK_INTERVAL_ENTRIES * 2 + 3);
     expect(rootOf(one)).toBe(rootOf(other));
-    expect(one.logTree.checks.map(({ index }) => index)).toEqual([CHECK_EVERY, CHECK_EVERY * 2]);
+    expect(one.logTree.checks.map(({ index }) => index)).toEqual([CHECK_INTERVAL_ENTRIES, CHECK_INTERVAL_ENTRIES * 2]);
     expect(one.logTree.checks).toEqual(other.logTree.checks);
   });
 
@@ -65,9 +65,9 @@ describe('the Merkle tree over the log', () => {
 
   test('keeps the newest checks only', () => {
     const machine = machineOf(1);
-    new Log().apply([machine], CHECK_EVERY * (CHECKS_KEPT + 2));
+    new Log().apply([machine], CHECK_INTERVAL_ENTRIES * (CHECKS_KEPT + 2));
     expect(machine.logTree.checks).toHaveLength(CHECKS_KEPT);
-    expect(machine.logTree.checks[0]!.index).toBe(CHECK_EVERY * 3);
+    expect(machine.logTree.checks[0]!.index).toBe(CHECK_INTERVAL_ENTRIES * 3);
   });
 
   test.each([1, 7, 16, 1000, 1 << 20])(
@@ -75,12 +75,12 @@ describe('the Merkle tree over the log', () => {
     async (size) => {
       const [one, restored] = [machineOf(1), machineOf(2)];
       const log = new Log();
-      log.apply([one], CHECK_EVERY + 77);
+      log.apply([one], CHECK_INTERVAL_ENTRIES + 77);
       const { nextOffset } = one;
       const chunks = one.snapshot();
       log.apply([one], 50);
       await restored.restore(inPieces(chunks, size), { nextOffset });
-      expect(restored.logTree.tree.size).toBe(CHECK_EVERY + 77);
+      expect(restored.logTree.tree.size).toBe(CHECK_INTERVAL_ENTRIES + 77);
       expect(restored.logTree.checks).toEqual([]);
     },
   );
@@ -90,7 +90,7 @@ describe('the Merkle tree over the log', () => {
     const log = new Log();
     log.apply([one], 200);
     await restored.restore(inPieces(one.snapshot(), 4096), { nextOffset: one.nextOffset });
-    log.apply([one, restored], CHECK_EVERY);
+    log.apply([one, restored], CHECK_INTERVAL_ENTRIES);
     expect(rootOf(restored)).toBe(rootOf(one));
     expect(restored.logTree.checks).toEqual(one.logTree.checks);
   });

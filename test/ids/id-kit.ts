@@ -1,4 +1,4 @@
-import { idsDamaged } from '../../src/group/storage/group-storage';
+import { idDamageError } from '../../src/group/storage/group-storage';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { IdStore } from '../../src/ids/id-store';
@@ -61,7 +61,7 @@ export class WrittenRuns {
       seed: SEED,
       events,
       fatal,
-      queryError: idsDamaged,
+      queryError: idDamageError,
     });
     await store.restore(this.attachments);
     return store;

@@ -45,7 +45,7 @@ describe('a node without a cluster', () => {
   });
 
   test('answers what it can, and refuses the rest with a reason', () => {
-    expect(service.cluster.readiness()).toEqual({ ready: false, why: 'the node does not belong to a cluster yet' });
+    expect(service.cluster.readiness()).toEqual({ ready: false, reason: 'the node does not belong to a cluster yet' });
     expect([service.cluster.servers(), service.cluster.members(), service.cluster.leaderName()]).toEqual([
       [],
       [],
@@ -88,7 +88,7 @@ describe('a cluster of one', () => {
   });
 
   test('accepts nothing before its APIs are open', async () => {
-    expect(port.cluster.readiness()).toEqual({ ready: false, why: 'the node is starting' });
+    expect(port.cluster.readiness()).toEqual({ ready: false, reason: 'the node is starting' });
     await expect(Promise.resolve().then(() => produce(port, 'early'))).rejects.toMatchObject({ reason: 'NOT_READY' });
   });
 
@@ -209,7 +209,7 @@ describe('a cluster of one', () => {
     const waiting = port.ledger.partition(0).waitForOffset(99, new AbortController().signal);
     node.service.beginStop();
     await expect(waiting).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STOPPING' });
-    expect(port.cluster.readiness()).toEqual({ ready: false, why: 'the node is stopping' });
+    expect(port.cluster.readiness()).toEqual({ ready: false, reason: 'the node is stopping' });
     await expect(Promise.resolve().then(() => produce(port, 'late'))).rejects.toMatchObject({ reason: 'STOPPING' });
   });
 });

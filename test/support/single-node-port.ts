@@ -74,7 +74,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   /** Chunks that were submitted, in order. */
   readonly submitted: SubmitRequest[] = [];
   leader: string | undefined = 'node-1';
-  ready: Readiness = { ready: true, why: '' };
+  ready: Readiness = { ready: true, reason: '' };
   firstOffset = 0;
   webhookTargets: TargetRules | undefined;
 

@@ -13,7 +13,7 @@ const CHUNK_BYTES = 1024 * 1024;
 
 export function backupStream(api: GrpcApi): (call: Call) => void {
   return (call) => {
-    const leave = api.calls.enter();
+    const endCall = api.calls.enter();
     const lifetime = lifetimeOf(call, api.calls.stopSignal);
     send(api, call, lifetime.signal)
       .then(() => call.end())
@@ -23,7 +23,7 @@ export function backupStream(api: GrpcApi): (call: Call) => void {
       })
       .finally(() => {
         lifetime.release();
-        leave();
+        endCall();
       });
   };
 }

@@ -54,7 +54,7 @@ interface OpenCall {
   /** The decoded request. It is cleared when the handler receives it, so that only the handler keeps it in memory. */
   request: unknown;
   /** Whether the method's group handler has decoded the request. */
-  readonly isForGroup: boolean;
+  readonly isDecodedByGroupHandler: boolean;
   readonly lease: Lease | undefined;
 }
 
@@ -135,16 +135,16 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
    * Admits one call and decodes its request. Returns undefined if that fails, in which case the error is already
    * queued.
    */
-  private open(call: BatchedCall, path: string, access: Access, isCounted: boolean): OpenCall | undefined {
+  private open(call: BatchedCall, path: string, access: Access, isRateCounted: boolean): OpenCall | undefined {
     const method = this.methods.get(path);
     let lease: Lease | undefined;
     try {
       if (!method) throw notBatched(path);
-      lease = this.lease?.openCall(isCounted);
+      lease = this.lease?.openCall(isRateCounted);
       const groupRequest = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
       const request = groupRequest ?? method.decode(call.request);
       lease?.claim(call.request.length + heapBytesOf(request));
-      return { call, method, request, isForGroup: groupRequest !== undefined, lease };
+      return { call, method, request, isDecodedByGroupHandler: groupRequest !== undefined, lease };
     } catch (error) {
       lease?.close();
       this.addFailure(call, error, method?.shortName ?? 'BatchCalls');
@@ -176,7 +176,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.running++;
     try {
       const context = this.contextOf(first.call, first.method, shared);
-      const isAlone = calls.length === 1 && !first.isForGroup;
+      const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
       if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
     } catch (error) {

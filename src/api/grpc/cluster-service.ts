@@ -139,16 +139,19 @@ async function changeMembers(
   return {};
 }
 
-const CALL_STATEMENT = /^\s*call\b/i;
+const CALL_STATEMENT_PATTERN = /^\s*call\b/i;
 const CALL_REFUSED_MESSAGE =
   'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
 
 function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponse<Int64>> {
   return (call, callback) => {
-    const cancelled = new AbortController();
-    if (call.cancelled) cancelled.abort();
-    call.once('cancelled', () => cancelled.abort());
-    api.unary('Sql', (request: SqlRequest, { budget }) => sql(api, request, budget, cancelled.signal))(call, callback);
+    const cancelController = new AbortController();
+    if (call.cancelled) cancelController.abort();
+    call.once('cancelled', () => cancelController.abort());
+    api.unary('Sql', (request: SqlRequest, { budget }) => sql(api, request, budget, cancelController.signal))(
+      call,
+      callback,
+    );
   };
 }
 
@@ -161,7 +164,7 @@ async function sql(
   const { statement, token } = request;
   const maxRows = request.max_rows === 0 ? DEFAULT_SQL_ROWS : request.max_rows;
   if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');
-  if (CALL_STATEMENT.test(statement)) throw invalid('statement', 'SQL_REFUSED', CALL_REFUSED_MESSAGE);
+  if (CALL_STATEMENT_PATTERN.test(statement)) throw invalid('statement', 'SQL_REFUSED', CALL_REFUSED_MESSAGE);
   if (maxRows > MAX_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `A result has at most ${MAX_SQL_ROWS} rows.`);
   if (request.parameters.length > MAX_SQL_PARAMETERS) {
     throw invalid('parameters', 'SQL_REFUSED', `A statement has at most ${MAX_SQL_PARAMETERS} parameters.`);

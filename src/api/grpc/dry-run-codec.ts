@@ -34,7 +34,7 @@ type DryRunMethod = MethodDefinition<DryRunRequest, DryRunResponse<Int64>>;
 
 /** Throws an ApiError if the bytes are not a DryRunRequest. */
 export function decodeDryRun(bytes: Buffer): DryRunRequest {
-  return requireDecoded(method().requestDeserialize(bytes));
+  return requireDecoded(dryRunMethod().requestDeserialize(bytes));
 }
 
 /**
@@ -42,18 +42,18 @@ export function decodeDryRun(bytes: Buffer): DryRunRequest {
  * without ending its stream. Otherwise it throws like `decodeDryRun`.
  */
 export function consistencyOfDryRun(bytes: Buffer): DryRunRequest['consistency'] {
-  const request = method().requestDeserialize(bytes);
+  const request = dryRunMethod().requestDeserialize(bytes);
   const rest = request instanceof Oversized && request.excess.unit === 'items' ? request.decodeRest() : undefined;
   return requireDecoded((rest as DryRunRequest | undefined) ?? request).consistency;
 }
 
 export function encodeDryRun(response: DryRunResponse<Int64>): Buffer {
-  return method().responseSerialize(response);
+  return dryRunMethod().responseSerialize(response);
 }
 
 let cachedMethod: DryRunMethod | undefined;
 
-function method(): DryRunMethod {
+function dryRunMethod(): DryRunMethod {
   cachedMethod ??= serverDefinition('ledger.v1.Ledger')['DryRun'] as DryRunMethod;
   return cachedMethod;
 }

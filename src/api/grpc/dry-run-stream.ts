@@ -22,7 +22,7 @@ const MAX_QUEUED_REQUESTS = 2;
 
 export function dryRunStream(api: GrpcApi): (call: Call) => void {
   return (call) => {
-    const leave = api.calls.enter();
+    const endCall = api.calls.enter();
     const lifetime = lifetimeOf(call);
     const session = new DryRunSession(api, call, lifetime.signal);
     session
@@ -30,7 +30,7 @@ export function dryRunStream(api: GrpcApi): (call: Call) => void {
       .catch((error: unknown) => api.onUnexpectedError(error, 'DryRunStream'))
       .finally(() => {
         lifetime.release();
-        leave();
+        endCall();
       });
   };
 }
@@ -40,7 +40,7 @@ class DryRunSession {
   private isComplete = false;
   private wake: (() => void) | undefined;
   /** Aborted if the stream ends early. The abort reason is the error. */
-  private readonly ending = new AbortController();
+  private readonly endController = new AbortController();
 
   constructor(
     private readonly api: GrpcApi,
@@ -55,10 +55,10 @@ class DryRunSession {
   }
 
   async run(): Promise<void> {
-    const { api, call, disconnected, ending } = this;
+    const { api, call, disconnected, endController } = this;
     const stop = api.calls.stopSignal;
-    const onStop = (): void => ending.abort(shuttingDown());
-    const onDisconnect = (): void => ending.abort(new StreamEnded());
+    const onStop = (): void => endController.abort(shuttingDown());
+    const onDisconnect = (): void => endController.abort(new StreamEnded());
     stop.addEventListener('abort', onStop, { once: true });
     disconnected.addEventListener('abort', onDisconnect, { once: true });
     if (stop.aborted) onStop();
@@ -69,7 +69,7 @@ class DryRunSession {
       if (first) await this.runDryRun(first);
       call.end(api.leaderMetadata());
     } catch (error) {
-      const cause: unknown = ending.signal.aborted ? ending.signal.reason : error;
+      const cause: unknown = endController.signal.aborted ? endController.signal.reason : error;
       if (!(cause instanceof StreamEnded)) failStream(call, api.failure(cause, 'DryRunStream'));
     } finally {
       this.isComplete = true;
@@ -81,12 +81,12 @@ class DryRunSession {
   }
 
   private async runDryRun(first: Buffer): Promise<void> {
-    const { api, call, ending } = this;
+    const { api, call, endController } = this;
     const { node, limits } = api;
     const consistency = decodeConsistency(consistencyOfDryRun(first));
-    const { signal } = ending;
+    const { signal } = endController;
     const deadlineMs = api.stepBudget(call).workMs;
-    const lifetimeTimer = setTimeout(() => ending.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
+    const lifetimeTimer = setTimeout(() => endController.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
       const dryRun = await node.ledger.beginDryRun({ consistency, deadlineMs, limits, signal });
       await this.answerAll(dryRun, first).finally(() => dryRun.close());
@@ -115,7 +115,7 @@ class DryRunSession {
 
   /** Resolves to the next request, or to undefined if there are no more. */
   private async next(): Promise<Buffer | undefined> {
-    this.ending.signal.throwIfAborted();
+    this.endController.signal.throwIfAborted();
     if (this.requests.length === 0 && !this.isComplete) {
       await this.withIdleTimeout(this.unlessEnded(new Promise<void>((resolve) => (this.wake = resolve))));
     }
@@ -126,12 +126,12 @@ class DryRunSession {
 
   private async write(response: Buffer): Promise<void> {
     this.api.accessOf(this.call).revalidate();
-    if (!this.call.write(response)) await this.withIdleTimeout(drained(this.call, this.ending.signal));
+    if (!this.call.write(response)) await this.withIdleTimeout(drained(this.call, this.endController.signal));
   }
 
   /** Settles like `work`, but rejects if the stream ends first. `runDryRun` then closes the work in progress. */
   private unlessEnded<T>(work: Promise<T>): Promise<T> {
-    const { signal } = this.ending;
+    const { signal } = this.endController;
     return raceAbort(work, signal, () => signal.reason as Error);
   }
 
@@ -139,7 +139,7 @@ class DryRunSession {
   private async withIdleTimeout<T>(work: Promise<T>): Promise<T> {
     const { dryRunIdleMs } = this.api.limits;
     const message = `The caller sent or read nothing for ${dryRunIdleMs} ms; nothing was changed. Start the dry run again.`;
-    const idleTimer = setTimeout(() => this.ending.abort(new ApiError('DRY_RUN_IDLE', message)), dryRunIdleMs);
+    const idleTimer = setTimeout(() => this.endController.abort(new ApiError('DRY_RUN_IDLE', message)), dryRunIdleMs);
     try {
       return await work;
     } finally {

@@ -95,7 +95,7 @@ export class GrpcApi {
   unary<Request, Response>(name: string, handler: UnaryHandler<Request, Response>): handleUnaryCall<Request, Response> {
     this.handlers.set(name, handler);
     return (call, callback) => {
-      const leave = this.calls.enter();
+      const endCall = this.calls.enter();
       (this.tracer ? this.runHandlerTraced(this.tracer, call, handler) : this.runHandler(call, handler))
         .then((response) => {
           call.sendMetadata(this.leaderMetadata());
@@ -104,7 +104,7 @@ export class GrpcApi {
         .catch((error: unknown) => callback(this.failure(error, name)))
         // This is reached only if the response cannot be sent, which means that the caller is gone.
         .catch((error: unknown) => this.onUnexpectedError(error, name))
-        .finally(leave);
+        .finally(endCall);
     };
   }
 

@@ -16,13 +16,13 @@ interface HealthResponse {
   status: number;
 }
 
-type Watch = ServerWritableStream<HealthRequest, HealthResponse>;
+type WatchCall = ServerWritableStream<HealthRequest, HealthResponse>;
 
 export const HEALTH_SERVICES: readonly string[] = ['', 'log.v1.Log', 'ledger.v1.Ledger'];
 
 export class Health {
   private serving = false;
-  private readonly watchers = new Set<Watch>();
+  private readonly watchers = new Set<WatchCall>();
 
   constructor(private readonly api: GrpcApi) {}
 
@@ -30,7 +30,7 @@ export class Health {
     services.add(healthDefinition(), {
       Check: (call: ServerUnaryCall<HealthRequest, HealthResponse>, callback: sendUnaryData<HealthResponse>) =>
         this.check(call.request.service, callback),
-      Watch: (call: Watch) => this.watch(call),
+      Watch: (call: WatchCall) => this.watch(call),
     });
   }
 
@@ -55,7 +55,7 @@ export class Health {
     }
   }
 
-  private watch(call: Watch): void {
+  private watch(call: WatchCall): void {
     this.watchers.add(call);
     call.write(this.response(call.request.service));
     serveUntilShutdown(this.api, 'Health', call, () => this.watchers.delete(call));

@@ -20,7 +20,7 @@ import {
 import { type Int64 } from '../../proto/log-v1';
 import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
-import { checkTransferQuery, momentOf, type TransferListRequest } from '../../service/history/history-queries';
+import { checkTransferQuery, pointOf, type TransferListRequest } from '../../service/history/history-queries';
 import { transferViewOf } from '../../service/history/history-views';
 import { type AccountState } from '../../service/ledger/reads';
 import { type GrpcApi } from './grpc-api';
@@ -135,7 +135,7 @@ function parseListRequest(request: ListTransfersRequest): TransferListRequest {
 }
 
 export function parsePoint({ offset, time, by }: PointInTime): HistoryPoint {
-  return momentOf(parseOffset(offset, 'at.offset'), parseTimestamp(time, 'at.time'), parseTimeBasis(by));
+  return pointOf(parseOffset(offset, 'at.offset'), parseTimestamp(time, 'at.time'), parseTimeBasis(by));
 }
 
 export function parseTimeBasis(by: number): TimeBasis {

@@ -34,7 +34,7 @@ export function joinConsumer(api: GrpcApi): (call: Call) => void {
 
 class ConsumerCall {
   /** Aborted when the call is over, whatever the reason. */
-  private readonly finished = new AbortController();
+  private readonly finishController = new AbortController();
   private failure: Error | undefined;
   private stream = '';
   private member: ConsumerMembership | undefined;
@@ -53,7 +53,7 @@ class ConsumerCall {
   /** Resolves when the caller has half-closed and its reported offsets are committed. */
   async serve(): Promise<void> {
     const { api, call, lifetime } = this;
-    const end = (): void => this.finished.abort();
+    const end = (): void => this.finishController.abort();
     lifetime.addEventListener('abort', end, { once: true });
     if (lifetime.aborted) end();
     try {
@@ -70,19 +70,19 @@ class ConsumerCall {
       this.member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
       call.sendMetadata(api.leaderMetadata());
       call.resume();
-      await this.follow(this.member);
+      await this.watchAssignments(this.member);
     } finally {
       lifetime.removeEventListener('abort', end);
-      this.finished.abort();
+      this.finishController.abort();
       await this.member?.leave();
     }
   }
 
   /** Resolves to the first request. Later requests go to `handleRequest`. */
   private firstRequest(): Promise<JoinConsumerRequest> {
-    const { call, finished } = this;
+    const { call, finishController } = this;
     return new Promise((resolve, reject) => {
-      finished.signal.addEventListener('abort', () => reject(new StreamEnded()), { once: true });
+      finishController.signal.addEventListener('abort', () => reject(new StreamEnded()), { once: true });
       call.once('data', (first: JoinConsumerRequest) => {
         // Further requests cannot be handled until the caller has joined the consumer.
         call.pause();
@@ -92,7 +92,7 @@ class ConsumerCall {
       call.on('end', () => {
         // The rejection has no effect if a first message has already arrived.
         reject(invalid('consumer', 'CONSUMER_NAME_INVALID', 'The first message has to name a consumer.'));
-        finished.abort();
+        finishController.abort();
       });
     });
   }
@@ -132,8 +132,8 @@ class ConsumerCall {
     this.sent.set(partition, Math.max(next, this.sent.get(partition) ?? 0));
   }
 
-  private async follow(member: ConsumerMembership): Promise<void> {
-    const { signal } = this.finished;
+  private async watchAssignments(member: ConsumerMembership): Promise<void> {
+    const { signal } = this.finishController;
     let assigned: readonly AssignedPartition[] | undefined;
     try {
       for (;;) {
@@ -183,12 +183,12 @@ class ConsumerCall {
   private read(partition: number, feed: Feed): void {
     const { signal } = feed.stop;
     const stop = (): void => feed.stop.abort();
-    this.finished.signal.addEventListener('abort', stop, { once: true });
+    this.finishController.signal.addEventListener('abort', stop, { once: true });
     this.send(partition, feed)
       .catch((error: unknown) => {
         if (!signal.aborted) this.fail(error);
       })
-      .finally(() => this.finished.signal.removeEventListener('abort', stop));
+      .finally(() => this.finishController.signal.removeEventListener('abort', stop));
   }
 
   private async send(partition: number, feed: Feed): Promise<void> {
@@ -210,12 +210,12 @@ class ConsumerCall {
   }
 
   private async write(response: JoinConsumerResponseOut): Promise<void> {
-    this.finished.signal.throwIfAborted();
-    if (!this.call.write(response)) await drained(this.call, this.finished.signal);
+    this.finishController.signal.throwIfAborted();
+    if (!this.call.write(response)) await drained(this.call, this.finishController.signal);
   }
 
   private fail(error: unknown): void {
     this.failure ??= asError(error);
-    this.finished.abort();
+    this.finishController.abort();
   }
 }

@@ -70,8 +70,8 @@ export function transactionResult(
   const decidingIndex = decidingMember(group, outcomes);
   const outcome = outcomes[decidingIndex];
   if (outcome === undefined) throw new Error('A transaction has no outcomes.');
-  const isDone = !(outcome instanceof ItemError) && outcome.result === ResultCode.OK;
-  return { group: id, result: itemResult(outcome), first, count, failed: isDone ? -1 : decidingIndex };
+  const hasSucceeded = !(outcome instanceof ItemError) && outcome.result === ResultCode.OK;
+  return { group: id, result: itemResult(outcome), first, count, failed: hasSucceeded ? -1 : decidingIndex };
 }
 
 function amountMoved(outcome: OutcomeRow | ItemError): string {
@@ -114,8 +114,8 @@ export function balanceOut({ account, balance }: AccountState): Balance<Int64> {
 
 /** Placeholder for an account that does not exist. */
 export function noBalance(name: string): Balance<Int64> {
-  const none = { debits_posted: '', credits_posted: '', debits_pending: '', credits_pending: '', posted: '' };
-  return { account: name, ledger: '', ...none, version: 0, handle: 0 };
+  const emptyTotals = { debits_posted: '', credits_posted: '', debits_pending: '', credits_pending: '', posted: '' };
+  return { account: name, ledger: '', ...emptyTotals, version: 0, handle: 0 };
 }
 
 const KINDS: Record<TransferView['kind'], number> = {

@@ -43,9 +43,9 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('Send', new SendGroup(api));
   api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
   return {
-    ...api.unaryMethods(writes(api)),
-    ...api.unaryMethods(accountReads(api)),
-    ...api.unaryMethods(transferReads(api)),
+    ...api.unaryMethods(writeHandlers(api)),
+    ...api.unaryMethods(accountReadHandlers(api)),
+    ...api.unaryMethods(transferReadHandlers(api)),
     ...api.unaryMethods(proofCalls(api)),
     ...api.unaryMethods(flowCalls(api)),
     DryRunStream: dryRunStream(api),
@@ -55,7 +55,7 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   };
 }
 
-function writes(api: GrpcApi): UnaryHandlers {
+function writeHandlers(api: GrpcApi): UnaryHandlers {
   const { limits } = api;
   const { ledger } = api.node;
   return {
@@ -109,7 +109,7 @@ function submitTransfers(
   }));
 }
 
-function accountReads(api: GrpcApi): UnaryHandlers {
+function accountReadHandlers(api: GrpcApi): UnaryHandlers {
   const { limits } = api;
   const { ledger } = api.node;
   return {
@@ -175,7 +175,7 @@ function accountReads(api: GrpcApi): UnaryHandlers {
   };
 }
 
-function transferReads(api: GrpcApi): UnaryHandlers {
+function transferReadHandlers(api: GrpcApi): UnaryHandlers {
   const { ledger } = api.node;
   return {
     async GetTransfer(request, context) {

@@ -17,12 +17,12 @@ import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
 export function logService(api: GrpcApi): UntypedServiceImplementation {
-  const produces = new ProduceGroup(api);
-  api.groupHandlers.set('Produce', produces);
+  const produceGroup = new ProduceGroup(api);
+  api.groupHandlers.set('Produce', produceGroup);
   return {
     ...api.unaryMethods({
       async Produce(request, context) {
-        const [response] = await produces.handle([request], context);
+        const [response] = await produceGroup.handle([request], context);
         if (response instanceof FailedCall) throw response.error;
         return response!;
       },

@@ -90,14 +90,14 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     const places = waiting.map(({ place }) => place);
     const chosen = await api.partitions.choose(places, context.budget);
     const chunks = new Map<number, Chunk>();
-    const chunkOf = chosen.map(({ group, port, partition }, i) => {
+    const chunkPerRecord = chosen.map(({ group, port, partition }, i) => {
       let chunk = chunks.get(group);
       if (!chunk) chunks.set(group, (chunk = { port, partition, records: [], places: [], answeredCount: 0 }));
       chunk.records.push(waiting[i]!.record);
       return chunk;
     });
     await Promise.all(Array.from(chunks.values(), (chunk) => this.append(chunk, context)));
-    for (const chunk of chunkOf) {
+    for (const chunk of chunkPerRecord) {
       if (chunk.places instanceof Error) {
         this.othersMayBeCommitted = [...chunks.values()].some((other) => other !== chunk && mayBeCommitted(other));
         throw chunk.places;
@@ -123,17 +123,17 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   /** Adds to the error how many records of the stream were committed. */
   protected override failure(error: unknown): ApiError {
     const apiError = this.api.apiError(error, 'ProduceStream');
-    const done =
+    const committedText =
       this.committed === 0
         ? 'nothing of this stream is committed'
         : `the first ${this.committed} of this stream are committed, the last at offset ${this.lastOffset}`;
     const { othersMayBeCommitted } = this;
     const isOutcomeUnknown = apiError.reason === 'OUTCOME_UNKNOWN' || othersMayBeCommitted;
-    const unknown = isOutcomeUnknown ? '; the outcome of later records is unknown' : '';
+    const unknownOutcomeText = isOutcomeUnknown ? '; the outcome of later records is unknown' : '';
     const [code, reason] = othersMayBeCommitted
       ? (['UNAVAILABLE', 'OUTCOME_UNKNOWN'] as const)
       : [apiError.code, apiError.reason];
-    return new ApiError(reason, `${apiError.message} In all, ${done}${unknown}.`, {
+    return new ApiError(reason, `${apiError.message} In all, ${committedText}${unknownOutcomeText}.`, {
       code,
       fieldViolations: apiError.fieldViolations,
       retryAfterMs: apiError.retryAfterMs,

@@ -6,9 +6,9 @@
  */
 import { type ServiceDefinition } from '@grpc/grpc-js';
 import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
-import { ERROR_DETAILS } from '../../proto/rpc-status';
+import { ERROR_DETAILS_PROTO } from '../../proto/rpc-status';
 
-const HEALTH = {
+const HEALTH_PROTO = {
   HealthCheckRequest: { fields: { service: { type: 'string', id: 1 } } },
   HealthCheckResponse: {
     fields: { status: { type: 'ServingStatus', id: 1 } },
@@ -36,8 +36,8 @@ export function standardPackage(): PackageDefinition {
   return fromJSON(
     {
       nested: {
-        grpc: { nested: { health: { nested: { v1: { nested: HEALTH } } } } },
-        google: { nested: { rpc: { nested: ERROR_DETAILS } } },
+        grpc: { nested: { health: { nested: { v1: { nested: HEALTH_PROTO } } } } },
+        google: { nested: { rpc: { nested: ERROR_DETAILS_PROTO } } },
       },
     },
     { keepCase: true, longs: String, defaults: true },

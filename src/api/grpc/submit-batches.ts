@@ -64,9 +64,9 @@ class BatchSession extends DuplexSession<Request, Response> {
   private enqueuePlain(plain: PlainTransfers): void {
     const { api, call } = this;
     const { count, request, sequence } = plain;
-    const isSuitable =
+    const canUseFastPath =
       count <= api.limits.batchItems && api.batches.maySubmitPlain(api.accessOf(call)) && api.batches.isValid(plain);
-    if (!isSuitable) {
+    if (!canUseFastPath) {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;
     }
@@ -75,9 +75,14 @@ class BatchSession extends DuplexSession<Request, Response> {
       submitted.then(
         ({ outcomes, token, baseOffset, time }) => {
           const results = outcomes.map(transferResult);
-          return { ...EMPTY, sequence, count, base_offset: baseOffset, timestamp: time, results, token };
+          return { ...EMPTY_RESPONSE, sequence, count, base_offset: baseOffset, timestamp: time, results, token };
         },
-        (error: unknown) => ({ ...EMPTY, sequence, count, error: batchError(api.apiError(error, 'SubmitBatches')) }),
+        (error: unknown) => ({
+          ...EMPTY_RESPONSE,
+          sequence,
+          count,
+          error: batchError(api.apiError(error, 'SubmitBatches')),
+        }),
       ),
     );
   }
@@ -141,7 +146,7 @@ async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context
   );
   const { outcomes, committed, position } = await api.batches.submit(commands, 'transfers', context);
   return {
-    ...EMPTY,
+    ...EMPTY_RESPONSE,
     sequence: request.sequence,
     count,
     base_offset: committed?.baseOffset ?? -1,
@@ -167,7 +172,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   checkBytes(rows.length, api.limits, 'rows');
   const committed = await api.batches.submitRows(rows, context);
   return {
-    ...EMPTY,
+    ...EMPTY_RESPONSE,
     ...classifyRows(committed.outcomes),
     amounts: balancedAmounts(rows, committed.outcomes),
     sequence: request.sequence,
@@ -178,7 +183,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   };
 }
 
-const EMPTY: Response = {
+const EMPTY_RESPONSE: Response = {
   sequence: 0,
   refused: [],
   count: 0,
@@ -193,7 +198,7 @@ const EMPTY: Response = {
 
 function errorResponse(request: SubmitBatchRequest, failure: ApiError): Response {
   const count = request.transfers.length + Math.floor(request.rows.length / PACKED_ROW_BYTES);
-  return { ...EMPTY, sequence: request.sequence, count, error: batchError(failure) };
+  return { ...EMPTY_RESPONSE, sequence: request.sequence, count, error: batchError(failure) };
 }
 
 function batchError({ grpcStatus, reason, message, retryAfterMs = 0 }: ApiError): Response['error'] {

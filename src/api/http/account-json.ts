@@ -21,34 +21,39 @@ export function formatLimit(minor: bigint | undefined, { scale }: LedgerView): s
   return minor === undefined ? null : formatMinor(minor, scale);
 }
 
-function total(name: 'posted' | `${'debits' | 'credits'}${'Posted' | 'Pending'}`): (state: AccountState) => string {
+function totalField(
+  name: 'posted' | `${'debits' | 'credits'}${'Posted' | 'Pending'}`,
+): (state: AccountState) => string {
   return ({ account, balance }) => formatMinor(balance[name], account.ledger.scale);
 }
 
-export const BALANCE = view<AccountState>()({
-  posted: [Decimal, total('posted')],
+export const BALANCE_VIEW = view<AccountState>()({
+  posted: [Decimal, totalField('posted')],
   available: [Limit, ({ account, balance }) => formatLimit(balance.available, account.ledger)],
-  debits_posted: [Decimal, total('debitsPosted')],
-  credits_posted: [Decimal, total('creditsPosted')],
-  debits_pending: [Decimal, total('debitsPending')],
-  credits_pending: [Decimal, total('creditsPending')],
+  debits_posted: [Decimal, totalField('debitsPosted')],
+  credits_posted: [Decimal, totalField('creditsPosted')],
+  debits_pending: [Decimal, totalField('debitsPending')],
+  credits_pending: [Decimal, totalField('creditsPending')],
   version: [Integer.describe('Counts the changes of this balance.'), ({ balance }) => balance.version],
 });
 
-export const NamedBalance = namedSchema('NamedBalance', z.object({ account: Text, ledger: Text, ...BALANCE.shape }));
+export const NamedBalanceSchema = namedSchema(
+  'NamedBalance',
+  z.object({ account: Text, ledger: Text, ...BALANCE_VIEW.shape }),
+);
 
 /** Returns the balance with its account name and ledger code. */
-export function namedBalanceJson(state: AccountState): Json<typeof NamedBalance> {
-  return { account: state.account.name, ledger: state.account.ledger.code, ...BALANCE.json(state) };
+export function namedBalanceJson(state: AccountState): Json<typeof NamedBalanceSchema> {
+  return { account: state.account.name, ledger: state.account.ledger.code, ...BALANCE_VIEW.json(state) };
 }
 
-const BalanceDetails = namedSchema('BalanceDetails', z.object(BALANCE.shape));
+const BalanceDetailsSchema = namedSchema('BalanceDetails', z.object(BALANCE_VIEW.shape));
 
-export const ACCOUNT = view<AccountState>()({
+export const ACCOUNT_VIEW = view<AccountState>()({
   name: [Text, ({ account }) => account.name],
   ledger: [Text, ({ account }) => account.ledger.code],
   handle: [Text.describe('The 64-bit handle for packed rows, as text.'), ({ account }) => String(account.handle)],
-  balance: [BalanceDetails, BALANCE.json],
+  balance: [BalanceDetailsSchema, BALANCE_VIEW.json],
   min_balance: [Limit, ({ account }) => formatLimit(account.minBalance, account.ledger)],
   max_balance: [Limit, ({ account }) => formatLimit(account.maxBalance, account.ledger)],
   closed: [z.boolean(), ({ account }) => account.closed],

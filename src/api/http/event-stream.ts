@@ -31,7 +31,7 @@ export interface EventStreamTimings {
 }
 
 export class EventStream {
-  private readonly finished = new AbortController();
+  private readonly finishController = new AbortController();
   private readonly heartbeat: NodeJS.Timeout;
   private stalled = false;
 
@@ -56,7 +56,7 @@ export class EventStream {
 
   /** Aborted when the reader has disconnected or the server closes. */
   get signal(): AbortSignal {
-    return this.finished.signal;
+    return this.finishController.signal;
   }
 
   /** Sends an event and waits while there is backpressure. Rejects if the stream has ended. */
@@ -80,7 +80,7 @@ export class EventStream {
   }
 
   /** Aborts `signal`. */
-  readonly abort = (): void => this.finished.abort();
+  readonly abort = (): void => this.finishController.abort();
 
   private sendHeartbeat(): void {
     if (!this.stalled && !this.response.destroyed) this.response.write(':\n\n');

@@ -13,7 +13,7 @@ export class RequestGuard {
   private readonly names: ReadonlySet<string>;
   /** Allowed domain suffixes, each with a leading dot. */
   private readonly domains: readonly string[];
-  private readonly anyAddress: boolean;
+  private readonly allowsAnyAddress: boolean;
   /** The last Host header that was accepted. Nearly all requests have the same one. */
   private knownHost: string | undefined;
 
@@ -32,7 +32,7 @@ export class RequestGuard {
     this.domains = allowedHosts.filter((name) => name.startsWith('*.')).map((name) => name.slice(1).toLowerCase());
     // If the server listens on all addresses, any IP address may refer to it. That is safe: a page can only have an IP
     // address as its origin if it was served from there.
-    this.anyAddress = WILDCARDS.has(unbracketed(bindHost));
+    this.allowsAnyAddress = WILDCARDS.has(unbracketed(bindHost));
   }
 
   /** Throws PERMISSION_DENIED for a request that is not meant for this server or comes from another origin. */
@@ -61,7 +61,7 @@ export class RequestGuard {
     return (
       this.names.has(name) ||
       isLoopback(name) ||
-      (this.anyAddress && isIP(name) !== 0) ||
+      (this.allowsAnyAddress && isIP(name) !== 0) ||
       this.domains.some((domain) => name.endsWith(domain))
     );
   }

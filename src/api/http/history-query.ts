@@ -2,9 +2,17 @@
 import { z } from 'zod';
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../../service/errors';
-import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
+import { pointOf, type TransferListRequest } from '../../service/history/history-queries';
 import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
-import { CONSISTENCY, enumParameter, LABEL_FILTER, optionalList, optionalText, PAGE, wholeNumber } from './query';
+import {
+  CONSISTENCY_PARAMETERS,
+  enumParameter,
+  LABEL_FILTER,
+  optionalList,
+  optionalText,
+  PAGE_PARAMETERS,
+  wholeNumber,
+} from './query';
 import { labelsInQuery } from './label-json';
 
 const MAX_CODE = 0xffff_ffff;
@@ -14,16 +22,19 @@ const TimeBasisParameter = z
   .default('posting')
   .describe('Whether ordering and times refer to posting time or effective time.');
 
-export const MOMENT = { at: optionalText('Returns the balance at this offset, date or time.'), by: TimeBasisParameter };
+export const POINT_IN_TIME_PARAMETERS = {
+  at: optionalText('Returns the balance at this offset, date or time.'),
+  by: TimeBasisParameter,
+};
 
-export const RANGE = {
-  ...PAGE,
+export const RANGE_PARAMETERS = {
+  ...PAGE_PARAMETERS,
   from: optionalText('Start of the range, inclusive: an offset, a date or a time.'),
   to: optionalText('End of the range: only entries before it are returned.'),
   by: TimeBasisParameter,
   newest_first: z.boolean().default(false).describe('Reverses the order.'),
   ...LABEL_FILTER,
-  ...CONSISTENCY,
+  ...CONSISTENCY_PARAMETERS,
 };
 
 export const TRANSFER_FILTERS = {
@@ -43,11 +54,11 @@ export function parseTimeBasis(query: URLSearchParams): TimeBasis {
 }
 
 /** Parses `at`, which is an offset, a date or a time. Returns undefined, meaning now, if it is absent. */
-export function parseMoment(query: URLSearchParams): HistoryPoint | undefined {
+export function parsePointInTime(query: URLSearchParams): HistoryPoint | undefined {
   const by = parseTimeBasis(query);
   if (query.has('at')) {
     const point = parsePoint(query, 'at', 'to');
-    return 'offset' in point ? momentOf(point.offset, undefined, by) : momentOf(undefined, point.time, by);
+    return 'offset' in point ? pointOf(point.offset, undefined, by) : pointOf(undefined, point.time, by);
   }
   if (by === 'posting') return undefined;
   throw invalid('by', 'MOMENT_INVALID', 'A balance by effective time needs a point in time: specify it with at.');

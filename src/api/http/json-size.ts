@@ -19,7 +19,7 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT
  */
 export function checkJsonSize(body: Buffer, maxItems = DEFAULT_LIMITS.batchItems): number {
   /** Comma counts of the enclosing containers. Objects start at -Infinity, so that they never reach `maxItems`. */
-  const outer: number[] = [];
+  const outerCommaCounts: number[] = [];
   let commas = -Infinity;
   let containers = 0;
   let values = 0;
@@ -28,22 +28,22 @@ export function checkJsonSize(body: Buffer, maxItems = DEFAULT_LIMITS.batchItems
     if (byte === QUOTE) {
       for (at++; at < body.length && body[at] !== QUOTE; at++) if (body[at] === BACKSLASH) at++;
     } else if (byte === COMMA) {
-      if (++commas >= maxItems) throw tooMany(`A list has at most ${maxItems} items.`);
+      if (++commas >= maxItems) throw tooManyError(`A list has at most ${maxItems} items.`);
       values++;
     } else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
-      if (outer.push(commas) > MAX_DEPTH) throw tooDeep();
+      if (outerCommaCounts.push(commas) > MAX_DEPTH) throw tooDeepError();
       commas = byte === OPEN_LIST ? 0 : -Infinity;
       containers++;
-    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) commas = outer.pop() ?? -Infinity;
+    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) commas = outerCommaCounts.pop() ?? -Infinity;
   }
-  if (values + containers > MAX_VALUES) throw tooMany(`A body has at most ${MAX_VALUES} values.`);
+  if (values + containers > MAX_VALUES) throw tooManyError(`A body has at most ${MAX_VALUES} values.`);
   return Math.min(containers, maxItems) * ITEM_BYTES + (values + containers) * VALUE_BYTES;
 }
 
-function tooMany(message: string): ApiError {
+function tooManyError(message: string): ApiError {
   return invalid('body', 'BATCH_TOO_LARGE', `${message} Send it in parts.`);
 }
 
-function tooDeep(): ApiError {
+function tooDeepError(): ApiError {
   return invalidJson(`it is nested deeper than ${MAX_DEPTH} levels`);
 }

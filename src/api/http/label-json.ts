@@ -56,16 +56,17 @@ export function labelsInQuery(query: URLSearchParams): Label[] {
     .map(([name, value]) => ({ key: name.slice(LABEL_PREFIX.length), value }));
 }
 
-const bound = (description: string): z.ZodOptional<z.ZodString> => field.text('10.00').optional().describe(description);
+const boundField = (description: string): z.ZodOptional<z.ZodString> =>
+  field.text('10.00').optional().describe(description);
 
 const ConditionBody = requestBody(
   'Condition',
   {
     account: field.text().default(''),
     version: field.wholeNumber.optional().describe('The version of its balance before the request.'),
-    available_gte: bound('The least that must be available afterwards.'),
-    posted_gte: bound('The lowest posted balance afterwards.'),
-    posted_lte: bound('The highest posted balance afterwards.'),
+    available_gte: boundField('The least that must be available afterwards.'),
+    posted_gte: boundField('The lowest posted balance afterwards.'),
+    posted_lte: boundField('The highest posted balance afterwards.'),
   },
   { required: ['account'] },
 );

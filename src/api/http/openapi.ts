@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { ANY_PARAMETERS } from './query';
 import { type Responses, type Route } from './route';
-import { ErrorBody, EXAMPLE_ID, NAMED_SCHEMAS } from './schemas';
+import { ErrorBodySchema, EXAMPLE_ID, NAMED_SCHEMAS } from './schemas';
 
-const TEXT = { type: 'string' };
+const STRING_SCHEMA = { type: 'string' };
 const COMMON_ERROR = { $ref: '#/components/responses/Error' };
 const REPLAYED_HEADER = {
   'Idempotency-Replayed': {
@@ -22,7 +22,7 @@ const PATH_EXAMPLES: Readonly<Record<string, string>> = {
   webhooks: 'shop',
 };
 
-const CONVERSION = { io: 'input', unrepresentable: 'any', override: removeImpliedBounds } as const;
+const JSON_SCHEMA_OPTIONS = { io: 'input', unrepresentable: 'any', override: removeImpliedBounds } as const;
 
 export function openApiDocument(routes: readonly Route[], version: string): object {
   const paths: Record<string, Record<string, object>> = {};
@@ -45,7 +45,7 @@ export function openApiDocument(routes: readonly Route[], version: string): obje
 
 function componentSchemas(): object {
   const { schemas } = z.toJSONSchema(NAMED_SCHEMAS, {
-    ...CONVERSION,
+    ...JSON_SCHEMA_OPTIONS,
     uri: (id) => `#/components/schemas/${id}`,
     override: (context) => {
       removeImpliedBounds(context);
@@ -59,7 +59,7 @@ function componentSchemas(): object {
 function jsonSchemaOf(schema: z.ZodType): z.core.JSONSchema.BaseSchema {
   const id = NAMED_SCHEMAS.get(schema)?.id;
   if (id !== undefined) return { $ref: `#/components/schemas/${id}` };
-  const { $schema: _, ...rest } = z.toJSONSchema(schema, CONVERSION);
+  const { $schema: _, ...rest } = z.toJSONSchema(schema, JSON_SCHEMA_OPTIONS);
   return rest;
 }
 
@@ -117,7 +117,7 @@ function describePermission({ permission }: Route): string {
 function pathParameters({ path }: Route): object[] {
   return [...path.matchAll(/([\w-]+)\/\{(\w+)\}/g)].map(([, collection = '', name]) => {
     const description = `Identifies one of the ${collection}; percent-encoded.`;
-    return { name, in: 'path', required: true, description, schema: TEXT, example: PATH_EXAMPLES[collection] };
+    return { name, in: 'path', required: true, description, schema: STRING_SCHEMA, example: PATH_EXAMPLES[collection] };
   });
 }
 
@@ -130,16 +130,18 @@ function queryParameters({ query = {} }: Route): object[] {
 }
 
 function headerParameters({ idempotencyKey, responses }: Route): object[] {
-  const header = (name: string, description: string): object[] => [{ name, in: 'header', description, schema: TEXT }];
+  const header = (name: string, description: string): object[] => [
+    { name, in: 'header', description, schema: STRING_SCHEMA },
+  ];
   if (idempotencyKey) return header('Idempotency-Key', `Another way to give \`${idempotencyKey}\`.`);
   if (!responses[200]?.includes('text/event-stream')) return [];
   return header('Last-Event-ID', 'The id of the last event received. The stream resumes after it.');
 }
 
 function responseOf(response: Responses[number]): object {
-  const [description, ...forms] = typeof response === 'string' ? [response, ErrorBody] : response;
+  const [description, ...forms] = typeof response === 'string' ? [response, ErrorBodySchema] : response;
   const content = forms.map((form) =>
-    typeof form === 'string' ? [form, { schema: TEXT }] : ['application/json', { schema: jsonSchemaOf(form) }],
+    typeof form === 'string' ? [form, { schema: STRING_SCHEMA }] : ['application/json', { schema: jsonSchemaOf(form) }],
   );
   return { description, content: Object.fromEntries(content) as object };
 }
@@ -147,6 +149,6 @@ function responseOf(response: Responses[number]): object {
 /** Returns the statuses of the errors that do not depend on what the handler does. */
 function commonErrors({ callClass, queryNames, body, file }: Route): number[] {
   if (callClass === 'health') return [];
-  const admission = callClass === 'public' ? [429] : [401, 403, 429, 503, 504];
-  return [...(queryNames ? [400] : []), ...(body || file ? [413] : []), ...admission];
+  const admissionStatuses = callClass === 'public' ? [429] : [401, 403, 429, 503, 504];
+  return [...(queryNames ? [400] : []), ...(body || file ? [413] : []), ...admissionStatuses];
 }

@@ -23,14 +23,14 @@ export async function ledgerOfAccounts(node: Backend, item: Transfer, context: C
   };
   // An account never changes its ledger, so an answer from this node's state is final. The result is undefined if this
   // node may not have an account yet.
-  const decide = (): string | undefined => {
+  const findLedger = (): string | undefined => {
     const ledgers = [ledgerOf('debit', from), ledgerOf('credit', to)];
     if (ledgers.includes(DEFAULT_LEDGER)) return DEFAULT_LEDGER;
     if (ledgers.includes(undefined)) return undefined;
     return ledgers[0] === ledgers[1] ? ledgers[0] : DEFAULT_LEDGER;
   };
-  const foundLedger = await node.ledger.lookUp(budget.workMs, decide);
+  const foundLedger = await node.ledger.lookUp(budget.workMs, findLedger);
   if (foundLedger !== undefined) return foundLedger;
   await catchUp(node.ledger, budget);
-  return (await node.ledger.lookUp(budget.workMs, decide)) ?? DEFAULT_LEDGER;
+  return (await node.ledger.lookUp(budget.workMs, findLedger)) ?? DEFAULT_LEDGER;
 }

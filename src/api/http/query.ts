@@ -16,7 +16,7 @@ export function optionalList(description: string): z.ZodType {
 }
 
 /** Parameters of every read with a consistency level. */
-export const CONSISTENCY = {
+export const CONSISTENCY_PARAMETERS = {
   consistency: z
     .enum(['linearizable', 'at_least', 'stale'])
     .default('linearizable')
@@ -25,12 +25,12 @@ export const CONSISTENCY = {
   max_staleness_ms: Integer.default(0).describe('For stale: maximum time since the leader was heard; 0 for no limit.'),
 };
 
-export const PAGE = {
+export const PAGE_PARAMETERS = {
   page_size: Integer.max(1000).default(100).describe('Maximum number of items.'),
   page_token: optionalText('`next_page_token` of the previous response.'),
 };
 
-export const PARTITION = { partition: Integer.min(0).default(0).describe('Number of the partition.') };
+export const PARTITION_PARAMETER = { partition: Integer.min(0).default(0).describe('Number of the partition.') };
 
 export const LABEL_PREFIX = 'label.';
 /** Placeholder name for all query parameters that begin with the label prefix. */
@@ -86,10 +86,10 @@ export function fieldTooLarge(name: string, limit: number): ApiError {
 }
 
 /** Maximum number of characters of the caller's input that an error message quotes. */
-const MAX_QUOTED = 64;
+const MAX_QUOTED_LENGTH = 64;
 
 export function quoted(word: string): string {
-  return JSON.stringify(word.length > MAX_QUOTED ? `${word.slice(0, MAX_QUOTED)}…` : word);
+  return JSON.stringify(word.length > MAX_QUOTED_LENGTH ? `${word.slice(0, MAX_QUOTED_LENGTH)}…` : word);
 }
 
 /**

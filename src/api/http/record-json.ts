@@ -13,9 +13,9 @@ import { type LabelChange, type Labels } from '../../proto/ledger-v1';
 type JsonScalar = string | number | boolean;
 type WireMessage = Readonly<Record<string, unknown>>;
 
-const AMOUNTS_OF_OUTCOME: ReadonlySet<string> = new Set(['amount_moved', 'amount_held', 'amount_released']);
-const SIGNED_MINOR: ReadonlySet<string> = new Set(['default_min_balance', 'default_max_balance']);
-const UUIDS: ReadonlySet<string> = new Set(['id', 'pending_id', 'reverses', 'group_id', 'hold_id']);
+const OUTCOME_AMOUNT_FIELDS: ReadonlySet<string> = new Set(['amount_moved', 'amount_held', 'amount_released']);
+const SIGNED_AMOUNT_FIELDS: ReadonlySet<string> = new Set(['default_min_balance', 'default_max_balance']);
+const UUID_FIELDS: ReadonlySet<string> = new Set(['id', 'pending_id', 'reverses', 'group_id', 'hold_id']);
 
 /**
  * Converts a log record to JSON.
@@ -85,7 +85,7 @@ function labelFields(message: unknown): object {
 function outcomeJson(outcome: WireMessage): Record<string, JsonScalar> {
   const scale = Number(outcome['scale']);
   const amounts = Object.entries(outcome).flatMap(([name, value]) => {
-    if (!AMOUNTS_OF_OUTCOME.has(name) || !Buffer.isBuffer(value) || value.length !== 16) return [];
+    if (!OUTCOME_AMOUNT_FIELDS.has(name) || !Buffer.isBuffer(value) || value.length !== 16) return [];
     return [[name, formatMinor(u128FromBytes(value), scale)] as const];
   });
   return { ...scalarFields(outcome), ...Object.fromEntries(amounts), result: resultName(Number(outcome['result'])) };
@@ -96,7 +96,7 @@ function scalarFields(message: WireMessage): Record<string, JsonScalar> {
   const out: Record<string, JsonScalar> = {};
   for (const [name, value] of Object.entries(message)) {
     if (Buffer.isBuffer(value)) {
-      if (value.length > 0 && !AMOUNTS_OF_OUTCOME.has(name)) out[name] = bytesText(name, value);
+      if (value.length > 0 && !OUTCOME_AMOUNT_FIELDS.has(name)) out[name] = bytesText(name, value);
     } else if (value !== '' && (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')) {
       out[name] = value;
     }
@@ -106,9 +106,9 @@ function scalarFields(message: WireMessage): Record<string, JsonScalar> {
 
 function bytesText(name: string, value: Buffer): string {
   if (value.length === 16) {
-    if (UUIDS.has(name)) return formatUuid(value);
+    if (UUID_FIELDS.has(name)) return formatUuid(value);
     if (name === 'amount_minor') return u128FromBytes(value).toString();
-    if (SIGNED_MINOR.has(name)) return i128FromBytes(value).toString();
+    if (SIGNED_AMOUNT_FIELDS.has(name)) return i128FromBytes(value).toString();
   }
   return value.toString('base64');
 }

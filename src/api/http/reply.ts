@@ -2,7 +2,7 @@
 import { type ServerResponse } from 'node:http';
 import { type ApiError } from '../../service/errors';
 import { SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
-import { type ErrorBody, type Json } from './schemas';
+import { type ErrorBodySchema, type Json } from './schemas';
 
 type ReplyHeaders = Readonly<Record<string, string>>;
 
@@ -28,11 +28,11 @@ export function replayHeaders(isReplayed: boolean): ReplyHeaders {
 }
 
 /** HTTP statuses after which the caller should retry. Retrying is safe, because every write here has an id. */
-const ALWAYS_RETRY = new Set([429, 503]);
+const RETRYABLE_STATUSES = new Set([429, 503]);
 
 /** Builds the reply `{"message": …, "code": …}`, with Retry-After in whole seconds if a retry can help. */
-export function errorReply(apiError: ApiError, headers: ReplyHeaders = {}): Reply<Json<typeof ErrorBody>> {
-  const retry = apiError.retryAfterMs ?? (ALWAYS_RETRY.has(apiError.httpStatus) ? 1000 : undefined);
+export function errorReply(apiError: ApiError, headers: ReplyHeaders = {}): Reply<Json<typeof ErrorBodySchema>> {
+  const retry = apiError.retryAfterMs ?? (RETRYABLE_STATUSES.has(apiError.httpStatus) ? 1000 : undefined);
   return {
     status: apiError.httpStatus,
     body: {

@@ -65,10 +65,10 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
   const parse = (value: unknown, where = 'here'): z.output<typeof validator> => {
     const object = asObject(value);
     const result = validator.safeParse(withoutNulls(object, shape));
-    const unknown = Object.keys(object).find((field) => !allowedFields.has(field));
-    if (result.success && unknown === undefined) return result.data;
+    const unknownName = Object.keys(object).find((field) => !allowedFields.has(field));
+    if (result.success && unknownName === undefined) return result.data;
     for (const field of order) {
-      if (field === UNKNOWN_FIELDS && unknown !== undefined) throw unknownField(unknown, only, where);
+      if (field === UNKNOWN_FIELDS && unknownName !== undefined) throw unknownField(unknownName, only, where);
       const issue = result.error?.issues.find(({ path }) => path[0] === field);
       if (issue) throw errorOfIssue(issue);
     }
@@ -89,8 +89,8 @@ function isNullable(schema: unknown): boolean {
 }
 
 function unknownField(name: string, allowedFields: readonly string[], where: string): ApiError {
-  const others = allowedFields.length === 0 ? 'and no other one' : `only ${allowedFields.join(', ')}`;
-  return invalid(name, 'FIELD_UNKNOWN', `There is no field ${quoted(name)} ${where}, ${others}.`);
+  const allowedText = allowedFields.length === 0 ? 'and no other one' : `only ${allowedFields.join(', ')}`;
+  return invalid(name, 'FIELD_UNKNOWN', `There is no field ${quoted(name)} ${where}, ${allowedText}.`);
 }
 
 function errorOfIssue(issue: z.core.$ZodIssue): ApiError {

@@ -19,7 +19,7 @@ import { type EventReply } from './event-stream';
 import { ANY_PARAMETERS, type QueryNames } from './query';
 import { type Reply } from './reply';
 import { type RequestBody } from './request-body';
-import { type ErrorBody, type Json } from './schemas';
+import { type ErrorBodySchema, type Json } from './schemas';
 import { type StreamedReply } from './streamed-reply';
 
 /** The dependencies that all handlers of a server share. */
@@ -59,7 +59,7 @@ export interface HttpRequest<Body = unknown, Params = object> extends CallContex
 export type Responses = Readonly<Record<number, string | readonly [string, ...(z.ZodType | string)[]]>>;
 
 type BodiesOf<Response> = Response extends readonly (infer Form)[] ? Json<Extract<Form, z.ZodType>> : never;
-type ReplyOf<R> = Reply<BodiesOf<R[keyof R]> | Json<typeof ErrorBody> | string> | EventReply | StreamedReply;
+type ReplyOf<R> = Reply<BodiesOf<R[keyof R]> | Json<typeof ErrorBodySchema> | string> | EventReply | StreamedReply;
 type ParamNames<Call> = Call extends `${string}{${infer Name}}${infer Rest}` ? Name | ParamNames<Rest> : never;
 export type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 

@@ -63,12 +63,12 @@ export const Metadata = Text.meta({ description: 'At most 1 KiB.', contentEncodi
 export const NextPageToken = Text.describe('Empty on the last page. A short page is not always the last.');
 
 /** The fields that say which state of the log a response reflects. */
-export const POSITION = {
+export const POSITION_FIELDS = {
   offset: Integer.describe('Offset of the last record that the response reflects; -1 before the first.'),
   token: Text.describe('Opaque consistency token. A read with it, on any node, is at least as new as this response.'),
 };
 
-export const ErrorBody = namedSchema(
+export const ErrorBodySchema = namedSchema(
   'Error',
   z.object({
     message: Text.describe('A human-readable message.'),

@@ -10,18 +10,18 @@ import { type SharedFields } from '../../service/flows/split-request';
 import { conditionsField, labelPairs, parseConditions } from './label-json';
 import { STORED_FIELDS } from './transfer-json';
 
-const account = field.text().default('');
+const accountField = field.text().default('');
 
 const SourceBody = requestBody(
   'SendSource',
-  { account, max: field.text('20.00').optional().describe('The most that this source gives.') },
+  { account: accountField, max: field.text('20.00').optional().describe('The most that this source gives.') },
   { required: ['account'] },
 );
 
 const DestinationBody = requestBody(
   'SendDestination',
   {
-    account,
+    account: accountField,
     amount: field.text('4.90').optional().describe('A fixed amount, which is taken before the shares.'),
     share: field.text('85%').optional().describe('A share of the rest: `85%`, `1/3` or `remaining`.'),
   },

@@ -120,7 +120,7 @@ type Leased<T = EventReply | StreamedReply> = T & { readonly lease: Lease; reado
 class HttpApi {
   readonly sockets: ClientSockets;
   private readonly limiter: Limiter;
-  private readonly stop = new AbortController();
+  private readonly stopController = new AbortController();
   private readonly guard: RequestGuard;
   private readonly cors: ConsoleCors;
   private readonly router = new Router(ROUTES);
@@ -133,7 +133,7 @@ class HttpApi {
     private readonly options: HttpServerOptions,
   ) {
     // Remove the listener limit, because every open event stream adds a listener.
-    setMaxListeners(0, this.stop.signal);
+    setMaxListeners(0, this.stopController.signal);
     this.budget = budgetOf(Infinity, limits.deadlineMs);
     this.limiter = options.limiter ?? new Limiter();
     this.sockets = new ClientSockets(this.limiter);
@@ -148,12 +148,12 @@ class HttpApi {
   }
 
   get stopping(): boolean {
-    return this.stop.signal.aborted;
+    return this.stopController.signal.aborted;
   }
 
   /** Refuses new writes and ends event streams. */
   close(): void {
-    this.stop.abort();
+    this.stopController.abort();
     this.services.metrics.stop();
   }
 
@@ -165,21 +165,21 @@ class HttpApi {
     // Set the CORS headers on errors too, so that the console can see that it needs an access token.
     for (const [name, value] of Object.entries(this.cors.headersFor(request))) response.setHeader(name, value);
     const { connection, caller } = this.sockets.of(response);
-    const limited = new LimitedRequest(request, response, connection, this.limiter);
+    const limitedRequest = new LimitedRequest(request, response, connection, this.limiter);
     const onReply = async (reply: Reply | Leased): Promise<void> => {
       try {
         if ('follow' in reply) await this.stream(reply, request, response);
-        else if ('parts' in reply) await this.respondInParts(reply, limited);
-        else this.respond(reply, limited);
+        else if ('parts' in reply) await this.respondInParts(reply, limitedRequest);
+        else this.respond(reply, limitedRequest);
       } catch (error) {
         // This is reached only if the reply cannot be written, which makes the connection unusable.
         this.options.onUnexpectedError(error, describeRequest(request));
         response.destroy();
       } finally {
-        limited.onResponded();
+        limitedRequest.onResponded();
       }
     };
-    this.handle(limited, caller, awaitsContinue).then(onReply, (error: unknown) => {
+    this.handle(limitedRequest, caller, awaitsContinue).then(onReply, (error: unknown) => {
       const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
       if (apiError.reason === 'TOO_MANY_CONNECTIONS') response.setHeader('Connection', 'close');
       return onReply(errorReply(apiError, errorHeaders(apiError)));
@@ -210,26 +210,27 @@ class HttpApi {
     }
   }
 
-  private async respondInParts(reply: Leased<StreamedReply>, limited: LimitedRequest): Promise<void> {
-    const { request, response } = limited;
+  private async respondInParts(reply: Leased<StreamedReply>, limitedRequest: LimitedRequest): Promise<void> {
+    const { request, response } = limitedRequest;
     try {
-      await sendParts(reply, response, this.stop.signal);
+      await sendParts(reply, response, this.stopController.signal);
     } catch (error) {
       const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
       // After the status has been sent, closing the connection is the only way to tell the reader that the body is
       // incomplete.
       if (response.headersSent) response.destroy();
-      else this.respond(errorReply(apiError, errorHeaders(apiError)), limited);
+      else this.respond(errorReply(apiError, errorHeaders(apiError)), limitedRequest);
     }
   }
 
-  private respond(reply: Reply, limited: LimitedRequest): void {
-    const { request, response } = limited;
-    if (this.stopping || (limited.isBodyConsumed && !request.complete)) response.setHeader('Connection', 'close');
-    if (!limited.isBodyConsumed && limited.bodyBytes !== 0) {
+  private respond(reply: Reply, limitedRequest: LimitedRequest): void {
+    const { request, response } = limitedRequest;
+    if (this.stopping || (limitedRequest.isBodyConsumed && !request.complete))
+      response.setHeader('Connection', 'close');
+    if (!limitedRequest.isBodyConsumed && limitedRequest.bodyBytes !== 0) {
       // Closing the connection while the body is still arriving could discard the error response before the caller
       // reads it.
-      limited.discardBody(this.bodyLimit(request)).catch(() => {
+      limitedRequest.discardBody(this.bodyLimit(request)).catch(() => {
         if (!request.complete) request.socket.destroy();
       });
     }
@@ -245,17 +246,17 @@ class HttpApi {
       response.writeHead(200, EVENT_HEADERS).end();
       return;
     }
-    const stream = new EventStream(response, reply.lease, this.stop.signal, this.options.events);
-    const permission = reply.access.watch();
-    permission.lost.addEventListener('abort', stream.abort, { once: true });
+    const stream = new EventStream(response, reply.lease, this.stopController.signal, this.options.events);
+    const accessWatch = reply.access.watch();
+    accessWatch.lost.addEventListener('abort', stream.abort, { once: true });
     try {
       await reply.follow(stream);
     } catch (error) {
       // A stream that ends because the reader disconnected or the server is closing has not failed unexpectedly.
-      const cause: unknown = permission.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
+      const cause: unknown = accessWatch.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
       stream.end(toApiError(cause, describeRequest(request), this.options.onUnexpectedError));
     } finally {
-      permission.release();
+      accessWatch.release();
     }
   }
 
@@ -266,32 +267,32 @@ class HttpApi {
   }
 
   private async handle(
-    limited: LimitedRequest,
+    limitedRequest: LimitedRequest,
     connection: ConnectionCaller,
     awaitsContinue: boolean,
   ): Promise<Reply | Leased> {
-    const { request, response } = limited;
+    const { request, response } = limitedRequest;
     let match: Match | Reply;
     try {
       match = this.route(request);
     } catch (error) {
       // Clients rely on the order of errors, in which a body that is too large comes before a wrong host or path.
-      if (!awaitsContinue) await limited.discardBody(this.limits.bodyBytes);
+      if (!awaitsContinue) await limitedRequest.discardBody(this.limits.bodyBytes);
       throw error;
     }
     if (!('route' in match)) return match;
     const { route, params, query } = match;
     const credentials = { connection, authorization: request.headers.authorization };
     const admission = this.options.admission.admit(route.call, credentials, route.permission);
-    const { access, lease } = await limited.admit(route.callClass, admission);
+    const { access, lease } = await limitedRequest.admit(route.callClass, admission);
     if (awaitsContinue) response.writeContinue();
-    const bytes = await limited.readBody(lease, route.file?.maxBytes ?? this.limits.bodyBytes);
+    const bytes = await limitedRequest.readBody(lease, route.file?.maxBytes ?? this.limits.bodyBytes);
     if (route.queryNames) {
       refuseUnknownParameters(query, route.queryNames);
       refuseLongParameters(Object.entries(params));
       refuseLongParameters(query);
     }
-    if (!route.file) await limited.reserveItems(lease, bytes, route.maxItems);
+    if (!route.file) await limitedRequest.reserveItems(lease, bytes, route.maxItems);
     // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
     access.revalidate();
     if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
@@ -306,7 +307,7 @@ class HttpApi {
     // A streamed reply checks the caller's permissions itself, while it produces its parts.
     if ('parts' in reply) return { ...reply, lease, access };
     await access.checkBeforeResponse();
-    return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
+    return 'follow' in reply ? { ...reply, lease, access } : limitedRequest.encode(reply);
   }
 
   private runRoute(

@@ -27,15 +27,15 @@ export async function sendParts(
   response: ServerResponse,
   stop: AbortSignal,
 ): Promise<void> {
-  const ended = new AbortController();
-  const end = (): void => ended.abort();
-  const permission = access.watch();
-  permission.lost.addEventListener('abort', end, { once: true });
+  const endController = new AbortController();
+  const end = (): void => endController.abort();
+  const accessWatch = access.watch();
+  accessWatch.lost.addEventListener('abort', end, { once: true });
   stop.addEventListener('abort', end, { once: true });
   response.once('close', end);
   if (stop.aborted || response.destroyed) end();
   try {
-    for await (const part of parts(ended.signal)) {
+    for await (const part of parts(endController.signal)) {
       access.revalidate();
       if (!response.headersSent) {
         response.writeHead(200, {
@@ -45,13 +45,13 @@ export async function sendParts(
         });
       }
       if (response.req.method === 'HEAD') break;
-      if (!response.write(Buffer.from(part))) await drained(response, lease, ended.signal);
+      if (!response.write(Buffer.from(part))) await drained(response, lease, endController.signal);
     }
     response.end();
   } catch (error) {
-    throw permission.lost.reason ?? (ended.signal.aborted ? shuttingDown() : error);
+    throw accessWatch.lost.reason ?? (endController.signal.aborted ? shuttingDown() : error);
   } finally {
-    permission.release();
+    accessWatch.release();
     stop.removeEventListener('abort', end);
   }
 }
@@ -63,12 +63,12 @@ export async function drained(
   signal: AbortSignal,
   stallMs = STALL_MS,
 ): Promise<void> {
-  const stall = setTimeout(() => response.destroy(), stallMs).unref();
+  const stallTimer = setTimeout(() => response.destroy(), stallMs).unref();
   lease.beginSending(response.writableLength);
   try {
     await once(response, 'drain', { signal });
   } finally {
-    clearTimeout(stall);
+    clearTimeout(stallTimer);
     lease.endSending();
   }
 }

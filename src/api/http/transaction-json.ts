@@ -10,28 +10,33 @@ import { type Totals } from '../../service/flows/transaction-state';
 import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { readAt } from '../../service/ledger/reads';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { NamedBalance, namedBalanceJson } from './account-json';
+import { NamedBalanceSchema, namedBalanceJson } from './account-json';
 import { errorReply, ok, replayHeaders, type Reply } from './reply';
-import { ErrorBody, type Json, namedSchema, POSITION, Text, view } from './schemas';
-import { COMPLETED_TRANSFER, TRANSFER_RESULT } from './transfer-json';
+import { ErrorBodySchema, type Json, namedSchema, POSITION_FIELDS, Text, view } from './schemas';
+import { COMPLETED_TRANSFER_VIEW, TRANSFER_RESULT_VIEW } from './transfer-json';
 
-const Transaction = namedSchema(
+const TransactionSchema = namedSchema(
   'Transaction',
-  z.object({ id: Text, result: z.enum(['ok']), transfers: z.array(z.object(COMPLETED_TRANSFER.shape)), ...POSITION }),
+  z.object({
+    id: Text,
+    result: z.enum(['ok']),
+    transfers: z.array(z.object(COMPLETED_TRANSFER_VIEW.shape)),
+    ...POSITION_FIELDS,
+  }),
 );
 
-const TransactionError = namedSchema(
+const TransactionErrorSchema = namedSchema(
   'TransactionError',
   z.object({
-    ...ErrorBody.shape,
+    ...ErrorBodySchema.shape,
     id: Text.optional(),
     transfers: z.array(z.object({ request_id: Text, result: Text, message: Text })).optional(),
   }),
 );
 
-const ComputedParty = Text.optional().describe('Only for transfers that the ledger has computed.');
+const ComputedAccountSchema = Text.optional().describe('Only for transfers that the ledger has computed.');
 
-const TransactionDryRun = namedSchema(
+const TransactionDryRunSchema = namedSchema(
   'TransactionDryRun',
   z.object({
     id: Text,
@@ -39,29 +44,36 @@ const TransactionDryRun = namedSchema(
     result: Text.describe('The result that the transaction would have: `ok`, or the `code` of its refusal.'),
     message: Text,
     replayed: z.boolean().describe('The transaction was already processed, so nothing would change.'),
-    transfers: z.array(z.object({ ...TRANSFER_RESULT.shape, from: ComputedParty, to: ComputedParty })),
-    balances: z.array(NamedBalance).describe('The resulting balance of every named account that would exist.'),
-    ...POSITION,
+    transfers: z.array(
+      z.object({ ...TRANSFER_RESULT_VIEW.shape, from: ComputedAccountSchema, to: ComputedAccountSchema }),
+    ),
+    balances: z.array(NamedBalanceSchema).describe('The resulting balance of every named account that would exist.'),
+    ...POSITION_FIELDS,
   }),
 );
 
 export const TRANSACTION_RESPONSES = {
-  200: ['With `dry_run`: the result that it would have, even a refusal. Nothing was committed.', TransactionDryRun],
-  201: ['Completed, by this request or by an identical earlier one.', Transaction],
-  400: ['The request is invalid.', TransactionError],
-  409: ['The transaction id or a transfer id was already used with different content.', TransactionError],
-  422: ['Refused by the rules of the ledger.', TransactionError],
+  200: [
+    'With `dry_run`: the result that it would have, even a refusal. Nothing was committed.',
+    TransactionDryRunSchema,
+  ],
+  201: ['Completed, by this request or by an identical earlier one.', TransactionSchema],
+  400: ['The request is invalid.', TransactionErrorSchema],
+  409: ['The transaction id or a transfer id was already used with different content.', TransactionErrorSchema],
+  422: ['Refused by the rules of the ledger.', TransactionErrorSchema],
 } as const;
 
-export type TransactionReply = Reply<Json<typeof Transaction | typeof TransactionError | typeof TransactionDryRun>>;
+export type TransactionReply = Reply<
+  Json<typeof TransactionSchema | typeof TransactionErrorSchema | typeof TransactionDryRunSchema>
+>;
 
-const total = (description: string): z.ZodNullable<typeof Text> =>
+const totalField = (description: string): z.ZodNullable<typeof Text> =>
   Text.nullable().describe(`${description} Null if it was refused or spans several ledgers.`);
 
-export const TOTALS = view<Totals | undefined>()({
-  held: [total('What is still on hold.'), (totals) => totals?.held ?? null],
-  posted: [total('What was moved, directly or by posting a hold.'), (totals) => totals?.posted ?? null],
-  reversed: [total('What was refunded.'), (totals) => totals?.reversed ?? null],
+export const TOTALS_VIEW = view<Totals | undefined>()({
+  held: [totalField('What is still on hold.'), (totals) => totals?.held ?? null],
+  posted: [totalField('What was moved, directly or by posting a hold.'), (totals) => totals?.posted ?? null],
+  reversed: [totalField('What was refunded.'), (totals) => totals?.reversed ?? null],
 });
 
 export function flowReply(
@@ -76,7 +88,7 @@ export function flowReply(
     result,
     legs.map((leg) => {
       const [from, to] = partiesOf(leg);
-      return { ...TRANSFER_RESULT.json(leg), from, to };
+      return { ...TRANSFER_RESULT_VIEW.json(leg), from, to };
     }),
   );
 }
@@ -103,14 +115,16 @@ export async function committedReply(
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { offset, token } = position;
   const { value } = await readAt(ledger, { level: 'AT_LEAST', token }, context.budget, (reader) =>
-    legs.map((leg) => COMPLETED_TRANSFER.json({ command: leg.command, outcome: leg.outcome as OutcomeRow, reader })),
+    legs.map((leg) =>
+      COMPLETED_TRANSFER_VIEW.json({ command: leg.command, outcome: leg.outcome as OutcomeRow, reader }),
+    ),
   );
   return ok({ id, result: 'ok', transfers: value, offset, token }, 201, headers);
 }
 
 export function dryRunReply(
   { id, outcome, balances, position }: Omit<FlowResult, 'legs'>,
-  transfers: Json<typeof TransactionDryRun>['transfers'],
+  transfers: Json<typeof TransactionDryRunSchema>['transfers'],
 ): TransactionReply {
   const { name: result, message } = infoOf(outcome);
   return ok({

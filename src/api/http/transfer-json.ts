@@ -74,8 +74,8 @@ export type TransferBody = z.output<z.ZodObject<typeof FIELDS>>;
 export const FOLLOW_UP_FIELDS = [...Object.keys({ ...BASIC_FIELDS, ...STORED_FIELDS }), 'if'];
 
 export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
-  const first = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
-  const errorOrder = [...first, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
+  const leadingFields = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
+  const errorOrder = [...leadingFields, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
   return requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder });
 }
 
@@ -113,11 +113,11 @@ export function transferOf(body: TransferBody): Transfer {
   };
 }
 
-export const ListedTransfer = transferBody('TransactionMember');
+export const TransactionMemberBody = transferBody('TransactionMember');
 
 /** Parses the field `transfers` of a body. Errors name the position of the transfer. */
 export function parseTransfers(transfers: readonly unknown[]): Transfer[] {
-  const parse = (value: unknown, where?: string): Transfer => transferOf(ListedTransfer.parse(value, where));
+  const parse = (value: unknown, where?: string): Transfer => transferOf(TransactionMemberBody.parse(value, where));
   return field.parseList({ parse }, transfers, 'transfers');
 }
 
@@ -126,9 +126,9 @@ export function hasExtendedFields(json: JsonObject): boolean {
   return Object.keys(json).some((name) => !Object.hasOwn(BASIC_FIELDS, name) && json[name] !== null);
 }
 
-const Kind = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry']);
+const KindSchema = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry']);
 const TextOrNull = Text.nullable();
-const OwnOffset = Integer.describe("The transfer's own offset in the log.");
+const OwnOffsetSchema = Integer.describe("The transfer's own offset in the log.");
 
 interface CompletedTransfer {
   readonly command: TransferItem;
@@ -137,16 +137,16 @@ interface CompletedTransfer {
 }
 
 /** The response to a completed transfer. The response to a duplicate differs only in its consistency token. */
-export const COMPLETED_TRANSFER = view<CompletedTransfer>()({
+export const COMPLETED_TRANSFER_VIEW = view<CompletedTransfer>()({
   request_id: [Text, ({ command }) => formatId(command.id)],
-  kind: [Kind, ({ command }) => kindOf(command)],
+  kind: [KindSchema, ({ command }) => kindOf(command)],
   result: [z.enum(['ok']), () => 'ok' as const],
   from: [TextOrNull, ({ outcome, reader }) => reader.accountByHandle(outcome.debitHandle)?.name ?? null],
   to: [TextOrNull, payeeOf],
   ledger: [TextOrNull, ({ outcome, reader }) => reader.ledgerByNumber(outcome.ledgerNumber)?.code ?? null],
   amount_moved: [Decimal, ({ outcome }) => formatMinor(outcome.amountMoved, outcome.scale)],
   amount_held: [Decimal, ({ outcome }) => amountHeld(outcome)],
-  offset: [OwnOffset, ({ outcome }) => outcome.offset],
+  offset: [OwnOffsetSchema, ({ outcome }) => outcome.offset],
   timestamp: [Microseconds, ({ outcome }) => outcome.timestamp],
 });
 
@@ -165,7 +165,7 @@ function kindOf(command: TransferItem): TransferView['kind'] {
 }
 
 /** The result of one of several transfers. Amounts are null if it was refused before its ledger was known. */
-export const TRANSFER_RESULT = view<{ readonly id: string; readonly outcome: OutcomeRow | ItemError }>()({
+export const TRANSFER_RESULT_VIEW = view<{ readonly id: string; readonly outcome: OutcomeRow | ItemError }>()({
   request_id: [Text, ({ id }) => id],
   result: [Text, ({ outcome }) => infoOf(outcome).name],
   message: [Text, ({ outcome }) => infoOf(outcome).message],
@@ -180,7 +180,7 @@ function hasLedger(outcome: OutcomeRow | ItemError): outcome is OutcomeRow {
   return !(outcome instanceof ItemError) && outcome.ledgerNumber !== 0;
 }
 
-const HOLD = view<HoldView & { readonly scale: number }>()({
+const HOLD_VIEW = view<HoldView & { readonly scale: number }>()({
   amount: [Decimal, ({ amount, scale }) => formatMinor(amount, scale)],
   status: [z.enum(['pending', 'posted', 'voided', 'expired']), (hold) => hold.status],
   expires_at: [
@@ -195,13 +195,13 @@ const HOLD = view<HoldView & { readonly scale: number }>()({
 });
 
 /** A transfer as a lookup or a list returns it. */
-export const STORED_TRANSFER = view<TransferView>()({
+export const STORED_TRANSFER_VIEW = view<TransferView>()({
   request_id: [Text, (transfer) => transfer.id],
   from: [Text, (transfer) => transfer.debitAccount],
   amount: [Decimal, (transfer) => transfer.amount],
   to: [Text, (transfer) => transfer.creditAccount],
   ledger: [TextOrNull, (transfer) => transfer.ledger?.code ?? null],
-  kind: [Kind, (transfer) => transfer.kind],
+  kind: [KindSchema, (transfer) => transfer.kind],
   balancing: [z.boolean(), (transfer) => transfer.balancing],
   result: [Text, (transfer) => resultName(transfer.result)],
   amount_moved: [TextOrNull, ({ ledger, moved }) => (ledger ? formatMinor(moved, ledger.scale) : null)],
@@ -209,7 +209,7 @@ export const STORED_TRANSFER = view<TransferView>()({
   user_data: [UserData, (transfer) => transfer.userData.toString()],
   metadata: [Metadata, (transfer) => transfer.metadata.toString('base64')],
   labels: [LabelsJson, (transfer) => transfer.labels ?? {}],
-  offset: [OwnOffset, (transfer) => transfer.offset],
+  offset: [OwnOffsetSchema, (transfer) => transfer.offset],
   timestamp: [Microseconds, (transfer) => transfer.timestamp],
   ...attributesByName(
     ({ key }) => [Microseconds.nullable(), (transfer: TransferView) => transfer[key] ?? null] as const,
@@ -221,7 +221,7 @@ export const STORED_TRANSFER = view<TransferView>()({
   transaction: [TextOrNull.describe('The transaction that it belongs to.'), (transfer) => transfer.group ?? null],
   subject: [TextOrNull.describe('The caller that submitted it.'), ({ subject }) => (subject === '' ? null : subject)],
   hold: [
-    z.object(HOLD.shape).nullable(),
-    ({ hold, ledger }) => (hold ? HOLD.json({ ...hold, scale: ledger?.scale ?? 0 }) : null),
+    z.object(HOLD_VIEW.shape).nullable(),
+    ({ hold, ledger }) => (hold ? HOLD_VIEW.json({ ...hold, scale: ledger?.scale ?? 0 }) : null),
   ],
 });

@@ -1,6 +1,6 @@
 /** The options that select the cluster to connect to and the credentials to use. */
 import { type Command } from 'commander';
-import { type ClientSettings, DEFAULT_ADDRESS, settingsWith, VARIABLES } from '../../client/settings';
+import { type ClientSettings, DEFAULT_ADDRESS, settingsWith, ENVIRONMENT_VARIABLES } from '../../client/settings';
 import { type Context, type Environment } from '../../client/contexts';
 import { definedFields } from '../../platform/values';
 
@@ -18,17 +18,23 @@ export function addConnectOptions(program: Command): Command {
   return program
     .option(
       '--addr <host:port,...>',
-      `addresses of one or more servers; the rest of the cluster is discovered from them (default: ${VARIABLES.addr}, the context, or ${DEFAULT_ADDRESS})`,
+      `addresses of one or more servers; the rest of the cluster is discovered from them (default: ${ENVIRONMENT_VARIABLES.addr}, the context, or ${DEFAULT_ADDRESS})`,
     )
-    .option('--context <name>', `use the connection settings saved by "ledger context add" (${VARIABLES.context})`)
-    .option('--ca <file|system>', `CA certificate of the servers; enables TLS (${VARIABLES.caFile})`)
-    .option('--cert <file>', `client certificate (${VARIABLES.certFile})`)
-    .option('--key <file>', `private key for --cert (${VARIABLES.keyFile})`)
+    .option(
+      '--context <name>',
+      `use the connection settings saved by "ledger context add" (${ENVIRONMENT_VARIABLES.context})`,
+    )
+    .option('--ca <file|system>', `CA certificate of the servers; enables TLS (${ENVIRONMENT_VARIABLES.caFile})`)
+    .option('--cert <file>', `client certificate (${ENVIRONMENT_VARIABLES.certFile})`)
+    .option('--key <file>', `private key for --cert (${ENVIRONMENT_VARIABLES.keyFile})`)
     .option(
       '--access-token <token>',
-      `access key or JWT; other users of this machine may see it in the process list (${VARIABLES.accessToken})`,
+      `access key or JWT; other users of this machine may see it in the process list (${ENVIRONMENT_VARIABLES.accessToken})`,
     )
-    .option('--access-token-file <file>', `read the access key or JWT from a file (${VARIABLES.accessTokenFile})`);
+    .option(
+      '--access-token-file <file>',
+      `read the access key or JWT from a file (${ENVIRONMENT_VARIABLES.accessTokenFile})`,
+    );
 }
 
 /** Returns only the settings given as command-line options, ignoring the environment and saved contexts. */

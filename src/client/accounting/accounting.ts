@@ -31,7 +31,7 @@ import {
 import { finiteStream } from './finite-stream';
 import { reconcileRequest, reconciliationOf } from './reconciliation-messages';
 
-const ACCOUNTING = clientDefinition('ledger.v1.Accounting');
+const ACCOUNTING_SERVICE = clientDefinition('ledger.v1.Accounting');
 const NO_LIMIT = 'none';
 
 /** The parts of the client that the accounting calls use. */
@@ -55,7 +55,7 @@ export class Accounting {
   async ledgers(options: ReadOptions = {}): Promise<LedgerInfo[]> {
     const timed = this.host.timed(args.callOptions, options);
     const request = { consistency: this.consistency(timed) };
-    const { ledgers } = await this.call('read', timed, ACCOUNTING.ListLedgers, request);
+    const { ledgers } = await this.call('read', timed, ACCOUNTING_SERVICE.ListLedgers, request);
     return ledgers.map((ledger) => ({
       code: ledger.code,
       scale: ledger.scale,
@@ -87,7 +87,7 @@ export class Accounting {
     }));
     const request = { ledger: checked(args.name, ledger, 'ledger'), strict, accounts: entries };
     const timed = this.host.timed(args.callOptions, options);
-    return chartView(await this.call('idempotent', timed, ACCOUNTING.SetChart, request));
+    return chartView(await this.call('idempotent', timed, ACCOUNTING_SERVICE.SetChart, request));
   }
 
   /**
@@ -99,7 +99,7 @@ export class Accounting {
   async chart(ledger: string, options: ReadOptions = {}): Promise<ChartView> {
     const timed = this.host.timed(args.callOptions, options);
     const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(timed) };
-    return chartView(await this.call('read', timed, ACCOUNTING.GetChart, request));
+    return chartView(await this.call('read', timed, ACCOUNTING_SERVICE.GetChart, request));
   }
 
   /**
@@ -116,7 +116,7 @@ export class Accounting {
       consistency: this.consistency(timed),
       ...(timed.at && { at: pointOut(timed.at) }),
     };
-    const totals = await this.call('read', timed, ACCOUNTING.GetTotals, request);
+    const totals = await this.call('read', timed, ACCOUNTING_SERVICE.GetTotals, request);
     const { accounts, debits_posted: debitsPosted, credits_posted: creditsPosted, posted } = totals;
     return { accounts: Number(accounts), debitsPosted, creditsPosted, posted };
   }
@@ -162,8 +162,8 @@ export class Accounting {
   async closePeriod(ledger: string, before: number, options: CallOptions = {}): Promise<ClosedPeriod> {
     const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
     const timed = this.host.timed(args.callOptions, options);
-    const { period } = await this.call('idempotent', timed, ACCOUNTING.ClosePeriod, request);
-    return closedPeriod(present(period));
+    const { period } = await this.call('idempotent', timed, ACCOUNTING_SERVICE.ClosePeriod, request);
+    return closedPeriod(requirePresent(period));
   }
 
   /**
@@ -175,7 +175,7 @@ export class Accounting {
   async closedPeriods(ledger: string, options: ReadOptions = {}): Promise<ClosedPeriod[]> {
     const timed = this.host.timed(args.callOptions, options);
     const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(timed) };
-    const { periods } = await this.call('read', timed, ACCOUNTING.ListClosedPeriods, request);
+    const { periods } = await this.call('read', timed, ACCOUNTING_SERVICE.ListClosedPeriods, request);
     return periods.map(closedPeriod);
   }
 
@@ -189,8 +189,8 @@ export class Accounting {
   async balanceProof(account: string, options: BalanceProofOptions = {}): Promise<BalanceProof> {
     const { before, ...timed } = this.host.timed(shapes.balanceProofOptions, options);
     const request = { account: checked(args.name, account, 'account'), ...(before !== undefined && { before }) };
-    const proof = await this.call('read', timed, ACCOUNTING.GetBalanceProof, request);
-    return { ...proof, index: Number(proof.index), seal: signedSeal(present(proof.seal)) };
+    const proof = await this.call('read', timed, ACCOUNTING_SERVICE.GetBalanceProof, request);
+    return { ...proof, index: Number(proof.index), seal: signedSeal(requirePresent(proof.seal)) };
   }
 
   /**
@@ -213,7 +213,7 @@ export class Accounting {
     const plan = { target: 'follower', kind: timed.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
     const parts = await this.host.caller.call(plan, async (server, connectMs) => {
       const received: wire.ReconcileResponse[] = [];
-      for await (const part of finiteStream(server, ACCOUNTING.Reconcile, request, { connectMs, signal }))
+      for await (const part of finiteStream(server, ACCOUNTING_SERVICE.Reconcile, request, { connectMs, signal }))
         received.push(part);
       return received;
     });
@@ -244,7 +244,7 @@ export class Accounting {
     };
     const plan = { target: 'follower', kind: 'read', signal, timeoutMs } as const;
     const { chunks, first } = await this.host.caller.call(plan, async (server, connectMs) => {
-      const stream = finiteStream(server, ACCOUNTING.ExportJournal, request, { connectMs, signal });
+      const stream = finiteStream(server, ACCOUNTING_SERVICE.ExportJournal, request, { connectMs, signal });
       return { chunks: stream, first: await stream.next() };
     });
     const decoder = new StringDecoder();
@@ -267,12 +267,12 @@ export class Accounting {
       consistency: this.consistency(timed),
       ...definedFields({ from, to }),
     };
-    const report = await this.call('read', timed, ACCOUNTING.GetReport, request);
+    const report = await this.call('read', timed, ACCOUNTING_SERVICE.GetReport, request);
     const { rows, types, total, net_income: netIncome, closed } = report;
     return {
       rows: rows.map(reportRow),
       types: types.map(reportRow),
-      total: reportRow(present(total)),
+      total: reportRow(requirePresent(total)),
       netIncome,
       closed,
     };
@@ -303,7 +303,7 @@ export class Accounting {
   }
 }
 
-function present<T>(message: T | null): T {
+function requirePresent<T>(message: T | null): T {
   if (message === null) throw new Error("The server's response lacks a required field.");
   return message;
 }
@@ -316,7 +316,7 @@ function chartView({ strict, accounts }: wire.ChartResponse): ChartView {
   const limit = (text = NO_LIMIT): string | null => (text === NO_LIMIT ? null : text);
   const entries = accounts.map((entry) => ({
     pattern: entry.pattern,
-    type: present(typeOf(entry.type)),
+    type: requirePresent(typeOf(entry.type)),
     autoOpen: entry.auto_open === true,
     minBalance: limit(entry.min_balance),
     maxBalance: limit(entry.max_balance),

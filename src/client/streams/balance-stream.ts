@@ -5,7 +5,7 @@ import { type SeenPosition } from '../seen-position';
 import { balanceView, consistencyOut, positionOf } from '../wire-views';
 import { type BalanceChanges, type BalanceView, type WatchOptions } from '../types';
 
-const LEDGER = clientDefinition('ledger.v1.Ledger');
+const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
 
 /**
  * Yields only balances that have changed. If the connection is lost, resumes on another server from a state that is at
@@ -13,18 +13,18 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
  */
 export function balanceStream(
   names: readonly string[],
-  follow: ResumeOptions,
+  resumeOptions: ResumeOptions,
   seen: SeenPosition,
   options: Pick<WatchOptions, 'consistency'>,
 ): AsyncGenerator<BalanceChanges, void, undefined> {
   const lastYielded = new Map<string, string>();
   let latestToken: string | undefined;
-  return resumableStream(follow, async function* (open) {
+  return resumableStream(resumeOptions, async function* (open) {
     const consistency = consistencyOut(
       latestToken === undefined ? options.consistency : { atLeast: latestToken },
       seen.token,
     );
-    for await (const response of open(LEDGER.WatchBalances, { accounts: [...names], consistency })) {
+    for await (const response of open(LEDGER_SERVICE.WatchBalances, { accounts: [...names], consistency })) {
       const position = positionOf(response.position);
       latestToken = position.token;
       seen.observe(position.token, position.offset);

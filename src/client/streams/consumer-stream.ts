@@ -16,7 +16,7 @@ import { resumableStream, type ResumeOptions, streamError } from './resumable-st
 import { recordView } from './record-stream';
 import { type AssignedPartition, type ConsumedRecord } from '../types';
 
-const LOG = clientDefinition('log.v1.Log');
+const LOG_SERVICE = clientDefinition('log.v1.Log');
 
 type Call = ClientDuplexStream<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
 
@@ -37,10 +37,10 @@ type OnAssigned = ((partitions: readonly AssignedPartition[]) => void) | undefin
 /** Like `consumerBatches`, but yields one record at a time. */
 export async function* consumerStream(
   name: ConsumerName,
-  follow: ResumeOptions,
+  resumeOptions: ResumeOptions,
   onAssigned: OnAssigned,
 ): AsyncGenerator<ConsumedRecord, void, undefined> {
-  for await (const records of consumerBatches(name, follow, onAssigned, 1)) yield* records;
+  for await (const records of consumerBatches(name, resumeOptions, onAssigned, 1)) yield* records;
 }
 
 /**
@@ -50,21 +50,21 @@ export async function* consumerStream(
  */
 export function consumerBatches(
   name: ConsumerName,
-  follow: ResumeOptions,
+  resumeOptions: ResumeOptions,
   onAssigned: OnAssigned,
   maxRecords: number,
 ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
-  return resumableStream(follow, async function* (_open, connection, markHealthy) {
-    const call = connection.openTypedDuplex(LOG.JoinConsumer);
+  return resumableStream(resumeOptions, async function* (_open, connection, markHealthy) {
+    const call = connection.openTypedDuplex(LOG_SERVICE.JoinConsumer);
     call.once('metadata', markHealthy);
     call.write(name);
-    const progress = new ProgressReporter(call, follow.environment.timers);
+    const progress = new ProgressReporter(call, resumeOptions.environment.timers);
     // On abort, don't leave while the caller is processing a batch, so that the batch can still be reported as
     // processed.
     let isProcessing = false;
     const leave = (): void => void (isProcessing || progress.leave());
-    follow.signal.addEventListener('abort', leave, { once: true });
-    if (follow.signal.aborted) leave();
+    resumeOptions.signal.addEventListener('abort', leave, { once: true });
+    if (resumeOptions.signal.aborted) leave();
     try {
       for await (const responses of responseBatches(call, maxRecords)) {
         for (const { record, assigned } of responses) if (record === null) onAssigned?.(assigned.map(assignedView));
@@ -72,20 +72,20 @@ export function consumerBatches(
           record === null ? [] : [{ ...recordView(record), partition }],
         );
         // Records that arrive after the abort are left for the member that takes over the partition.
-        if (records.length === 0 || follow.signal.aborted) continue;
+        if (records.length === 0 || resumeOptions.signal.aborted) continue;
         isProcessing = true;
         yield records;
         isProcessing = false;
         for (const { partition, offset } of records) progress.done(partition, offset + 1);
-        if (follow.signal.aborted) leave();
+        if (resumeOptions.signal.aborted) leave();
       }
     } catch (error) {
       throw streamError(error, connection);
     } finally {
-      follow.signal.removeEventListener('abort', leave);
+      resumeOptions.signal.removeEventListener('abort', leave);
       await progress.end();
     }
-    if (!follow.signal.aborted) throw streamError(undefined, connection);
+    if (!resumeOptions.signal.aborted) throw streamError(undefined, connection);
   });
 }
 

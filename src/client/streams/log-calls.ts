@@ -19,10 +19,10 @@ import {
   type Value,
 } from '../types';
 
-const LOG = clientDefinition('log.v1.Log');
-const PRODUCE: Method<RecordPlace> = {
-  path: LOG.Produce.path,
-  responseDeserialize: (bytes) => toRecordPlace(LOG.Produce.responseDeserialize(bytes)),
+const LOG_SERVICE = clientDefinition('log.v1.Log');
+const PRODUCE_METHOD: Method<RecordPlace> = {
+  path: LOG_SERVICE.Produce.path,
+  responseDeserialize: (bytes) => toRecordPlace(LOG_SERVICE.Produce.responseDeserialize(bytes)),
 };
 
 /** Maximum number of values in flight on one ProduceStream. */
@@ -38,9 +38,9 @@ export function produce(
   options: Timed<StreamProduceOptions>,
 ): Promise<RecordPlace> {
   const { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs } = options;
-  const request = LOG.Produce.requestSerialize(produceRequest(value, options, stream));
+  const request = LOG_SERVICE.Produce.requestSerialize(produceRequest(value, options, stream));
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
-  return caller.batched({ target: 'leader', kind, timeoutMs, signal }, PRODUCE, request);
+  return caller.batched({ target: 'leader', kind, timeoutMs, signal }, PRODUCE_METHOD, request);
 }
 
 /**
@@ -55,7 +55,7 @@ export async function* produceStream(
   name: string,
 ): AsyncGenerator<RecordPlace, void, undefined> {
   await connection.untilReady(connectTimeoutMs);
-  const stream = connection.openTypedDuplex(LOG.ProduceStream);
+  const stream = connection.openTypedDuplex(LOG_SERVICE.ProduceStream);
   const window = { sent: 0, acknowledged: 0, failure: undefined as Error | undefined, wake: (): void => undefined };
   const pumping = pump(stream, values, window, name).catch((error: unknown) => {
     window.failure = asError(error);
@@ -79,7 +79,7 @@ export async function* produceStream(
   if (window.acknowledged < window.sent) throw withAcknowledgedCount(streamError(undefined, connection), window);
 }
 
-interface Window {
+interface SendWindow {
   sent: number;
   acknowledged: number;
   failure: Error | undefined;
@@ -89,7 +89,7 @@ interface Window {
 async function pump(
   stream: ClientDuplexStream<ProduceRequestOut, ProduceResponse>,
   values: Values<StreamValue>,
-  window: Window,
+  window: SendWindow,
   name: string,
 ): Promise<void> {
   const waitForWake = (): Promise<void> => new Promise((resolve) => (window.wake = resolve));
@@ -109,7 +109,7 @@ function withCopiedKey(record: StreamValue): StreamValue {
   return record.key === undefined ? record : { ...record, key: Buffer.from(record.key) };
 }
 
-function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError {
+function withAcknowledgedCount(error: LedgerError, window: SendWindow): LedgerError {
   const details = { ...error.details, acknowledged: String(window.acknowledged) };
   // The server appends values one at a time and stops at the first failure.
   const isOutcomeUnknown = window.sent > window.acknowledged && mayHaveBeenApplied(error);
@@ -120,8 +120,12 @@ function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError 
 
 /** Reads the record at an offset. Rejects with OUT_OF_RANGE if there is no record at the offset. */
 export async function consume(caller: Caller, offset: number, limits: CallLimits): Promise<RecordView> {
-  const request = LOG.Consume.requestSerialize({ offset });
-  const { record } = await caller.batched({ ...limits, target: 'follower', kind: 'read' }, LOG.Consume, request);
+  const request = LOG_SERVICE.Consume.requestSerialize({ offset });
+  const { record } = await caller.batched(
+    { ...limits, target: 'follower', kind: 'read' },
+    LOG_SERVICE.Consume,
+    request,
+  );
   return recordView(record);
 }
 
@@ -129,7 +133,7 @@ export async function consume(caller: Caller, offset: number, limits: CallLimits
 export async function logRange(caller: Caller, limits: CallLimits, log: PartitionName = {}): Promise<LogRange> {
   try {
     await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-      server.unary(LOG.Consume, { ...log, offset: Number.MAX_SAFE_INTEGER }, time),
+      server.unary(LOG_SERVICE.Consume, { ...log, offset: Number.MAX_SAFE_INTEGER }, time),
     );
   } catch (error) {
     // The read at the maximum offset always fails, and its error details contain the log's range.

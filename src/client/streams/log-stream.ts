@@ -25,7 +25,7 @@ import {
   type Value,
 } from '../types';
 
-const LOG = clientDefinition('log.v1.Log');
+const LOG_SERVICE = clientDefinition('log.v1.Log');
 const MAX_BATCH_RECORDS = 1_000;
 
 /** The parts of LedgerClient that a LogStream needs. */
@@ -145,7 +145,7 @@ export class LogStream {
       ...(partition !== undefined && { partition }),
     };
     const plan = { ...limits, target: 'leader', kind: 'idempotent' } as const;
-    const { positions } = await this.client.caller.unary(plan, LOG.ResetConsumer, request);
+    const { positions } = await this.client.caller.unary(plan, LOG_SERVICE.ResetConsumer, request);
     return positions.map(positionView);
   }
 
@@ -158,7 +158,7 @@ export class LogStream {
   async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<void> {
     const limits = this.client.timed(args.callOptions, options);
     const request = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
-    await this.client.caller.unary({ ...limits, target: 'leader', kind: 'once' }, LOG.DeleteConsumer, request);
+    await this.client.caller.unary({ ...limits, target: 'leader', kind: 'once' }, LOG_SERVICE.DeleteConsumer, request);
   }
 
   /**

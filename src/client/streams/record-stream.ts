@@ -5,7 +5,7 @@ import { LedgerError } from '../errors';
 import { resumableStream, type ResumeOptions } from './resumable-stream';
 import { type ConsumeOptions, type RecordFilter, type RecordView } from '../types';
 
-const LOG = clientDefinition('log.v1.Log');
+const LOG_SERVICE = clientDefinition('log.v1.Log');
 const RECORDS_PER_RESPONSE = 1000;
 
 /** The request fields that identify a log. If they are omitted, the default stream is used. */
@@ -14,30 +14,30 @@ export type PartitionName = Pick<ConsumeRequestOut, 'stream' | 'partition'>;
 /** Yields records without gaps or duplicates. If the connection is lost, resumes on another server. */
 export async function* recordStream(
   from: number,
-  follow: ResumeOptions,
+  resumeOptions: ResumeOptions,
   { filter, until: deadline = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
   log: PartitionName = {},
 ): AsyncGenerator<RecordView, void, undefined> {
   let next = from;
   if (next >= deadline) return;
   const request = { ...log, max_records: RECORDS_PER_RESPONSE, ...(filter && { filter: filterOut(filter) }) };
-  for await (const response of resumableStream(follow, (open) =>
-    open(LOG.ConsumeStream, { ...request, offset: next }),
+  for await (const response of resumableStream(resumeOptions, (open) =>
+    open(LOG_SERVICE.ConsumeStream, { ...request, offset: next }),
   )) {
     const records = response.record === null ? response.records : [response.record];
-    const reported = Number(response.next_offset);
+    const reportedOffset = Number(response.next_offset);
     for (const record of records) {
       const view = recordView(record);
       if (view.offset < next || (!filter && view.offset !== next)) throw unexpectedOffsetError(view.offset, next);
-      if (view.offset >= deadline || follow.signal.aborted) return;
+      if (view.offset >= deadline || resumeOptions.signal.aborted) return;
       // A server that is too old to support filters sends every record and does not report its progress.
-      if (filter && reported <= view.offset) throw filterUnsupportedError();
+      if (filter && reportedOffset <= view.offset) throw filterUnsupportedError();
       yield view;
       next = view.offset + 1;
       onProgress?.(next);
     }
-    if (filter && reported > next) {
-      next = reported;
+    if (filter && reportedOffset > next) {
+      next = reportedOffset;
       onProgress?.(next);
     }
     if (next >= deadline) return;

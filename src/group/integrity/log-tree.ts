@@ -11,7 +11,7 @@ import { SnapshotFormatError } from '../../ledger/snapshot/snapshot-format';
 import { HASH_BYTES, MerkleTree, leafOf } from '../../proof/merkle-tree';
 
 /** A state check is recorded at every entry whose index is a multiple of this. */
-export const CHECK_EVERY = 256;
+export const CHECK_INTERVAL_ENTRIES = 256;
 /** Number of recent state checks that are kept, so that lagging peers can still compare theirs. */
 export const CHECKS_KEPT = 64;
 
@@ -47,10 +47,10 @@ export class LogTree {
       throw new Error(`Entry ${header.index} was applied instead of entry ${tree.size + 1}.`);
     }
     tree.append(leafOf(header, outcomes));
-    if (header.index % CHECK_EVERY !== 0) return;
+    if (header.index % CHECK_INTERVAL_ENTRIES !== 0) return;
     const digest = createHash('sha256')
       .update(tree.root())
-      .update(slice(header.index / CHECK_EVERY))
+      .update(slice(header.index / CHECK_INTERVAL_ENTRIES))
       .digest();
     this.recentChecks.push({ index: header.index, digest });
     if (this.recentChecks.length > CHECKS_KEPT) this.recentChecks.shift();

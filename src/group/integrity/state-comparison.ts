@@ -25,7 +25,9 @@ type Checks = ReadonlyMap<number, string>;
 
 /** Maximum number of checks accepted in a response. Peers keep fewer than this. */
 const MAX_CHECKS = 1024;
-const CHECKS = z.object({ checks: z.array(z.tuple([z.number(), z.string().regex(/^[0-9a-f]{64}$/)])).max(MAX_CHECKS) });
+const CHECKS_SCHEMA = z.object({
+  checks: z.array(z.tuple([z.number(), z.string().regex(/^[0-9a-f]{64}$/)])).max(MAX_CHECKS),
+});
 
 export class StateComparison {
   private busy = false;
@@ -87,7 +89,9 @@ export class StateComparison {
    */
   private async fetchChecks(voter: NodeId): Promise<Checks | undefined> {
     try {
-      return new Map(decodeBody(CHECKS, await this.options.call(voter, PEER_CALLS.checks, encodeJson({}))).checks);
+      return new Map(
+        decodeBody(CHECKS_SCHEMA, await this.options.call(voter, PEER_CALLS.checks, encodeJson({}))).checks,
+      );
     } catch (error) {
       if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
       this.options.events.debug({ peer: voter, err: error }, 'a peer did not send the checks of its state');

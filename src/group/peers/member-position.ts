@@ -11,7 +11,7 @@ import { decodeBody, encodeJson } from './peer-calls';
 import type { ReadBarrier } from '../read-barrier';
 import { throwAsCallError } from './peer-errors';
 
-const POSITION_QUERY = z.object({
+const POSITION_QUERY_SCHEMA = z.object({
   /** How recent the member's state must be. */
   consistency: z
     .discriminatedUnion('level', [
@@ -24,9 +24,9 @@ const POSITION_QUERY = z.object({
   offset: z.int().optional(),
 });
 
-export type PositionQuery = Readonly<z.infer<typeof POSITION_QUERY>>;
+export type PositionQuery = Readonly<z.infer<typeof POSITION_QUERY_SCHEMA>>;
 
-export const MEMBER_POSITION = z.object({
+export const MEMBER_POSITION_SCHEMA = z.object({
   /** Id of the leader according to the member; empty if it knows of none. */
   leader: z.string(),
   appliedIndex: z.int(),
@@ -40,7 +40,7 @@ export const MEMBER_POSITION = z.object({
   names: z.array(z.string()).readonly(),
 });
 
-export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION>>;
+export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION_SCHEMA>>;
 
 interface QueriedGroup {
   readonly barrier: Pick<ReadBarrier, 'wait'>;
@@ -77,7 +77,7 @@ const RESPONSE_TIME_FRACTION = 0.1;
 
 /** Answers a peer's query for this member's log position (PEER_CALLS.position). */
 export async function servePosition(group: QueriedGroup, body: Buffer, deadlineMs: number): Promise<Buffer> {
-  const query = decodeBody(POSITION_QUERY, body);
+  const query = decodeBody(POSITION_QUERY_SCHEMA, body);
   try {
     return encodeJson(await localPosition(group, query, deadlineMs * (1 - RESPONSE_TIME_FRACTION)));
   } catch (error) {

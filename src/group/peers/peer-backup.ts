@@ -18,9 +18,9 @@ const IDLE_TIMEOUT_MS = 60_000;
 const PIECE_BYTES = 1 << 20;
 const PIECE_TIMEOUT_MS = 30_000;
 const RETRY_AFTER_MS = 5_000;
-const END = Buffer.alloc(0);
-const BACKUP_REQUEST = z.object({ number: z.int().optional(), isOver: z.boolean().optional() });
-const BACKUP_STARTED = z.object({ number: z.int(), expectedBytes: z.int() });
+const END_OF_BACKUP = Buffer.alloc(0);
+const BACKUP_REQUEST_SCHEMA = z.object({ number: z.int().optional(), isOver: z.boolean().optional() });
+const BACKUP_STARTED_SCHEMA = z.object({ number: z.int(), expectedBytes: z.int() });
 
 interface OutgoingBackup {
   readonly number: number;
@@ -47,11 +47,11 @@ export class BackupSender {
 
   async serve(body: Buffer, deadlineMs: number): Promise<Buffer> {
     try {
-      const { number, isOver } = decodeBody(BACKUP_REQUEST, body);
+      const { number, isOver } = decodeBody(BACKUP_REQUEST_SCHEMA, body);
       if (number === undefined) return await this.begin(deadlineMs);
       if (!isOver) return await this.next(number);
       await this.end(number);
-      return END;
+      return END_OF_BACKUP;
     } catch (error) {
       throwAsCallError(error);
     }
@@ -65,7 +65,7 @@ export class BackupSender {
       else if (this.current) this.current.wasRequestedRecently = false;
     });
     const pieces = running.bytes[Symbol.asyncIterator]();
-    this.current = { number, running, pieces, stopIdleTimer, rest: END, wasRequestedRecently: true };
+    this.current = { number, running, pieces, stopIdleTimer, rest: END_OF_BACKUP, wasRequestedRecently: true };
     return encodeJson({ number, expectedBytes: running.expectedBytes });
   }
 
@@ -103,8 +103,8 @@ export async function backupFromMember(
   for (const member of members) {
     try {
       const response = await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs);
-      const { number, expectedBytes } = decodeBody(BACKUP_STARTED, response);
-      const callSender = (rest: z.input<typeof BACKUP_REQUEST>): Promise<Buffer> =>
+      const { number, expectedBytes } = decodeBody(BACKUP_STARTED_SCHEMA, response);
+      const callSender = (rest: z.input<typeof BACKUP_REQUEST_SCHEMA>): Promise<Buffer> =>
         call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_TIMEOUT_MS);
       // If this call is lost, the member ends the backup after its idle timeout.
       const close = (): Promise<void> => callSender({ isOver: true }).then(ignore, ignore);

@@ -80,7 +80,7 @@ export class PeerBodyError extends Error {
   override readonly name = 'PeerBodyError';
 }
 
-const SUBMIT_HEADER = 12;
+const SUBMIT_HEADER_BYTES = 12;
 
 /**
  * Encodes a forwarded write: u8 type, u8 kind (0 records, 1 system), u16 subject length, u32 count, u32 chunk length,
@@ -88,23 +88,23 @@ const SUBMIT_HEADER = 12;
  */
 export function encodeSubmit(request: SubmitRequest): Buffer {
   const subject = Buffer.from(request.subject, 'utf8');
-  const body = Buffer.allocUnsafe(SUBMIT_HEADER + subject.length + request.chunk.length);
+  const body = Buffer.allocUnsafe(SUBMIT_HEADER_BYTES + subject.length + request.chunk.length);
   body.writeUInt8(request.type, 0);
   body.writeUInt8(request.kind === 'system' ? 1 : 0, 1);
   body.writeUInt16LE(subject.length, 2);
   body.writeUInt32LE(request.count, 4);
   body.writeUInt32LE(request.chunk.length, 8);
-  subject.copy(body, SUBMIT_HEADER);
-  request.chunk.copy(body, SUBMIT_HEADER + subject.length);
+  subject.copy(body, SUBMIT_HEADER_BYTES);
+  request.chunk.copy(body, SUBMIT_HEADER_BYTES + subject.length);
   return body;
 }
 
 /** Decodes a forwarded write. It also validates the chunk, because a malformed one would stay in the log forever. */
 export function decodeSubmit(body: Buffer): SubmitRequest {
-  requireBytes(body, 0, SUBMIT_HEADER);
+  requireBytes(body, 0, SUBMIT_HEADER_BYTES);
   const type = body.readUInt8(0);
   const kind = body.readUInt8(1);
-  const chunkAt = SUBMIT_HEADER + body.readUInt16LE(2);
+  const chunkAt = SUBMIT_HEADER_BYTES + body.readUInt16LE(2);
   const count = body.readUInt32LE(4);
   const end = chunkAt + body.readUInt32LE(8);
   if (end !== body.length)
@@ -113,11 +113,11 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
     throw new PeerBodyError(`A forwarded write has record type ${type}; only 0 and 1 exist.`);
   if (kind !== 0 && kind !== 1) throw new PeerBodyError(`A forwarded write has kind ${kind}; only 0 and 1 exist.`);
   const chunk = body.subarray(chunkAt, end);
-  const actual = countChunkRecords(chunk);
-  if (actual !== count || count === 0) {
-    throw new PeerBodyError(`A forwarded write should have ${count} records, but has ${actual}.`);
+  const actualCount = countChunkRecords(chunk);
+  if (actualCount !== count || count === 0) {
+    throw new PeerBodyError(`A forwarded write should have ${count} records, but has ${actualCount}.`);
   }
-  const subject = body.toString('utf8', SUBMIT_HEADER, chunkAt);
+  const subject = body.toString('utf8', SUBMIT_HEADER_BYTES, chunkAt);
   return { type, kind: kind === 1 ? 'system' : 'records', subject, count, chunk };
 }
 
@@ -148,9 +148,9 @@ function countChunkRecords(chunk: Buffer): number {
   }
 }
 
-const COMMITTED_HEADER = 36;
-const REPLAYED = 1;
-const HAS_OTHER_POSITIONS = 2;
+const COMMITTED_HEADER_BYTES = 36;
+const REPLAYED_FLAG = 1;
+const OTHER_POSITIONS_FLAG = 2;
 const NO_BYTES = Buffer.alloc(0);
 const POSITION_BYTES = 12;
 
@@ -162,16 +162,19 @@ const POSITION_BYTES = 12;
 export function encodeCommitted(committed: Committed): Buffer {
   const leader = Buffer.from(committed.leader, 'utf8');
   const others = encodeOtherPositions(committed.others);
-  const body = Buffer.allocUnsafe(COMMITTED_HEADER + leader.length + others.length + committed.outcomes.length);
+  const body = Buffer.allocUnsafe(COMMITTED_HEADER_BYTES + leader.length + others.length + committed.outcomes.length);
   body.writeBigUInt64LE(BigInt(committed.index), 0);
   body.writeBigUInt64LE(BigInt(committed.term), 8);
   body.writeBigUInt64LE(BigInt(committed.baseOffset), 16);
   body.writeBigUInt64LE(BigInt(committed.time), 24);
   body.writeUInt16LE(leader.length, 32);
-  body.writeUInt16LE((committed.replayed === true ? REPLAYED : 0) | (others.length > 0 ? HAS_OTHER_POSITIONS : 0), 34);
-  leader.copy(body, COMMITTED_HEADER);
-  others.copy(body, COMMITTED_HEADER + leader.length);
-  committed.outcomes.copy(body, COMMITTED_HEADER + leader.length + others.length);
+  body.writeUInt16LE(
+    (committed.replayed === true ? REPLAYED_FLAG : 0) | (others.length > 0 ? OTHER_POSITIONS_FLAG : 0),
+    34,
+  );
+  leader.copy(body, COMMITTED_HEADER_BYTES);
+  others.copy(body, COMMITTED_HEADER_BYTES + leader.length);
+  committed.outcomes.copy(body, COMMITTED_HEADER_BYTES + leader.length + others.length);
   return body;
 }
 
@@ -187,20 +190,20 @@ function encodeOtherPositions(others: readonly GroupPosition[] = []): Buffer {
 }
 
 export function decodeCommitted(body: Buffer): Committed {
-  requireBytes(body, 0, COMMITTED_HEADER);
-  const otherPositionsAt = COMMITTED_HEADER + body.readUInt16LE(32);
+  requireBytes(body, 0, COMMITTED_HEADER_BYTES);
+  const otherPositionsAt = COMMITTED_HEADER_BYTES + body.readUInt16LE(32);
   const flags = body.readUInt16LE(34);
-  requireBytes(body, COMMITTED_HEADER, otherPositionsAt - COMMITTED_HEADER);
-  const others = (flags & HAS_OTHER_POSITIONS) === 0 ? undefined : decodeOtherPositions(body, otherPositionsAt);
+  requireBytes(body, COMMITTED_HEADER_BYTES, otherPositionsAt - COMMITTED_HEADER_BYTES);
+  const others = (flags & OTHER_POSITIONS_FLAG) === 0 ? undefined : decodeOtherPositions(body, otherPositionsAt);
   const outcomesAt = otherPositionsAt + (others ? 4 + others.length * POSITION_BYTES : 0);
   return {
     index: readSafeInteger(body, 0),
     term: readSafeInteger(body, 8),
     baseOffset: readSafeInteger(body, 16),
     time: readSafeInteger(body, 24),
-    leader: body.toString('utf8', COMMITTED_HEADER, otherPositionsAt),
+    leader: body.toString('utf8', COMMITTED_HEADER_BYTES, otherPositionsAt),
     outcomes: body.subarray(outcomesAt),
-    ...((flags & REPLAYED) !== 0 && { replayed: true }),
+    ...((flags & REPLAYED_FLAG) !== 0 && { replayed: true }),
     ...(others && { others }),
   };
 }
@@ -215,28 +218,28 @@ function decodeOtherPositions(body: Buffer, start: number): readonly GroupPositi
   });
 }
 
-const PAGE_HEADER = 20;
-const RECORD_HEADER = 32;
-const HAS_KEY = 0x8000;
+const PAGE_HEADER_BYTES = 20;
+const RECORD_HEADER_BYTES = 32;
+const KEY_FLAG = 0x8000;
 
 /**
  * Encodes a page of records: u64 first offset, u64 next offset, u32 count; each record: u64 offset, term, timestamp,
- * u16 type, u16 subject length, u32 length, value, subject. With HAS_KEY in the type, u16 key length and the key
+ * u16 type, u16 subject length, u32 length, value, subject. With KEY_FLAG in the type, u16 key length and the key
  * follow.
  */
 export function encodeRecordPage(page: RecordPage): Buffer {
-  const parts: Buffer[] = [Buffer.allocUnsafe(PAGE_HEADER)];
+  const parts: Buffer[] = [Buffer.allocUnsafe(PAGE_HEADER_BYTES)];
   const header = parts[0] as Buffer;
   header.writeBigUInt64LE(BigInt(page.firstOffset), 0);
   header.writeBigUInt64LE(BigInt(page.nextOffset), 8);
   header.writeUInt32LE(page.records.length, 16);
   for (const record of page.records) {
-    const head = Buffer.allocUnsafe(RECORD_HEADER);
+    const head = Buffer.allocUnsafe(RECORD_HEADER_BYTES);
     head.writeBigUInt64LE(BigInt(record.offset), 0);
     head.writeBigUInt64LE(BigInt(record.term), 8);
     head.writeBigUInt64LE(BigInt(record.timestamp), 16);
     const subject = Buffer.from(record.subject ?? '', 'utf8');
-    head.writeUInt16LE(record.type | (record.key ? HAS_KEY : 0), 24);
+    head.writeUInt16LE(record.type | (record.key ? KEY_FLAG : 0), 24);
     head.writeUInt16LE(subject.length, 26);
     head.writeUInt32LE(record.value.length, 28);
     parts.push(head, record.value, subject);
@@ -250,24 +253,24 @@ export function encodeRecordPage(page: RecordPage): Buffer {
 }
 
 export function decodeRecordPage(body: Buffer): RecordPage {
-  requireBytes(body, 0, PAGE_HEADER);
+  requireBytes(body, 0, PAGE_HEADER_BYTES);
   const count = body.readUInt32LE(16);
   const records: LogRecordView[] = [];
-  let at = PAGE_HEADER;
+  let at = PAGE_HEADER_BYTES;
   for (let ordinal = 0; ordinal < count; ordinal += 1) {
-    requireBytes(body, at, RECORD_HEADER);
+    requireBytes(body, at, RECORD_HEADER_BYTES);
     const length = body.readUInt32LE(at + 28);
     const subjectLength = body.readUInt16LE(at + 26);
-    requireBytes(body, at + RECORD_HEADER, length + subjectLength);
-    const valueAt = at + RECORD_HEADER;
+    requireBytes(body, at + RECORD_HEADER_BYTES, length + subjectLength);
+    const valueAt = at + RECORD_HEADER_BYTES;
     const end = valueAt + length + subjectLength;
     const type = body.readUInt16LE(at + 24);
-    const key = (type & HAS_KEY) === 0 ? undefined : keyAt(body, end);
+    const key = (type & KEY_FLAG) === 0 ? undefined : keyAt(body, end);
     records.push({
       offset: readSafeInteger(body, at),
       term: readSafeInteger(body, at + 8),
       timestamp: readSafeInteger(body, at + 16),
-      type: type & ~HAS_KEY,
+      type: type & ~KEY_FLAG,
       value: body.subarray(valueAt, valueAt + length),
       ...(subjectLength > 0 && { subject: body.toString('utf8', valueAt + length, end) }),
       ...(key && { key }),
@@ -312,7 +315,7 @@ export function decodeBody<T>(schema: z.ZodType<T>, body: Buffer): T {
  * The part of the response to `identify` that every release sends. A node that omits `rulesVersion` supports only
  * version 1.
  */
-export const PEER_IDENTITY = z.object({ nodeId: z.string(), rulesVersion: z.int().default(1) });
+export const PEER_IDENTITY_SCHEMA = z.object({ nodeId: z.string(), rulesVersion: z.int().default(1) });
 
 /** Reads a u64 that must fit into a number. */
 function readSafeInteger(body: Buffer, at: number): number {

@@ -17,7 +17,7 @@ import { decodeBody, encodeJson, PeerBodyError } from './peer-calls';
  */
 const MAX_RESPONSE_BYTES = 4 << 20;
 const RESPONSE_HEADER_BYTES = 24;
-const ENTRIES_REQUEST = z.object({ from: z.int(), to: z.int() });
+const ENTRIES_REQUEST_SCHEMA = z.object({ from: z.int(), to: z.int() });
 
 export interface PeerEntries {
   /** First index of the peer's log. */
@@ -38,7 +38,7 @@ export function encodeEntriesRequest(from: number, to: number): Buffer {
  * corrupt as well.
  */
 export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
-  const { from, to } = decodeBody(ENTRIES_REQUEST, body);
+  const { from, to } = decodeBody(ENTRIES_REQUEST_SCHEMA, body);
   const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
   head.writeBigUInt64LE(BigInt(log.firstIndex), 0);
   head.writeBigUInt64LE(BigInt(log.lastIndex), 8);
@@ -83,8 +83,8 @@ export function decodeEntries(body: Buffer, from: number): PeerEntries {
     batches.push(batch.bytes);
     at += batch.bytes.length;
   }
-  const number = (at: number): number => Number(body.readBigUInt64LE(at));
-  return { firstIndex: number(0), lastIndex: number(8), commit: number(16), batches };
+  const numberAt = (at: number): number => Number(body.readBigUInt64LE(at));
+  return { firstIndex: numberAt(0), lastIndex: numberAt(8), commit: numberAt(16), batches };
 }
 
 function batchAt(body: Buffer, at: number): { readonly index: number; readonly bytes: Buffer } {

@@ -28,8 +28,8 @@ interface PeerRecordsOptions {
 
 const BATCHES_DEADLINE_MS = 5_000;
 const MAX_PEER_BYTES = 4 << 20;
-const RECORDS_REQUEST = z.object({ from: z.int(), maxBytes: z.int() });
-const BATCHES_REQUEST = z.object({ fromIndex: z.int(), maxBytes: z.int() });
+const RECORDS_REQUEST_SCHEMA = z.object({ from: z.int(), maxBytes: z.int() });
+const BATCHES_REQUEST_SCHEMA = z.object({ fromIndex: z.int(), maxBytes: z.int() });
 
 /**
  * Fetches older records from peers and serves them to peers. A node may lack such records because it got a snapshot
@@ -62,12 +62,12 @@ export class PeerRecords {
   }
 
   async serveRecords(reader: RecordReader, body: Buffer): Promise<Buffer> {
-    const { from, maxBytes } = decodeBody(RECORDS_REQUEST, body);
+    const { from, maxBytes } = decodeBody(RECORDS_REQUEST_SCHEMA, body);
     return encodeRecordPage(await reader.readForPeer(from, Math.min(maxBytes, MAX_PEER_BYTES)));
   }
 
   async serveBatches(feed: ProjectionFeed, body: Buffer): Promise<Buffer> {
-    const { fromIndex, maxBytes } = decodeBody(BATCHES_REQUEST, body);
+    const { fromIndex, maxBytes } = decodeBody(BATCHES_REQUEST_SCHEMA, body);
     const batches = await feed.localBatches(fromIndex, Math.min(maxBytes, MAX_PEER_BYTES));
     const parts: Buffer[] = [];
     let bytes = 0;

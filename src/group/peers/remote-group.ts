@@ -7,7 +7,7 @@ import { CallError } from '../../raft/transport';
 import { ChangeSignal } from '../../platform/change-signal';
 import type { GroupEnvironment } from '../group-environment';
 import type { GroupRuntime } from '../group-runtime';
-import { localPosition, MEMBER_POSITION, type MemberPosition, type PositionQuery } from './member-position';
+import { localPosition, MEMBER_POSITION_SCHEMA, type MemberPosition, type PositionQuery } from './member-position';
 import { NodeError } from '../../errors/node-error';
 import {
   type Committed,
@@ -240,7 +240,7 @@ export class RemoteGroup implements GroupPort {
     return this.tryMembers(deadlineMs, query.offset === undefined, async (member, attemptMs) => {
       try {
         const response = await this.options.call(member, PEER_CALLS.position, body, attemptMs);
-        return this.updatePosition(decodeBody(MEMBER_POSITION, response));
+        return this.updatePosition(decodeBody(MEMBER_POSITION_SCHEMA, response));
       } catch (error) {
         throw nodeErrorOf(error);
       }

@@ -36,27 +36,31 @@ export class RemotePartition extends RemoteGroup {
   private lastOpen: GroupRuntime | undefined;
   private isRefreshing = false;
   private setup: SetupProgress = { rulesVersion: 0, hasLedgers: false };
-  private readonly unavailable: LedgerReader;
+  private readonly unavailableReader: LedgerReader;
 
   /**
    * Creates the proxy of one partition.
-   * @param first returns this node's state of partition 0
+   * @param firstPartitionReader returns this node's state of partition 0
    */
   constructor(
     options: RemoteGroupOptions,
-    private readonly first: () => LedgerReader,
+    private readonly firstPartitionReader: () => LedgerReader,
   ) {
     super(options);
-    const answer = (): never => {
+    const throwUnavailable = (): never => {
       const message = `Partition ${options.group} of the ledger is not on this node; try again, or ask another one.`;
       throw new NodeError('NOT_READY', message, { retryAfterMs: 200 });
     };
-    this.unavailable = new QueryReader(options.group, { answer, rulesVersion: () => this.setup.rulesVersion }, first);
+    this.unavailableReader = new QueryReader(
+      options.group,
+      { answer: throwUnavailable, rulesVersion: () => this.setup.rulesVersion },
+      firstPartitionReader,
+    );
   }
 
   /** A reader that throws a NodeError when it is asked about accounts or transfers. Use `withReplica` for those. */
   override get reader(): LedgerReader {
-    return this.unavailable;
+    return this.unavailableReader;
   }
 
   /** The highest index that another member has reported. A local replica must reach it before it serves reads. */
@@ -165,7 +169,7 @@ export class RemotePartition extends RemoteGroup {
    */
   private async learnSetup(deadlineMs: number): Promise<void> {
     const { rulesVersion, hasLedgers } = this.setup;
-    if (hasLedgers && rulesVersion >= this.first().rulesVersion()) return;
+    if (hasLedgers && rulesVersion >= this.firstPartitionReader().rulesVersion()) return;
     const script = { queries: [], steps: [], withBalances: false };
     await this.withReplica(deadlineMs, (call, attemptMs) => call('ask', [script], attemptMs));
   }

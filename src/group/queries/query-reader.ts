@@ -43,36 +43,36 @@ export class QueryReader implements LedgerReader {
 
   /**
    * Creates a reader for one partition.
-   * @param first this node's state of partition 0, which has the metadata of the cluster and all ledgers
+   * @param firstPartitionReader this node's state of partition 0, which has the metadata of the cluster and all ledgers
    */
   constructor(
     private readonly partition: number,
     private readonly source: AnswerSource,
-    private readonly first: () => LedgerReader,
+    private readonly firstPartitionReader: () => LedgerReader,
   ) {
     this.inFlight = new QueryInFlight(source);
   }
 
   get catalog(): LedgerReader['catalog'] {
-    return this.first().catalog;
+    return this.firstPartitionReader().catalog;
   }
 
   get producers(): LedgerReader['producers'] {
-    return this.first().producers;
+    return this.firstPartitionReader().producers;
   }
 
   get nextOffset(): number {
     return this.source.answer('nextOffset', [], { value: 0 });
   }
 
-  ledger: LedgerReader['ledger'] = (code) => this.first().ledger(code);
-  ledgerByNumber: LedgerReader['ledgerByNumber'] = (number) => this.first().ledgerByNumber(number);
-  dedupAgeMs: LedgerReader['dedupAgeMs'] = () => this.first().dedupAgeMs();
-  hasPlacementKeys: LedgerReader['hasPlacementKeys'] = () => this.first().hasPlacementKeys();
-  replication: LedgerReader['replication'] = () => this.first().replication();
-  accessKeys: LedgerReader['accessKeys'] = () => this.first().accessKeys();
-  accessKey: LedgerReader['accessKey'] = (hash) => this.first().accessKey(hash);
-  accessPolicy: LedgerReader['accessPolicy'] = () => this.first().accessPolicy();
+  ledger: LedgerReader['ledger'] = (code) => this.firstPartitionReader().ledger(code);
+  ledgerByNumber: LedgerReader['ledgerByNumber'] = (number) => this.firstPartitionReader().ledgerByNumber(number);
+  dedupAgeMs: LedgerReader['dedupAgeMs'] = () => this.firstPartitionReader().dedupAgeMs();
+  hasPlacementKeys: LedgerReader['hasPlacementKeys'] = () => this.firstPartitionReader().hasPlacementKeys();
+  replication: LedgerReader['replication'] = () => this.firstPartitionReader().replication();
+  accessKeys: LedgerReader['accessKeys'] = () => this.firstPartitionReader().accessKeys();
+  accessKey: LedgerReader['accessKey'] = (hash) => this.firstPartitionReader().accessKey(hash);
+  accessPolicy: LedgerReader['accessPolicy'] = () => this.firstPartitionReader().accessPolicy();
   rulesVersion: LedgerReader['rulesVersion'] = () => this.source.rulesVersion();
 
   account: LedgerReader['account'] = (name) => this.source.answer('account', [name], NOT_FOUND);
@@ -109,11 +109,11 @@ export class QueryReader implements LedgerReader {
   }
 
   ledgers(): ReturnType<LedgerReader['ledgers']> {
-    return this.partition === 0 ? this.first().ledgers() : this.source.answer('ledgers', [], EMPTY_LIST);
+    return this.partition === 0 ? this.firstPartitionReader().ledgers() : this.source.answer('ledgers', [], EMPTY_LIST);
   }
 
   books(code: string): Books {
-    if (this.partition === 0) return this.first().books(code);
+    if (this.partition === 0) return this.firstPartitionReader().books(code);
     const { chart, periods } = this.source.answer('books', [code], NO_BOOKS);
     return { chart: chartOf(chart), periods: periods.map((period) => ({ ...period, chart: chartOf(period.chart) })) };
   }

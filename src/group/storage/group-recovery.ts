@@ -50,7 +50,7 @@ export interface GroupRecoveryOptions {
  * Segment settings for stream logs. They start with small segments, because a node may have a thousand stream
  * partitions, many of them nearly empty.
  */
-const STREAM_LOG = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
+const STREAM_LOG_OPTIONS = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 
@@ -110,8 +110,8 @@ export class GroupRecovery {
     const { lostAcknowledged } = log.recovery;
     const known = lostAcknowledged === undefined || (storedMark && storedMark.index >= lostAcknowledged);
     // The term of a lost entry is unknown, but it can't be above the stored one.
-    const cut = known ? undefined : { index: lostAcknowledged, term: this.hardState.term };
-    const mark = laterPosition(laterPosition(storedMark, cut), stable.logEnd(group));
+    const newMark = known ? undefined : { index: lostAcknowledged, term: this.hardState.term };
+    const mark = laterPosition(laterPosition(storedMark, newMark), stable.logEnd(group));
     if (!mark || isAtLeastAsUpToDate({ index: log.lastIndex, term: log.lastTerm }, mark)) {
       if (storedMark) await stable.saveLossMark(group, undefined);
       if (lostAcknowledged !== undefined) await log.clearRecordedLoss();
@@ -128,7 +128,7 @@ export class GroupRecovery {
       files: data.files,
       group,
       segmentBytes: config.segmentBytes,
-      ...(group >= FIRST_STREAM_GROUP && STREAM_LOG),
+      ...(group >= FIRST_STREAM_GROUP && STREAM_LOG_OPTIONS),
       ...(config.cacheBytes !== undefined && { cacheBytes: config.cacheBytes }),
       segmentAge: segmentAgeOf(config.retentionAge),
       space,

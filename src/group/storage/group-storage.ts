@@ -82,7 +82,7 @@ export class GroupStorage {
   private static async openParts(options: GroupStorageOptions): Promise<GroupStorage> {
     const { group, config, data, events, space, rules = new Rules() } = options;
     const vote = data.stable.voteState(group);
-    if (vote.kind === 'doubtful') throw voteUnknown(config.dataDir, vote.why);
+    if (vote.kind === 'doubtful') throw unknownVoteError(config.dataDir, vote.reason);
     const { hardState } = vote;
     const recovery = new GroupRecovery(options, hardState);
     const log = await recovery.openLog();
@@ -121,7 +121,7 @@ export class GroupStorage {
     ids.beginMerging();
     const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
     const mayHaveLost = await recovery.possibleLoss(log);
-    if (mayHaveLost && options.peers?.alone()) throw entriesLost(log, mayHaveLost, data.groupFolder(group));
+    if (mayHaveLost && options.peers?.alone()) throw lostEntriesError(log, mayHaveLost, data.groupFolder(group));
     return new GroupStorage(
       options,
       log,
@@ -181,8 +181,8 @@ export class GroupStorage {
 function logRecoveryResult(log: SegmentedLog, { events }: GroupStorageOptions): void {
   const { torn } = log.recovery;
   if (torn) {
-    const copy = torn.keptAs ? 'a copy of its bytes was saved' : 'there was no space to save a copy';
-    events.warn({ ...torn }, `a torn tail was cut off the log; ${copy}`);
+    const copyText = torn.keptAs ? 'a copy of its bytes was saved' : 'there was no space to save a copy';
+    events.warn({ ...torn }, `a torn tail was cut off the log; ${copyText}`);
   }
   events.debug({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, 'the log is open');
 }
@@ -195,7 +195,7 @@ function openIds(options: GroupStorageOptions, seed: number): Promise<IdStore> {
     seed,
     events,
     fatal,
-    queryError: idsDamaged,
+    queryError: idDamageError,
     ...ids,
   });
 }
@@ -252,7 +252,7 @@ function startupErrorOf(error: unknown, dataDir: string): unknown {
   return new StartupError(`${dataDir}: ${error.message}`, 1, { cause: error });
 }
 
-function entriesLost(log: SegmentedLog, lost: LogPosition, folder: string): StartupError {
+function lostEntriesError(log: SegmentedLog, lost: LogPosition, folder: string): StartupError {
   const path = log.segmentViews().at(-1)?.path ?? folder;
   return new StartupError(
     `${path} from byte ${log.recovery.torn?.position ?? 0} on: entries ${log.lastIndex + 1} to ${lost.index} are missing. ` +
@@ -262,7 +262,7 @@ function entriesLost(log: SegmentedLog, lost: LogPosition, folder: string): Star
   );
 }
 
-function voteUnknown(dataDir: string, reason: string): StartupError {
+function unknownVoteError(dataDir: string, reason: string): StartupError {
   return new StartupError(
     `${dataDir}: this node no longer knows how it voted (${reason}), ` +
       `and a second vote in the same term could split the cluster. ` +
@@ -272,7 +272,7 @@ function voteUnknown(dataDir: string, reason: string): StartupError {
 }
 
 /** Returns the error for a query that needs a corrupt id file. */
-export function idsDamaged(damage: IdFileDamageError): NodeError {
+export function idDamageError(damage: IdFileDamageError): NodeError {
   const message = `${damage.message} Retry on this node or on another one.`;
   return new NodeError('IDS_DAMAGED', message, { cause: damage });
 }

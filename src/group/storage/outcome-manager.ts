@@ -32,15 +32,15 @@ export async function readWithRepair<T>(
   read: () => Promise<T>,
   repair: OutcomeManager['repair'],
 ): Promise<T | undefined> {
-  for (let repaired = -1; ;) {
+  for (let repairedOffset = -1; ;) {
     try {
       return await read();
     } catch (error) {
       if (error instanceof LogDamageError) return undefined;
-      if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
+      if (!(error instanceof OutcomeDamageError) || error.offset <= repairedOffset) throw error;
       if (!(await repair(error))) return undefined;
       // The next attempt may find more corrupt outcomes after this offset.
-      repaired = error.offset;
+      repairedOffset = error.offset;
     }
   }
 }

@@ -46,9 +46,10 @@ interface PackedChunk {
 export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] {
   const { baseOffset } = readHeader(batch);
   const stored: StoredRows[] = [];
-  let kept = 0;
+  let keptUpTo = 0;
   const keepUntil = (at: number): void => {
-    if (at > kept) stored.push({ offset: baseOffset + kept / OUTCOME_ROW_BYTES, rows: rows.subarray(kept, at) });
+    if (at > keptUpTo)
+      stored.push({ offset: baseOffset + keptUpTo / OUTCOME_ROW_BYTES, rows: rows.subarray(keptUpTo, at) });
   };
   for (const chunk of packedChunks(batch)) {
     const at = (chunk.offset - baseOffset) * OUTCOME_ROW_BYTES;
@@ -56,7 +57,7 @@ export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] 
     if (!isPlain(chunk, rows.subarray(at, end))) continue;
     keepUntil(at);
     stored.push({ offset: chunk.offset, rows: rowForChunk(rows.subarray(at, end), chunk.offset) });
-    kept = end;
+    keptUpTo = end;
   }
   keepUntil(rows.length);
   return stored;

@@ -38,26 +38,26 @@ const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
  * failed on a full disk.
  */
 export class StorageMaintenance {
-  private readonly age: AgeRetention | undefined;
+  private readonly ageRetention: AgeRetention | undefined;
   private readonly scrub: LogScrub;
   private retentionRun: Promise<void> | undefined;
   private reserveFileCreation: Promise<void> | undefined;
   private timerCancellers: (() => void)[] = [];
   /** The log's batch count at the last call of `isBusy`. */
-  private lastBatches = 0;
+  private lastBatchCount = 0;
 
   constructor(private readonly options: StorageMaintenanceOptions) {
     const { log, snapshots: store, snapshotter, appliedIndex, retentionAge, unread, events } = options;
     const takeSnapshot = (): Promise<number> => snapshotter.take();
-    const isHeld = (): boolean => snapshotter.isLogHeld;
+    const isLogHeld = (): boolean => snapshotter.isLogHeld;
     if (retentionAge !== undefined) {
-      this.age = new AgeRetention({
+      this.ageRetention = new AgeRetention({
         log,
         store,
         takeSnapshot,
         appliedIndex,
         age: retentionAge * 1_000,
-        isHeld,
+        isHeld: isLogHeld,
         unread,
       });
     }
@@ -94,8 +94,8 @@ export class StorageMaintenance {
 
   private enforceAgeRetention(): void {
     const { logMicros, events } = this.options;
-    if (!this.age || this.retentionRun) return;
-    this.retentionRun = this.age
+    if (!this.ageRetention || this.retentionRun) return;
+    this.retentionRun = this.ageRetention
       .enforce(logMicros())
       .catch((error: unknown) => {
         events.warn({ err: error }, 'old segments were not dropped; trying again');
@@ -120,8 +120,8 @@ export class StorageMaintenance {
 
   private isBusy(): boolean {
     const { batches } = this.options.log.stats();
-    const written = batches !== this.lastBatches;
-    this.lastBatches = batches;
-    return written;
+    const hasNewBatches = batches !== this.lastBatchCount;
+    this.lastBatchCount = batches;
+    return hasNewBatches;
   }
 }

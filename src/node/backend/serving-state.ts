@@ -178,10 +178,10 @@ export class ServingState implements PartitionSource {
   /** Returns whether the node can serve calls, with the reason. */
   readiness(): Readiness {
     const obstacle = this.obstacle();
-    if (obstacle !== undefined) return { ready: false, why: obstacle };
+    if (obstacle !== undefined) return { ready: false, reason: obstacle };
     return {
       ready: true,
-      why: 'a leader is known and what was committed at the start is applied',
+      reason: 'a leader is known and what was committed at the start is applied',
       ...(this.parts?.first.space.full && { warning: 'the disk is full: this node takes no writes while it leads' }),
     };
   }

@@ -45,7 +45,7 @@ export async function openStable(options: StableDirectoryOptions): Promise<Stabl
     const doubtfulVote = firstDoubtfulVote(opened);
     if (!doubtfulVote) return opened;
     const location = `${doubtfulVote.file} from byte ${doubtfulVote.position} on${problems.map(describeProblem).join('')}`;
-    if (!knowsPeers(opened, config)) throw votesLostError(location, doubtfulVote.why);
+    if (!knowsPeers(opened, config)) throw votesLostError(location, doubtfulVote.reason);
     const previousNodeId = opened.identity?.nodeId;
     await opened.reincarnate(newNodeId());
     events.warn(
@@ -68,7 +68,7 @@ async function openUnlessDamaged(
   problems: readonly LevelProblem[],
 ): Promise<LevelStableStore | string> {
   const damage = problems.find(({ kind }) => kind === 'damage');
-  if (damage) return `${damage.file} from byte ${damage.position} on: ${damage.what}`;
+  if (damage) return `${damage.file} from byte ${damage.position} on: ${damage.description}`;
   let store: LevelStableStore;
   try {
     store = await LevelStableStore.open({ dataDir, files });
@@ -125,8 +125,8 @@ function knowsPeers(store: StableStore, { startJoinAddrs }: Pick<NodeConfig, 'st
     .some((group) => store.snapshot(group)?.configuration.servers.some(({ id }) => id !== ownId) === true);
 }
 
-function describeProblem({ file, position, what }: LevelProblem): string {
-  return ` (${file} from byte ${position} on: ${what})`;
+function describeProblem({ file, position, description }: LevelProblem): string {
+  return ` (${file} from byte ${position} on: ${description})`;
 }
 
 function votesLostError(location: string, reason: string): StartupError {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeBody, decodeJson, PEER_IDENTITY } from '../../group/peers/peer-calls';
+import { decodeBody, decodeJson, PEER_IDENTITY_SCHEMA } from '../../group/peers/peer-calls';
 import type { Configuration } from '../../raft/core';
 import { BOOTSTRAP_PLAN, type BootstrapPlan, isBootstrapMember } from './bootstrap-plan';
 
@@ -13,7 +13,7 @@ export interface Requester {
 export type BootstrapMode = 'alone' | number;
 
 /** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
-export const INTRODUCTION = PEER_IDENTITY.extend({
+export const INTRODUCTION = PEER_IDENTITY_SCHEMA.extend({
   name: z.string(),
   /** Empty if the node has no cluster. */
   clusterId: z.string(),

@@ -19,8 +19,8 @@ export function resultOf<T>(attempt: Attempt<T>): T {
 }
 
 /**
- * Runs a synchronous read of partitions that are on other nodes, by retrying the read until all the data that it needs
- * has been fetched.
+ * Lets a synchronous read function use partitions on other nodes. Each attempt records which data is missing. That data
+ * is fetched and the function runs again, until nothing is missing.
  */
 export class QueryAttempts {
   private readonly partitions = new Map<number, QueriedPartition>();

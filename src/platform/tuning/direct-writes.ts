@@ -44,7 +44,7 @@ export type WriteCall = (bytes: Buffer, position: number) => Promise<number>;
  */
 export class DirectWrites {
   /** The staging buffers that are not in use. Undefined before the first write. */
-  private free: Buffer[] | undefined;
+  private freeBuffers: Buffer[] | undefined;
   private waiting: ((staging: Buffer) => void)[] = [];
   private unsupported = fs.constants.O_DIRECT === undefined;
 
@@ -91,9 +91,9 @@ export class DirectWrites {
 
   /** Calls `use` with a staging buffer as soon as one is free. The buffer is held for one write. */
   private async withStagingBuffer(use: (staging: Buffer) => number | Promise<number>): Promise<number> {
-    this.free ??= this.allocateStagingBuffers();
+    this.freeBuffers ??= this.allocateStagingBuffers();
     if (this.unsupported) return 0;
-    const staging = this.free.pop() ?? (await new Promise<Buffer>((resolve) => this.waiting.push(resolve)));
+    const staging = this.freeBuffers.pop() ?? (await new Promise<Buffer>((resolve) => this.waiting.push(resolve)));
     try {
       return await use(staging);
     } catch (error) {
@@ -104,7 +104,7 @@ export class DirectWrites {
     } finally {
       const next = this.waiting.shift();
       if (next) next(staging);
-      else this.free.push(staging);
+      else this.freeBuffers.push(staging);
     }
   }
 

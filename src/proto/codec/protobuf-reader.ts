@@ -8,7 +8,7 @@ const TWO_32 = 0x1_0000_0000;
  */
 const SAFE_HIGH_WORD_LIMIT = 0x20_0000;
 /** Strings up to this length are built in JavaScript, which is faster than a call into C++. */
-const SHORT_TEXT = 12;
+const SHORT_TEXT_BYTES = 12;
 const lastLargeInteger = { value: 0, text: '0' };
 
 /** Thrown when the bytes are not the expected message, which means that the other side uses a different protocol. */
@@ -111,7 +111,7 @@ export class ProtobufReader {
   text(): string {
     const start = this.lengthDelimited();
     const { bytes, position: end } = this;
-    if (end - start > SHORT_TEXT) return bytes.toString(undefined, start, end);
+    if (end - start > SHORT_TEXT_BYTES) return bytes.toString(undefined, start, end);
     let text = '';
     let at = start;
     for (; at + 4 <= end; at += 4) {

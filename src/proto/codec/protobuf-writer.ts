@@ -9,7 +9,7 @@ const MAX_VARINT_BYTES = 10;
  * Strings up to this length are copied in JavaScript. Buffer.write is faster for longer strings, but has the overhead
  * of a call into C++.
  */
-const SHORT_TEXT = 64;
+const SHORT_TEXT_LENGTH = 64;
 /** A decimal with up to this many digits is below 2^53, so a JavaScript number holds it exactly. */
 const SAFE_DIGITS = 15;
 const TWO_28 = 0x1000_0000;
@@ -35,7 +35,7 @@ export class ProtobufWriter {
   copy(): Buffer {
     const { bytes, position } = this;
     const copy = Buffer.allocUnsafe(position);
-    if (position > SHORT_TEXT) bytes.copy(copy, 0, 0, position);
+    if (position > SHORT_TEXT_LENGTH) bytes.copy(copy, 0, 0, position);
     else for (let i = 0; i < position; i++) copy[i] = bytes[i]!;
     return copy;
   }
@@ -103,7 +103,7 @@ export class ProtobufWriter {
   text(text: string): void {
     // A UTF-16 unit takes at most three bytes in UTF-8.
     this.reserve(MAX_VARINT_BYTES + text.length * 3);
-    if (text.length <= SHORT_TEXT && this.asciiText(text)) return;
+    if (text.length <= SHORT_TEXT_LENGTH && this.asciiText(text)) return;
     this.varint(Buffer.byteLength(text, 'utf8'));
     this.position += this.bytes.write(text, this.position, 'utf8');
   }
@@ -141,7 +141,7 @@ export class ProtobufWriter {
   private asciiText(text: string): boolean {
     const { bytes } = this;
     const start = this.position;
-    // SHORT_TEXT is below 128, so the length takes one byte.
+    // SHORT_TEXT_LENGTH is below 128, so the length takes one byte.
     bytes[start] = text.length;
     for (let i = 0; i < text.length; i++) {
       const unit = text.charCodeAt(i);
@@ -193,15 +193,15 @@ export class ProtobufWriter {
  * Maximum buffer size that the shared writer keeps. After a larger message the writer is replaced, to free that memory.
  */
 const MAX_RETAINED_BYTES = 2 * 1024 * 1024;
-let shared = new ProtobufWriter();
+let sharedWriter = new ProtobufWriter();
 
 /**
  * Returns the message that `write` writes. `write` must not call this function itself, because the writer is shared.
  */
 export function encodeWith(write: (writer: ProtobufWriter) => void): Buffer {
-  shared.rewind();
-  write(shared);
-  const bytes = shared.copy();
-  if (bytes.length > MAX_RETAINED_BYTES) shared = new ProtobufWriter();
+  sharedWriter.rewind();
+  write(sharedWriter);
+  const bytes = sharedWriter.copy();
+  if (bytes.length > MAX_RETAINED_BYTES) sharedWriter = new ProtobufWriter();
   return bytes;
 }

@@ -91,8 +91,8 @@ export class BackupError extends Error {
 export function encodePreface({ snapshot }: Pick<BackupHeader, 'snapshot'>): Buffer {
   const preface = Buffer.alloc(BACKUP_PREFACE_BYTES);
   preface.writeUInt32LE(MAGIC, 0);
-  const isPlain = (snapshot?.attachments ?? []).length === 0;
-  preface.writeUInt16LE(isPlain ? VERSION_WITHOUT_ATTACHMENTS : VERSION, 4);
+  const hasNoAttachments = (snapshot?.attachments ?? []).length === 0;
+  preface.writeUInt16LE(hasNoAttachments ? VERSION_WITHOUT_ATTACHMENTS : VERSION, 4);
   return preface;
 }
 
@@ -157,31 +157,31 @@ export function encodeBackupHeader(header: BackupHeader): Buffer {
   return Buffer.from(JSON.stringify({ ...header, before: { ...before, hash: before.hash.toString('hex') } }));
 }
 
-const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const countSchema = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const headerSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   nodeName: z.string().min(1),
   nodeId: z.string().regex(/^[0-9a-f]{16}$/),
-  group: count,
-  partitions: count,
-  createdAt: count,
+  group: countSchema,
+  partitions: countSchema,
+  createdAt: countSchema,
   before: z.object({
-    index: count,
-    term: count,
-    nextOffset: count,
-    time: count,
+    index: countSchema,
+    term: countSchema,
+    nextOffset: countSchema,
+    time: countSchema,
     hash: z.string().regex(/^[0-9a-f]{64}$/),
   }),
-  lastIndex: count,
-  nextOffset: count,
-  commitIndex: count,
+  lastIndex: countSchema,
+  nextOffset: countSchema,
+  commitIndex: countSchema,
   configuration: z.unknown(),
   snapshot: z
     .object({
-      index: count,
-      term: count,
-      bytes: count,
-      attachments: z.array(z.object({ name: z.string(), bytes: count }).refine(isAttachment)).optional(),
+      index: countSchema,
+      term: countSchema,
+      bytes: countSchema,
+      attachments: z.array(z.object({ name: z.string(), bytes: countSchema }).refine(isAttachment)).optional(),
     })
     .optional(),
 });

@@ -121,11 +121,11 @@ export class BackupReader implements BackupSource {
 
   /** Reads the outcome rows of the records from `firstOffset` up to `this.end`. */
   private async outcomes(firstOffset: number): Promise<Buffer> {
-    const expected = (this.end.nextOffset - firstOffset) * OUTCOME_ROW_BYTES;
-    if (expected === 0) return Buffer.alloc(0);
+    const expectedBytes = (this.end.nextOffset - firstOffset) * OUTCOME_ROW_BYTES;
+    if (expectedBytes === 0) return Buffer.alloc(0);
     const { type, data, position } = await this.frame();
     const { firstOffset: stated, rows } = decodeOutcomes(data);
-    if (type !== FrameType.OUTCOMES || stated !== firstOffset || rows.length !== expected) {
+    if (type !== FrameType.OUTCOMES || stated !== firstOffset || rows.length !== expectedBytes) {
       throw new BackupError(position, `expected the outcomes of the records from offset ${firstOffset} on`);
     }
     return rows;
@@ -147,8 +147,8 @@ export class BackupReader implements BackupSource {
     }
     const end = encodeEnd({ frames: this.frames, bytes: position - this.start, hash: this.hash.digest() });
     if (!stated.equals(end)) throw new BackupError(position, 'the totals or the checksum at its end do not match');
-    const following = await this.bytes.peek(BACKUP_PREFACE_BYTES);
-    if (following.length === 0 || isPreface(following)) return;
+    const nextBytes = await this.bytes.peek(BACKUP_PREFACE_BYTES);
+    if (nextBytes.length === 0 || isPreface(nextBytes)) return;
     throw new BackupError(this.bytes.position, 'there are bytes after its end');
   }
 }

@@ -121,8 +121,8 @@ export function peerGone(r: RaftState, peer: NodeId): void {
   const { heartbeatTicks } = r.options;
   // Give a campaign that is in progress enough time for the responses to arrive.
   const minTicks = r.role === 'follower' ? 1 : heartbeatTicks + voteGraceTicks(r);
-  const wait = r.electionElapsed + minTicks + r.randomBelow(CAMPAIGN_RETRY_HEARTBEATS * heartbeatTicks);
-  r.electionTimeout = Math.min(r.electionTimeout, wait);
+  const waitTicks = r.electionElapsed + minTicks + r.randomBelow(CAMPAIGN_RETRY_HEARTBEATS * heartbeatTicks);
+  r.electionTimeout = Math.min(r.electionTimeout, waitTicks);
 }
 
 /**

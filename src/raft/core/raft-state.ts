@@ -78,9 +78,9 @@ export class RaftState {
     this.uncommitted = new UncommittedTail(options.maxUncommittedBytes);
     // After a crash, the log can hold entries of a term that was not saved yet. In that case no vote was sent in that
     // term.
-    const newer = this.log.lastTerm > hardState.term;
-    this.term = newer ? this.log.lastTerm : hardState.term;
-    this.vote = newer ? NO_NODE : hardState.vote;
+    const hasNewerLogTerm = this.log.lastTerm > hardState.term;
+    this.term = hasNewerLogTerm ? this.log.lastTerm : hardState.term;
+    this.vote = hasNewerLogTerm ? NO_NODE : hardState.vote;
     this.stored = hardState;
     this.lost = options.mayHaveLost;
     this.restartElectionTimer();

@@ -46,9 +46,9 @@ export function startReadRound(r: RaftState): void {
 
 /** Answers the reads of all rounds that a quorum has confirmed. A single voter is its own quorum. */
 export function confirmReads(r: RaftState): void {
-  const own = r.reads.newestRound;
-  if (own === 0) return;
-  const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? own : (r.progress.get(id)?.readRound ?? 0)));
+  const ownRound = r.reads.newestRound;
+  if (ownRound === 0) return;
+  const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? ownRound : (r.progress.get(id)?.readRound ?? 0)));
   for (const round of r.reads.confirmed(upTo)) {
     for (const read of round.reads) answer(r, read, round.index, '');
   }

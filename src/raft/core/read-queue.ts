@@ -59,9 +59,9 @@ export class ReadQueue {
   /** Removes and returns the rounds up to `upTo`, which a quorum has confirmed. */
   confirmed(upTo: number): readonly ReadRound[] {
     const count = this.rounds.findIndex((round) => round.round > upTo);
-    const done = this.rounds.splice(0, count < 0 ? this.rounds.length : count);
-    for (const round of done) this.waiting -= round.reads.length;
-    return done;
+    const confirmedRounds = this.rounds.splice(0, count < 0 ? this.rounds.length : count);
+    for (const round of confirmedRounds) this.waiting -= round.reads.length;
+    return confirmedRounds;
   }
 
   /** Removes and returns all reads. */

@@ -16,8 +16,8 @@ export function takeReady(r: RaftState, reported: ReportedState): Ready | undefi
   const hardStateChanged = r.term !== reported.hardState.term || r.vote !== reported.hardState.vote;
   const softStateChanged = r.role !== reported.role || r.leader !== reported.leader;
   const committed = committedRange(r);
-  const toStore = hardStateChanged || r.log.hasPending;
-  if (!toStore && !softStateChanged && committed === undefined && r.outbox.isEmpty) return undefined;
+  const needsStorage = hardStateChanged || r.log.hasPending;
+  if (!needsStorage && !softStateChanged && committed === undefined && r.outbox.isEmpty) return undefined;
 
   const { outbox } = r;
   r.outbox = new Outbox();
@@ -40,7 +40,7 @@ export function takeReady(r: RaftState, reported: ReportedState): Ready | undefi
   }
   if (hardStateChanged) ready.hardState = reported.hardState = { term: r.term, vote: r.vote };
   if (truncateFrom !== undefined) ready.truncateFrom = truncateFrom;
-  if (toStore) {
+  if (needsStorage) {
     ready.ack = {
       term: r.term,
       index,

@@ -5,7 +5,7 @@ import type { RaftState } from './raft-state';
 import { repeatRequests } from './replication';
 import { requestHeartbeat, quiesceIfFollowersHave } from './quiescence';
 import { becomeFollower } from './roles';
-import { tickTransfer } from './transfer';
+import { tickLeadershipTransfer } from './transfer';
 import { NO_NODE } from './types';
 
 /**
@@ -29,7 +29,7 @@ export function tickLeader(r: RaftState): void {
   r.electionElapsed += 1;
   r.heartbeatElapsed += 1;
   r.idleTicks += 1;
-  tickTransfer(r);
+  tickLeadershipTransfer(r);
   if (r.electionElapsed >= r.minElectionTicks) {
     r.electionElapsed = 0;
     if (!quorumIsActive(r)) {

@@ -26,7 +26,7 @@ export function transferLeadership(r: RaftState, to: NodeId): TransferRefusal | 
 /**
  * Aborts a transfer after a timeout, because proposals are refused during a transfer and the target may have failed.
  */
-export function tickTransfer(r: RaftState): void {
+export function tickLeadershipTransfer(r: RaftState): void {
   if (r.transferee === NO_NODE) return;
   r.transferElapsed += 1;
   if (r.transferElapsed >= r.minElectionTicks) r.transferee = NO_NODE;
@@ -44,11 +44,11 @@ export function handOverIfCaughtUp(r: RaftState): void {
 export function stepDownIfRemoved(r: RaftState): void {
   if (!isRemovedLeader(r)) return;
   let successor = NO_NODE;
-  let best = -1;
+  let bestMatch = -1;
   for (const [id, peer] of r.progress) {
-    if (!isVoter(r.configuration, id) || !peer.recentActive || peer.match <= best) continue;
+    if (!isVoter(r.configuration, id) || !peer.recentActive || peer.match <= bestMatch) continue;
     successor = id;
-    best = peer.match;
+    bestMatch = peer.match;
   }
   if (successor !== NO_NODE) sendTimeoutNow(r, successor);
   becomeFollower(r, r.term, NO_NODE);

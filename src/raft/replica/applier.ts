@@ -168,13 +168,13 @@ export class Applier {
     if (this.running || this.stopped || this.paused || this.stopYielding) return;
     this.running = true;
     try {
-      this.slice();
+      this.runTimeSlice();
     } catch (error) {
       this.events.failed(error);
     }
   }
 
-  private slice(): void {
+  private runTimeSlice(): void {
     const deadline = this.clock.monotonicMs() + SLICE_MS;
     while (this.appliedTo < this.commit && !this.stopped && !this.paused) {
       const backlog = this.machine.backlog?.();

@@ -3,7 +3,7 @@ import { ReplicaError } from './errors';
 import { rejectProposal, type Proposal } from './proposal-queue';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 
-interface Waiting {
+interface WaitingProposals {
   readonly term: number;
   readonly proposals: readonly Proposal[];
 }
@@ -15,7 +15,7 @@ interface Waiting {
  * (figure 8 of the Raft paper). Only the entry that is *applied* at its index decides whether a proposal was committed.
  */
 export class ProposalWaiters {
-  private readonly byIndex = new Map<number, Waiting[]>();
+  private readonly byIndex = new Map<number, WaitingProposals[]>();
 
   get size(): number {
     return this.byIndex.size;
@@ -30,10 +30,10 @@ export class ProposalWaiters {
 
   /** Answers the proposals in the applied batch, and rejects those whose batch it replaced. */
   applied(header: BatchHeader, outcomes: Buffer): void {
-    const all = this.byIndex.get(header.index);
-    if (!all) return;
+    const waitersAtIndex = this.byIndex.get(header.index);
+    if (!waitersAtIndex) return;
     this.byIndex.delete(header.index);
-    for (const waiting of all) {
+    for (const waiting of waitersAtIndex) {
       if (waiting.term === header.term) this.answer(waiting.proposals, header, outcomes);
       else this.reject(waiting.proposals, notCommitted());
     }
@@ -58,8 +58,8 @@ export class ProposalWaiters {
 
   /** Rejects proposals past their deadline with OUTCOME_UNKNOWN: they may still be committed. */
   expire(now: number): void {
-    for (const all of this.byIndex.values()) {
-      for (const waiting of all) {
+    for (const waitersAtIndex of this.byIndex.values()) {
+      for (const waiting of waitersAtIndex) {
         for (const proposal of waiting.proposals) {
           if (proposal.deadlineAt <= now) rejectProposal(proposal, outcomeUnknown());
         }
@@ -72,10 +72,10 @@ export class ProposalWaiters {
    * It is unknown whether the snapshot includes them.
    */
   skipped(upTo: number): void {
-    for (const [index, all] of this.byIndex) {
+    for (const [index, waitersAtIndex] of this.byIndex) {
       if (index > upTo) continue;
       this.byIndex.delete(index);
-      for (const waiting of all) this.reject(waiting.proposals, outcomeUnknown());
+      for (const waiting of waitersAtIndex) this.reject(waiting.proposals, outcomeUnknown());
     }
   }
 

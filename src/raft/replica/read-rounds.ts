@@ -1,7 +1,7 @@
 import type { Random } from '../../platform/environment';
 import { ReplicaError } from './errors';
 
-interface Reader {
+interface WaitingRead {
   readonly deadlineAt: number;
   readonly resolve: (index: number) => void;
   readonly reject: (error: ReplicaError) => void;
@@ -10,7 +10,7 @@ interface Reader {
 interface Round {
   readonly context: number;
   readonly startedAt: number;
-  readonly readers: Reader[];
+  readonly readers: WaitingRead[];
   isRefused: boolean;
 }
 
@@ -33,7 +33,7 @@ export function randomReadContext(random: Random): number {
  * succeed, so that an election delays reads no longer than writes.
  */
 export class ReadRounds {
-  private waiting: Reader[] = [];
+  private waiting: WaitingRead[] = [];
   private round: Round | undefined;
 
   /**
@@ -137,7 +137,7 @@ export class ReadRounds {
     this.start(this.lastContext);
   }
 
-  private rejectIfExpired(reader: Reader, now: number): boolean {
+  private rejectIfExpired(reader: WaitingRead, now: number): boolean {
     if (reader.deadlineAt > now) return false;
     reader.reject(
       new ReplicaError(

@@ -61,7 +61,7 @@ export class ReadyLoop {
   private stopped = false;
   private readonly sendingSnapshots = new Set<NodeId>();
   /** Peers for which a failed read was logged and has not succeeded since. */
-  private readonly unreadable = new Set<NodeId>();
+  private readonly peersWithReadErrors = new Set<NodeId>();
   private readonly retryAtTick = new Set<NodeId>();
   private readonly throttle: CatchUpThrottle;
   private readonly announcer: CommitAnnouncer;
@@ -156,7 +156,7 @@ export class ReadyLoop {
     for (const read of ready.reads) this.load(read.peer, read.from);
     for (const { to } of ready.snapshotsToSend) this.sendSnapshot(to);
     if (ready.installSnapshot) this.install(ready.installSnapshot);
-    if (ready.lossRecovered) this.background(this.options.lossRecovered());
+    if (ready.lossRecovered) this.runInBackground(this.options.lossRecovered());
   }
 
   /**
@@ -183,7 +183,7 @@ export class ReadyLoop {
     if (truncation) work.push(truncation);
     if (truncation || ready.entries.length > 0) work.push(this.options.log.sync());
     this.persisted = Promise.all(work);
-    this.background(
+    this.runInBackground(
       this.persisted.then(() => {
         this.waitingResponses -= messagesAfterSync.length;
         if (this.stopped) return;
@@ -205,22 +205,22 @@ export class ReadyLoop {
 
   private load(peer: NodeId, from: number): void {
     const waiting = this.throttle.whenAllowed(peer, from, (newest) => this.loadNow(peer, newest));
-    if (waiting) this.background(waiting);
+    if (waiting) this.runInBackground(waiting);
   }
 
   private loadNow(peer: NodeId, from: number): void {
     if (this.stopped) return;
-    this.background(
+    this.runInBackground(
       this.options.log.read(from, this.options.limits.messageBytes).then(
-        (batches) => this.runOrStop(() => this.loaded(peer, batches)),
-        (error: unknown) => this.loadFailed(peer, from, error),
+        (batches) => this.runOrStop(() => this.onLoaded(peer, batches)),
+        (error: unknown) => this.onLoadFailed(peer, from, error),
       ),
     );
   }
 
-  private loaded(peer: NodeId, batches: readonly Buffer[]): void {
+  private onLoaded(peer: NodeId, batches: readonly Buffer[]): void {
     if (this.stopped) return;
-    this.unreadable.delete(peer);
+    this.peersWithReadErrors.delete(peer);
     if (batches.length === 0) this.core.entriesLoaded(peer);
     // The core sends nothing if the peer no longer needs these entries.
     else if (this.core.appendFor(peer, batches.map(entryOf)))
@@ -233,14 +233,14 @@ export class ReadyLoop {
    * disk could loop, and logs only the first failure. A corrupt log terminates the process: the log is only repaired
    * when it is opened, so the peer would otherwise wait forever.
    */
-  private loadFailed(peer: NodeId, from: number, error: unknown): void {
+  private onLoadFailed(peer: NodeId, from: number, error: unknown): void {
     if (error instanceof LogDamageError) {
-      this.background(Promise.reject(error));
+      this.runInBackground(Promise.reject(error));
       return;
     }
     this.retryAtTick.add(peer);
-    if (this.unreadable.has(peer)) return;
-    this.unreadable.add(peer);
+    if (this.peersWithReadErrors.has(peer)) return;
+    this.peersWithReadErrors.add(peer);
     this.options.events.warn({ peer, from, err: error }, 'could not read entries for a peer; will retry');
   }
 
@@ -248,7 +248,7 @@ export class ReadyLoop {
     if (this.sendingSnapshots.has(to)) return;
     this.sendingSnapshots.add(to);
     const { term } = this.core.status();
-    this.background(
+    this.runInBackground(
       this.options.snapshots.send(to, term).then((index) => {
         this.sendingSnapshots.delete(to);
         this.runOrStop(() => {
@@ -260,7 +260,7 @@ export class ReadyLoop {
   }
 
   private install(meta: NonNullable<Ready['installSnapshot']>): void {
-    this.background(
+    this.runInBackground(
       // Wait for the writes in progress first, because they belong to the log that will be replaced.
       this.persisted
         .then(() => this.options.snapshots.install(meta))
@@ -274,7 +274,7 @@ export class ReadyLoop {
     );
   }
 
-  private background(work: Promise<unknown>): void {
+  private runInBackground(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
       // DiskFullError means that a wait for free space was aborted, which only happens when this node stops.
       if (this.stopped || error instanceof DiskFullError) return;

@@ -65,7 +65,7 @@ export class Snapshotter {
   private replica: SnapshottedReplica | undefined;
   /** The last applied batch. */
   private end: LogBoundary = EMPTY_LOG;
-  private bytesSince = 0;
+  private bytesSinceSnapshot = 0;
   private snapshotInProgress: Promise<number> | undefined;
   private installing: Promise<void> | undefined;
   /**
@@ -75,7 +75,7 @@ export class Snapshotter {
   private retry: { readonly calls: number; left: number } | undefined;
   private stopped = false;
   private olderSnapshotsCheck: Promise<void> = Promise.resolve();
-  private holds = 0;
+  private logHoldCount = 0;
   private disabledReason: string | undefined;
 
   constructor(private readonly options: SnapshotterOptions) {}
@@ -134,8 +134,13 @@ export class Snapshotter {
   applied(header: BatchHeader, bytes: number): void {
     const { index, term, baseOffset, count, hash, time } = header;
     this.end = { index, term, nextOffset: baseOffset + count, hash, time };
-    this.bytesSince += bytes;
-    if (this.bytesSince < this.options.snapshotBytes || this.snapshotInProgress || this.stopped || this.disabledReason)
+    this.bytesSinceSnapshot += bytes;
+    if (
+      this.bytesSinceSnapshot < this.options.snapshotBytes ||
+      this.snapshotInProgress ||
+      this.stopped ||
+      this.disabledReason
+    )
       return;
     this.takeInBackground();
   }
@@ -195,23 +200,23 @@ export class Snapshotter {
     await log.reset(stored.meta);
     await retryOnFullDisk(this.options.space, () => this.savePointer(stored.meta, stored.file));
     this.end = stored.meta;
-    this.bytesSince = 0;
+    this.bytesSinceSnapshot = 0;
     this.attached.stateReplaced(stored.meta.index);
     await store.removeOld();
     events.info({ index: stored.meta.index, bytes: stored.bytes }, 'installed a snapshot from the leader');
   }
 
   get isLogHeld(): boolean {
-    return this.holds > 0;
+    return this.logHoldCount > 0;
   }
 
   /** Keeps the whole log until the returned function is called, for a backup that reads it from its beginning. */
   holdLog(): () => void {
-    this.holds += 1;
-    let held = true;
+    this.logHoldCount += 1;
+    let isHeld = true;
     return () => {
-      if (held) this.holds -= 1;
-      held = false;
+      if (isHeld) this.logHoldCount -= 1;
+      isHeld = false;
     };
   }
 
@@ -295,7 +300,7 @@ export class Snapshotter {
   private async writeNow(): Promise<void> {
     const { store, machine, events } = this.options;
     const { end } = this;
-    this.bytesSince = 0;
+    this.bytesSinceSnapshot = 0;
     const meta: SnapshotFileMeta = {
       ...end,
       hash: Buffer.from(end.hash),
@@ -325,13 +330,13 @@ export class Snapshotter {
 
   /** Whether the disk is full and a new snapshot would allow some of the log to be dropped. */
   private couldFreeSpace(): boolean {
-    return this.isDiskFull && this.holds === 0 && this.lastDroppable(this.end.index) > 0;
+    return this.isDiskFull && this.logHoldCount === 0 && this.lastDroppable(this.end.index) > 0;
   }
 
   /** Frees disk space: verifies the newest snapshot, then drops the older one and the log between the two. */
   private async trimToNewest(): Promise<void> {
     const { store, events } = this.options;
-    if (this.holds > 0 || this.lastDroppable(this.newestIndex) === 0) return;
+    if (this.logHoldCount > 0 || this.lastDroppable(this.newestIndex) === 0) return;
     const newest = await store.newestValid();
     if (!newest) return;
     await store.removeOld(1);
@@ -344,7 +349,7 @@ export class Snapshotter {
    * @param oldest index of the oldest snapshot that is kept; the log after it stays
    */
   private async trimLog(oldest = 0): Promise<void> {
-    if (this.holds > 0) return;
+    if (this.logHoldCount > 0) return;
     const upTo = this.lastDroppable(oldest);
     if (upTo > 0) await this.options.log.truncatePrefix(upTo);
   }
@@ -359,8 +364,8 @@ export class Snapshotter {
     let upTo = 0;
     for (const segment of segments) {
       if (unread?.isUnarchived(segment.lastIndex)) break;
-      const bound = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_RETENTION_FACTOR : retentionBytes;
-      if (total - segment.bytes < bound || segment.lastIndex > index) break;
+      const maxBytes = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_RETENTION_FACTOR : retentionBytes;
+      if (total - segment.bytes < maxBytes || segment.lastIndex > index) break;
       total -= segment.bytes;
       upTo = segment.lastIndex;
     }

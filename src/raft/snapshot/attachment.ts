@@ -49,9 +49,9 @@ export interface AttachmentStore {
 }
 
 const LENGTH_BYTES = 4;
-const ENCODED_LIST = z.array(z.tuple([z.string(), z.number()], z.unknown()));
+const ATTACHMENT_LIST_SCHEMA = z.array(z.tuple([z.string(), z.number()], z.unknown()));
 /** Valid attachment names. The pattern excludes paths and hidden files. */
-const NAME = /^[0-9a-z][0-9a-z.-]{0,199}$/;
+const NAME_PATTERN = /^[0-9a-z][0-9a-z.-]{0,199}$/;
 
 /** Encodes a list of attachments. An empty list becomes an empty buffer. */
 export function encodeAttachments(attachments: readonly Attachment[]): Buffer {
@@ -67,11 +67,11 @@ export function decodeAttachments(bytes: Buffer): readonly Attachment[] | undefi
   if (bytes.length < LENGTH_BYTES) return undefined;
   const end = LENGTH_BYTES + bytes.readUInt32LE(0);
   if (end > bytes.length) return undefined;
-  const list = ENCODED_LIST.safeParse(tryParseJson(bytes.toString('utf8', LENGTH_BYTES, end))).data;
+  const list = ATTACHMENT_LIST_SCHEMA.safeParse(tryParseJson(bytes.toString('utf8', LENGTH_BYTES, end))).data;
   const attachments = list?.map(([name, length]) => ({ name, bytes: length }));
   return attachments?.every(isAttachment) ? attachments : undefined;
 }
 
 export function isAttachment({ name, bytes }: Attachment): boolean {
-  return NAME.test(name) && Number.isSafeInteger(bytes) && bytes > 0;
+  return NAME_PATTERN.test(name) && Number.isSafeInteger(bytes) && bytes > 0;
 }

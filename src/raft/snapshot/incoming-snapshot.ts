@@ -11,7 +11,7 @@ interface IncomingCallbacks<T> {
 
 /** Receives the bytes of a peer's snapshot file. Bytes that have arrived survive a restart. */
 export class IncomingSnapshot<T> {
-  private unsynced = 0;
+  private unsyncedBytes = 0;
   private busy = false;
   private ended = false;
 
@@ -43,10 +43,10 @@ export class IncomingSnapshot<T> {
       if (newBytes.length === 0) return;
       await this.file.write([newBytes], this.receivedBytes);
       this.receivedBytes += newBytes.length;
-      this.unsynced += newBytes.length;
-      if (this.unsynced < SYNC_EVERY_BYTES) return;
+      this.unsyncedBytes += newBytes.length;
+      if (this.unsyncedBytes < SYNC_EVERY_BYTES) return;
       await this.syncOrAbort(() => this.file.datasync());
-      this.unsynced = 0;
+      this.unsyncedBytes = 0;
     });
   }
 

@@ -37,8 +37,8 @@ export class SnapshotReader {
     let file: RandomAccessFile | undefined;
     try {
       file = await files.open(path, 'read');
-      const fixed = await readBytes(file, 0, HEADER_FIXED_BYTES);
-      const header = await readBytes(file, 0, headerLength(fixed));
+      const fixedHeader = await readBytes(file, 0, HEADER_FIXED_BYTES);
+      const header = await readBytes(file, 0, headerLength(fixedHeader));
       const { owner, meta } = decodeHeader(header);
       return new SnapshotReader(file, header, owner, meta, await file.size());
     } catch (error) {

@@ -41,12 +41,12 @@ interface RefusedSnapshot {
 /** By default, `removeOld` keeps the newest snapshot and one as a fallback. */
 const DEFAULT_KEEP_COUNT = 2;
 
-const COMPLETE_FILE_NAME = /^([0-9]+)-([0-9]+)\.snap$/;
+const FILE_NAME_PATTERN = /^([0-9]+)-([0-9]+)\.snap$/;
 const PARTIAL_SUFFIX = '.part';
 const TEMPORARY_SUFFIX = '.tmp';
 const DAMAGED_SUFFIX = '.damaged';
 /** How many damaged snapshots are kept for analysis. */
-const MAX_DAMAGED = 4;
+const MAX_DAMAGED_FILES = 4;
 
 /**
  * The snapshots of one group, in files named `<index>-<term>.snap`. A file gets this name only when it is complete and
@@ -70,7 +70,7 @@ export class SnapshotStore {
       await files.makeDirectory(directory);
       for (const file of await files.list(directory)) {
         if (file.endsWith(TEMPORARY_SUFFIX)) await files.unlink(join(directory, file));
-        else if (COMPLETE_FILE_NAME.test(file)) await store.loadFile(file);
+        else if (FILE_NAME_PATTERN.test(file)) await store.loadFile(file);
       }
     } catch (error) {
       throw asSnapshotError(error);
@@ -116,7 +116,7 @@ export class SnapshotStore {
     const { files, directory } = this.options;
     try {
       const damagedFiles = (await files.list(directory)).filter((name) => name.endsWith(DAMAGED_SUFFIX));
-      for (const old of damagedFiles.slice(0, Math.max(0, damagedFiles.length + 1 - MAX_DAMAGED)))
+      for (const old of damagedFiles.slice(0, Math.max(0, damagedFiles.length + 1 - MAX_DAMAGED_FILES)))
         await files.unlink(join(directory, old));
       await this.publish(this.pathOf(file), file + DAMAGED_SUFFIX);
     } catch (cause) {
@@ -163,10 +163,10 @@ export class SnapshotStore {
   ): Promise<IncomingSnapshot<StoredSnapshot>> {
     const { files } = this.options;
     const name = nameOf(meta);
-    const partial = `${name}-${totalBytes}${PARTIAL_SUFFIX}`;
-    const path = this.pathOf(partial);
+    const partialName = `${name}-${totalBytes}${PARTIAL_SUFFIX}`;
+    const path = this.pathOf(partialName);
     try {
-      await this.removeOtherParts(partial);
+      await this.removeOtherParts(partialName);
       const file = await files.open(path, (await files.exists(path)) ? 'update' : 'create');
       const received = Math.min(await file.size(), totalBytes);
       if (!this.hasSpaceFor(totalBytes - received)) {

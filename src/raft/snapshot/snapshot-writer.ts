@@ -24,18 +24,18 @@ export async function writeSnapshot(
 ): Promise<number> {
   const hash = createHash('sha256');
   let at = 0;
-  let unsynced = 0;
-  const put = async (parts: readonly Buffer[]): Promise<void> => {
+  let unsyncedBytes = 0;
+  const append = async (parts: readonly Buffer[]): Promise<void> => {
     for (const part of parts) hash.update(part);
     await file.write(parts, at);
     const written = parts.reduce((sum, part) => sum + part.length, 0);
     at += written;
-    unsynced += written;
-    if (unsynced < SYNC_EVERY_BYTES) return;
+    unsyncedBytes += written;
+    if (unsyncedBytes < SYNC_EVERY_BYTES) return;
     await file.datasync();
-    unsynced = 0;
+    unsyncedBytes = 0;
   };
-  await put([encodeHeader(owner, meta)]);
+  await append([encodeHeader(owner, meta)]);
   let count = 0;
   let bytes = 0;
   for await (const chunk of chunks) {
@@ -43,7 +43,7 @@ export async function writeSnapshot(
     if (chunk.length > MAX_CHUNK_BYTES) {
       throw new RangeError(`A snapshot chunk has ${chunk.length} bytes; at most ${MAX_CHUNK_BYTES} are allowed.`);
     }
-    await put([encodeChunkHeader(chunk), chunk]);
+    await append([encodeChunkHeader(chunk), chunk]);
     count += 1;
     bytes += chunk.length;
   }

@@ -22,7 +22,7 @@ type RecoveredVote = Extract<Recovery, { kind: 'ok' }>;
 
 /** Saves term and vote of one group in the database and then in its vote file. vote-recovery.ts explains the order. */
 export class GroupVotes {
-  private last: Promise<unknown> = Promise.resolve();
+  private lastSave: Promise<unknown> = Promise.resolve();
   private failure: StableStoreError | undefined;
 
   private constructor(
@@ -55,19 +55,19 @@ export class GroupVotes {
   get state(): VoteState {
     const { recovery, storage, slots } = this;
     if (recovery.kind === 'ok') return { kind: 'ok', hardState: recovery.hardState };
-    const damaged = slots?.findIndex(({ kind }) => kind === 'damaged') ?? -1;
-    return { ...recovery, file: join(storage.directory, FILE_NAME), position: Math.max(0, damaged) * SLOT_BYTES };
+    const damagedSlot = slots?.findIndex(({ kind }) => kind === 'damaged') ?? -1;
+    return { ...recovery, file: join(storage.directory, FILE_NAME), position: Math.max(0, damagedSlot) * SLOT_BYTES };
   }
 
   /** Saves the term and vote. Resolves when both copies are durable or, on a full disk, when the vote file is. */
   save(hardState: HardState): Promise<void> {
-    const save = this.last.then(() => this.saveNow(hardState));
-    this.last = save.catch(() => undefined);
+    const save = this.lastSave.then(() => this.saveNow(hardState));
+    this.lastSave = save.catch(() => undefined);
     return save;
   }
 
   async close(): Promise<void> {
-    await this.last;
+    await this.lastSave;
     await this.file?.close();
     this.file = undefined;
   }
@@ -76,7 +76,7 @@ export class GroupVotes {
     if (this.failure) throw this.failure;
     const { recovery, file, storage } = this;
     if (recovery.kind === 'doubtful' || file === undefined) {
-      const explanation = recovery.kind === 'doubtful' ? recovery.why : 'the store is closed';
+      const explanation = recovery.kind === 'doubtful' ? recovery.reason : 'the store is closed';
       throw new StableStoreError(
         'VOTE_DOUBTFUL',
         `This node must not vote: ${explanation}. It needs a new incarnation.`,

@@ -24,18 +24,18 @@ export interface LevelProblem {
   /** Byte position in the file. */
   readonly position: number;
   /** A one-sentence description of the problem. */
-  readonly what: string;
+  readonly description: string;
 }
 
 const BLOCK_BYTES = 32 * 1024;
 const HEADER_BYTES = 7;
 /** Record types: a whole write, or the first, a middle or the last part of one. */
-const FULL = 1;
+const FULL_RECORD = 1;
 const FIRST_FRAGMENT = 2;
 const LAST_FRAGMENT = 4;
-const LOG_NAME = /^(\d+\.log|MANIFEST-\d+)$/;
-const TABLE_NAME = /^\d+\.(ldb|sst)$/;
-const CURRENT = 'CURRENT';
+const LOG_NAME_PATTERN = /^(\d+\.log|MANIFEST-\d+)$/;
+const TABLE_NAME_PATTERN = /^\d+\.(ldb|sst)$/;
+const CURRENT_FILE = 'CURRENT';
 const FOOTER_BYTES = 48;
 const TABLE_MAGIC = 0xdb4775248b80fb57n;
 const TRAILER_BYTES = 5;
@@ -49,8 +49,12 @@ export async function auditLevel(files: FileSystem, directory: string): Promise<
   const names = await listIfExists(files, directory);
   const problems: LevelProblem[] = [];
   for (const name of names) {
-    const verify = LOG_NAME.test(name) ? checkLogFile : TABLE_NAME.test(name) ? checkTableFile : undefined;
-    if (!verify && name !== CURRENT) continue;
+    const verify = LOG_NAME_PATTERN.test(name)
+      ? checkLogFile
+      : TABLE_NAME_PATTERN.test(name)
+        ? checkTableFile
+        : undefined;
+    if (!verify && name !== CURRENT_FILE) continue;
     const file = join(directory, name);
     const bytes = await readFileStart(files, file, MAX_FILE_BYTES);
     const problem = verify ? verify(bytes) : checkCurrentFile(bytes, names);
@@ -67,8 +71,8 @@ function checkCurrentFile(bytes: Buffer, names: readonly string[]): FileProblem 
   return damage(0, 'It does not name an existing manifest.');
 }
 
-function damage(position: number, what: string): FileProblem {
-  return { kind: 'damage', position, what };
+function damage(position: number, description: string): FileProblem {
+  return { kind: 'damage', position, description };
 }
 
 function checkLogFile(bytes: Buffer): FileProblem | undefined {
@@ -79,7 +83,11 @@ function checkLogFile(bytes: Buffer): FileProblem | undefined {
       continue;
     }
     if (!hasWriteAfter(bytes, at)) {
-      return { kind: 'tail', position: at, what: 'The last record is incomplete, or its checksum does not match.' };
+      return {
+        kind: 'tail',
+        position: at,
+        description: 'The last record is incomplete, or its checksum does not match.',
+      };
     }
     return damage(at, 'The checksum of a record does not match, so LevelDB skips it.');
   }
@@ -117,7 +125,7 @@ function hasWriteAfter(bytes: Buffer, at: number): boolean {
 
 function beginsWrite(bytes: Buffer, at: number): boolean {
   const type = bytes[at + HEADER_BYTES - 1];
-  return (type === FULL || type === FIRST_FRAGMENT) && recordEnd(bytes, at) !== undefined;
+  return (type === FULL_RECORD || type === FIRST_FRAGMENT) && recordEnd(bytes, at) !== undefined;
 }
 
 /**
@@ -145,12 +153,12 @@ function checkTableFile(table: Buffer): FileProblem | undefined {
   }
 }
 
-interface Handle {
+interface BlockHandle {
   readonly offset: number;
   readonly size: number;
 }
 
-function checkBlock(table: Buffer, { offset, size }: Handle, end: number): FileProblem | undefined {
+function checkBlock(table: Buffer, { offset, size }: BlockHandle, end: number): FileProblem | undefined {
   const trailer = offset + size;
   if (trailer + TRAILER_BYTES > end) return damage(end, 'A block lies beyond the end of the table.');
   if (table.readUInt32LE(trailer + 1) === masked(crc32c(table, offset, trailer + 1))) return undefined;
@@ -161,7 +169,7 @@ function checkBlock(table: Buffer, { offset, size }: Handle, end: number): FileP
  * Yields the positions of a table's data blocks, which are the values in its index block. A compressed index is
  * skipped.
  */
-function* dataBlocks(table: Buffer, { offset, size }: Handle): Generator<Handle> {
+function* dataBlocks(table: Buffer, { offset, size }: BlockHandle): Generator<BlockHandle> {
   if (table[offset + size] !== UNCOMPRESSED) return;
   const restarts = table.readUInt32LE(offset + size - 4);
   const end = offset + size - 4 * (restarts + 1);
@@ -175,7 +183,7 @@ function* dataBlocks(table: Buffer, { offset, size }: Handle): Generator<Handle>
   }
 }
 
-function readHandle(table: Buffer, at: number): Handle & { readonly next: number } {
+function readHandle(table: Buffer, at: number): BlockHandle & { readonly next: number } {
   const offset = readVarint(table, at);
   const size = readVarint(table, offset.next);
   return { offset: offset.value, size: size.value, next: size.next };

@@ -171,9 +171,9 @@ export class LevelStableStore {
   voteState(group: number): VoteState {
     const { state } = this.votesOf(group);
     if (state.kind === 'doubtful' || !this.contents.damagedLosses.has(group)) return state;
-    const why = 'the record of entries that this node may have lost is damaged';
+    const reason = 'the record of entries that this node may have lost is damaged';
     const highestTermSeen = state.hardState.term;
-    return { kind: 'doubtful', why, highestTermSeen, file: join(this.options.dataDir, 'stable'), position: 0 };
+    return { kind: 'doubtful', reason, highestTermSeen, file: join(this.options.dataDir, 'stable'), position: 0 };
   }
 
   /**

@@ -29,12 +29,12 @@ export const systemProcesses: ProcessTable = {
  */
 function startOnLinux(pid: number): string | undefined {
   try {
-    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+    const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     // The process name, in parentheses, may contain spaces, but the later fields don't. The first field after the name
     // is field 3, and the start time is field 22.
     const ticks = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[22 - 3];
-    return ticks === undefined ? undefined : `${boot}/${ticks}`;
+    return ticks === undefined ? undefined : `${bootId}/${ticks}`;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ESRCH' || code === 'EACCES') return undefined;

@@ -3,14 +3,14 @@ import type { z } from 'zod';
 import {
   decodeRecord,
   IDENTITY_KEY,
-  identityRecord,
+  identitySchema,
   parseGroupKey,
   PEERS_KEY,
-  peersRecord,
-  positionRecord,
-  snapshotRecord,
+  peersSchema,
+  positionSchema,
+  snapshotSchema,
   STABLE_FORMAT_VERSION,
-  voteRecord,
+  voteSchema,
   type IdentityRecord,
 } from './stable-records';
 import { StableStoreError, type SnapshotPointer } from './stable-store';
@@ -46,26 +46,26 @@ export class StableContents {
 
   private addRecord(key: string, value: Buffer): void {
     if (key === IDENTITY_KEY) {
-      this.identity = this.required(key, value, identityRecord);
+      this.identity = this.required(key, value, identitySchema);
       this.refuseNewer(this.identity.formatVersion);
       return;
     }
     if (key === PEERS_KEY) {
-      this.peers = this.optional(key, value, peersRecord) ?? [];
+      this.peers = this.optional(key, value, peersSchema) ?? [];
       return;
     }
     const groupRecord = parseGroupKey(key);
     if (groupRecord?.name === 'vote') {
-      this.votes.set(groupRecord.group, decodeRecord(key, value, voteRecord) ?? 'damaged');
+      this.votes.set(groupRecord.group, decodeRecord(key, value, voteSchema) ?? 'damaged');
     } else if (groupRecord?.name === 'snapshot') {
-      const pointer = this.optional(key, value, snapshotRecord);
+      const pointer = this.optional(key, value, snapshotSchema);
       if (pointer) this.snapshots.set(groupRecord.group, pointer);
     } else if (groupRecord?.name === 'loss') {
-      const loss = decodeRecord(key, value, positionRecord);
+      const loss = decodeRecord(key, value, positionSchema);
       if (loss) this.losses.set(groupRecord.group, loss);
       else this.damagedLosses.add(groupRecord.group);
     } else if (groupRecord?.name === 'end') {
-      const end = this.optional(key, value, positionRecord);
+      const end = this.optional(key, value, positionSchema);
       if (end) this.ends.set(groupRecord.group, end);
     } else if (groupRecord?.name === 'deleted') {
       this.deleted.add(groupRecord.group);

@@ -18,7 +18,7 @@ interface NextWrite {
  * closed, and reopened for the next write, when there may be space again.
  */
 export class StableDatabase {
-  private last: Promise<unknown> = Promise.resolve();
+  private lastWrite: Promise<unknown> = Promise.resolve();
   private next: NextWrite | undefined;
   private failure: StableStoreError | undefined;
 
@@ -52,18 +52,18 @@ export class StableDatabase {
   }
 
   async close(): Promise<void> {
-    await this.last;
+    await this.lastWrite;
     await this.current?.close();
     this.current = undefined;
   }
 
   private begin(): NextWrite {
     const changes: Change[] = [];
-    const result = this.last.then(() => {
+    const result = this.lastWrite.then(() => {
       this.next = undefined;
       return this.writeNow(changes);
     });
-    this.last = result.catch(() => undefined);
+    this.lastWrite = result.catch(() => undefined);
     return { changes, result };
   }
 

@@ -10,42 +10,47 @@ export const STABLE_FORMAT_VERSION = 1;
 
 const CRC_BYTES = 4;
 
-const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const nodeId = z.string().refine(isNodeId);
+const countSchema = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const nodeIdSchema = z.string().refine(isNodeId);
 
-const configuration = z
+const configurationSchema = z
   .object({
-    voters: z.array(nodeId),
-    votersOutgoing: z.array(nodeId),
-    learners: z.array(nodeId),
-    servers: z.array(z.object({ id: nodeId, name: z.string(), rpcAddr: z.string() })),
-    removed: z.array(z.object({ id: nodeId, name: z.string() })).default([]),
+    voters: z.array(nodeIdSchema),
+    votersOutgoing: z.array(nodeIdSchema),
+    learners: z.array(nodeIdSchema),
+    servers: z.array(z.object({ id: nodeIdSchema, name: z.string(), rpcAddr: z.string() })),
+    removed: z.array(z.object({ id: nodeIdSchema, name: z.string() })).default([]),
   })
   .transform(canonicalConfiguration)
   .refine((value) => configurationProblem(value) === undefined);
 
-export const identityRecord = z.object({
-  formatVersion: count,
+export const identitySchema = z.object({
+  formatVersion: countSchema,
   clusterId: z.string().regex(/^([0-9a-f]{32})?$/),
   nodeName: z.string().min(1),
-  nodeId,
-  createdAt: count,
-  partitions: count,
+  nodeId: nodeIdSchema,
+  createdAt: countSchema,
+  partitions: countSchema,
   /** Counts the node identities that have used this directory, starting at 1. */
-  incarnation: count.min(1),
+  incarnation: countSchema.min(1),
 });
-export type IdentityRecord = z.infer<typeof identityRecord>;
+export type IdentityRecord = z.infer<typeof identitySchema>;
 
-export const voteRecord = z.object({
-  sequence: count.min(1),
-  hardState: z.object({ term: count, vote: z.union([nodeId, z.literal('')]) }),
+export const voteSchema = z.object({
+  sequence: countSchema.min(1),
+  hardState: z.object({ term: countSchema, vote: z.union([nodeIdSchema, z.literal('')]) }),
 });
 
-export const snapshotRecord = z.object({ index: count, term: count, file: z.string(), configuration });
+export const snapshotSchema = z.object({
+  index: countSchema,
+  term: countSchema,
+  file: z.string(),
+  configuration: configurationSchema,
+});
 
-export const positionRecord = z.object({ index: count, term: count });
+export const positionSchema = z.object({ index: countSchema, term: countSchema });
 
-export const peersRecord = z.array(z.string());
+export const peersSchema = z.array(z.string());
 
 export const IDENTITY_KEY = 'identity';
 export const PEERS_KEY = 'peers';

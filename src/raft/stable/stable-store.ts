@@ -29,7 +29,7 @@ export type VoteState =
   | { readonly kind: 'ok'; readonly hardState: HardState }
   | {
       readonly kind: 'doubtful';
-      readonly why: string;
+      readonly reason: string;
       readonly highestTermSeen: number;
       /** The file and byte position of the corruption. */
       readonly file: string;

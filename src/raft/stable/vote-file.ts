@@ -63,5 +63,5 @@ function positionOf(sequence: number): number {
 async function readSlot(file: RandomAccessFile, slot: number): Promise<Slot> {
   const found = decodeSlot(await readBytes(file, slot * SLOT_BYTES, SLOT_BYTES));
   if (found.kind !== 'valid' || found.record.sequence % 2 === slot) return found;
-  return { kind: 'damaged', why: `it holds vote ${found.record.sequence}, which belongs in the other slot` };
+  return { kind: 'damaged', reason: `it holds vote ${found.record.sequence}, which belongs in the other slot` };
 }

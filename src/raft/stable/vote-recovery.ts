@@ -31,7 +31,7 @@ export type Recovery =
       readonly levelSequence: number;
       readonly finish: 'nothing' | 'slot' | 'file';
     }
-  | { readonly kind: 'doubtful'; readonly why: string; readonly highestTermSeen: number };
+  | { readonly kind: 'doubtful'; readonly reason: string; readonly highestTermSeen: number };
 
 /**
  * Recovers this node's vote from its copies. Every vote is made durable first in the database (`level`) and then in one
@@ -40,7 +40,11 @@ export type Recovery =
  * lost durable data. In that case even an intact copy cannot be trusted, since it may not be the latest.
  */
 export function recoverVote({ owner, slots, level }: VoteCopies): Recovery {
-  const doubtful = (why: string): Recovery => ({ kind: 'doubtful', why, highestTermSeen: highestTerm(slots, level) });
+  const doubtful = (reason: string): Recovery => ({
+    kind: 'doubtful',
+    reason,
+    highestTermSeen: highestTerm(slots, level),
+  });
   if (level === 'missing') return doubtful('the database has no record of this group’s votes');
   if (level === 'damaged') return doubtful('the record of this group’s votes in the database is damaged');
   if (slots === 'missing' || isFromEarlierIncarnation(slots, owner)) {
@@ -86,7 +90,7 @@ function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string
   }
   // The slot that is written next may be torn, but only while the database is ahead.
   if (older.kind !== 'valid' && level.sequence === sequence + 1) return undefined;
-  if (older.kind === 'damaged') return `a slot of the vote file is unreadable: ${older.why}`;
+  if (older.kind === 'damaged') return `a slot of the vote file is unreadable: ${older.reason}`;
   const olderSequence = older.kind === 'empty' ? 0 : older.record.sequence;
   if (olderSequence !== sequence - 1)
     return `the vote file holds votes ${olderSequence} and ${sequence}, which are not consecutive`;
@@ -144,5 +148,5 @@ function highestTerm(slots: VoteCopies['slots'], level: VoteCopies['level']): nu
 }
 
 function describeDamage(slots: Slots): string {
-  return slots.map((slot) => (slot.kind === 'damaged' ? slot.why : 'it is empty')).join('; ');
+  return slots.map((slot) => (slot.kind === 'damaged' ? slot.reason : 'it is empty')).join('; ');
 }

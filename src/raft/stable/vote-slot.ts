@@ -48,7 +48,7 @@ export interface SlotRecord {
 export type Slot =
   | { readonly kind: 'empty' }
   | { readonly kind: 'valid'; readonly record: SlotRecord }
-  | { readonly kind: 'damaged'; readonly why: string };
+  | { readonly kind: 'damaged'; readonly reason: string };
 
 export function encodeSlot(record: SlotRecord): Buffer {
   const slot = Buffer.alloc(SLOT_BYTES);
@@ -68,22 +68,22 @@ export function encodeSlot(record: SlotRecord): Buffer {
 
 /** Decodes a slot. It never throws: for a corrupt slot, the result contains the reason. */
 export function decodeSlot(slot: Buffer): Slot {
-  if (slot.length !== SLOT_BYTES) return { kind: 'damaged', why: `it ends after ${slot.length} bytes` };
+  if (slot.length !== SLOT_BYTES) return { kind: 'damaged', reason: `it ends after ${slot.length} bytes` };
   if (slot.every((byte) => byte === 0)) return { kind: 'empty' };
-  if (slot.readUInt32LE(0) !== MAGIC) return { kind: 'damaged', why: 'it is not a vote record' };
-  if (slot.readUInt32LE(CRC_AT) !== checksum(slot)) return { kind: 'damaged', why: 'its checksum does not match' };
+  if (slot.readUInt32LE(0) !== MAGIC) return { kind: 'damaged', reason: 'it is not a vote record' };
+  if (slot.readUInt32LE(CRC_AT) !== checksum(slot)) return { kind: 'damaged', reason: 'its checksum does not match' };
   const version = slot.readUInt16LE(8);
-  if (version !== FORMAT_VERSION) return { kind: 'damaged', why: `it has format version ${version}` };
+  if (version !== FORMAT_VERSION) return { kind: 'damaged', reason: `it has format version ${version}` };
   const record: SlotRecord = {
     group: slot.readUInt32LE(12),
     sequence: readU64(slot, 16),
     levelSequence: readU64(slot, 24),
-    hardState: { term: readU64(slot, 32), vote: text(slot, 40, 16) },
-    nodeId: text(slot, 56, 16),
+    hardState: { term: readU64(slot, 32), vote: readText(slot, 40, 16) },
+    nodeId: readText(slot, 56, 16),
     incarnation: slot.readUInt32LE(72),
-    clusterId: text(slot, 80, 32),
+    clusterId: readText(slot, 80, 32),
   };
-  return isValid(record) ? { kind: 'valid', record } : { kind: 'damaged', why: 'its fields are invalid' };
+  return isValid(record) ? { kind: 'valid', record } : { kind: 'damaged', reason: 'its fields are invalid' };
 }
 
 /**
@@ -105,7 +105,7 @@ function checksum(slot: Buffer): number {
   return crc32(slot.subarray(8), crc32(slot.subarray(0, 4)));
 }
 
-function text(slot: Buffer, at: number, length: number): string {
+function readText(slot: Buffer, at: number, length: number): string {
   const end = slot.subarray(at, at + length).every((byte) => byte === 0) ? at : at + length;
   return slot.toString('latin1', at, end);
 }

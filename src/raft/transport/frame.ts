@@ -64,14 +64,14 @@ export function encodeFrame(type: FrameType, group: number, parts: readonly Buff
     throw new RangeError(`A group must be an integer of 32 bits, but it is ${group}.`);
   }
   let bytes = FRAME_HEADER_BYTES;
-  let checked = 0;
+  let checksummedBytes = 0;
   let headBytes = FRAME_HEADER_BYTES;
-  let copied = 0;
+  let copiedParts = 0;
   parts.forEach((part, ordinal) => {
     bytes += part.length;
-    if (ordinal < checkedParts) checked += part.length;
-    if (copied === ordinal && part.length <= COPIED_PART_BYTES) {
-      copied += 1;
+    if (ordinal < checkedParts) checksummedBytes += part.length;
+    if (copiedParts === ordinal && part.length <= COPIED_PART_BYTES) {
+      copiedParts += 1;
       headBytes += part.length;
     }
   });
@@ -79,24 +79,24 @@ export function encodeFrame(type: FrameType, group: number, parts: readonly Buff
   head.writeUInt32LE(bytes, 0);
   head.writeUInt32LE(type, 4);
   head.writeUInt32LE(group, 8);
-  head.writeUInt32LE(checked, 12);
+  head.writeUInt32LE(checksummedBytes, 12);
   let at = FRAME_HEADER_BYTES;
-  for (let i = 0; i < copied; i++) at += parts[i]?.copy(head, at) ?? 0;
-  const rest = parts.slice(copied);
-  head.writeUInt32LE(frameChecksum(head, checked, rest), 16);
+  for (let i = 0; i < copiedParts; i++) at += parts[i]?.copy(head, at) ?? 0;
+  const rest = parts.slice(copiedParts);
+  head.writeUInt32LE(frameChecksum(head, checksummedBytes, rest), 16);
   rest.unshift(head);
   return rest;
 }
 
 /**
- * Computes the CRC over the first 16 bytes of the header and `checked` bytes of the body, which begins in `head` and
- * continues in `rest`.
+ * Computes the CRC over the first 16 bytes of the header and `checksummedBytes` bytes of the body, which begins in
+ * `head` and continues in `rest`.
  */
-function frameChecksum(head: Buffer, checked: number, rest: readonly Buffer[]): number {
+function frameChecksum(head: Buffer, checksummedBytes: number, rest: readonly Buffer[]): number {
   let crc = crc32(head.subarray(0, 16));
-  const inHead = Math.min(checked, head.length - FRAME_HEADER_BYTES);
+  const inHead = Math.min(checksummedBytes, head.length - FRAME_HEADER_BYTES);
   if (inHead > 0) crc = crc32(head.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + inHead), crc);
-  let left = checked - inHead;
+  let left = checksummedBytes - inHead;
   for (const part of rest) {
     if (left <= 0) break;
     crc = crc32(part, crc);

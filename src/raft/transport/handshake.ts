@@ -43,11 +43,11 @@ async function withTimeout<T>(
 ): Promise<T> {
   let stop: () => void = () => undefined;
   const timedOut = new Promise<never>((_resolve, reject) => {
-    const aborted = () => reject(new Error('the connection is no longer needed'));
-    signal?.addEventListener('abort', aborted);
+    const onAbort = () => reject(new Error('the connection is no longer needed'));
+    signal?.addEventListener('abort', onAbort);
     const cancel = environment.timers.after(timeoutMs, () => reject(new Error(`no connection within ${timeoutMs} ms`)));
     stop = () => {
-      signal?.removeEventListener('abort', aborted);
+      signal?.removeEventListener('abort', onAbort);
       cancel();
     };
   });

@@ -28,7 +28,7 @@ const CHANNELS: readonly Channel[] = ['raft', 'bulk'];
 const MAX_CLUSTER_ID_BYTES = 32;
 const MAX_NODE_NAME_BYTES = 255;
 const MAX_REASON_BYTES = 1024;
-const CLUSTER_ID = /^([0-9a-f]{32})?$/;
+const CLUSTER_ID_PATTERN = /^([0-9a-f]{32})?$/;
 /**
  * Separates the node name from the cluster name. A node of a named cluster sends its name as `node-1@prod`. Versions
  * without cluster names only log the node name, so that they still accept such a node during a rolling upgrade.
@@ -43,7 +43,7 @@ export function assertIdentity(identity: Identity): void {
   const { nodeId } = identity;
   if (!isNodeId(nodeId))
     throw new RangeError(`A node id must be 16 lower-case hex digits, but it is "${String(nodeId)}".`);
-  if (!CLUSTER_ID.test(identity.clusterId)) {
+  if (!CLUSTER_ID_PATTERN.test(identity.clusterId)) {
     throw new RangeError(`A cluster id must be 32 lower-case hex digits or empty, but it is "${identity.clusterId}".`);
   }
   const nameBytes = Buffer.byteLength(nameOnWire(identity));

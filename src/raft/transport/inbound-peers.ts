@@ -13,7 +13,7 @@ import { WireFormatError } from './wire-format-error';
 
 export type MessageHandler = (group: number, from: NodeId, message: Message) => void;
 
-interface Accepted {
+interface AcceptedPeer {
   readonly peer: Hello;
   /** Sequence number of the connection, in order of acceptance. */
   readonly sequence: number;
@@ -23,7 +23,7 @@ interface Accepted {
 export class InboundPeers {
   /** Sockets that are still in the handshake, oldest first. */
   private readonly handshakes = new Set<Duplex>();
-  private readonly established = new Map<FrameConnection, Accepted>();
+  private readonly established = new Map<FrameConnection, AcceptedPeer>();
   private lastSequence = 0;
   /** Rate-limits the warnings about inbound connections, because anyone who can reach the port can trigger them. */
   private readonly warnings: LogRateLimiter;

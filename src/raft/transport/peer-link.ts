@@ -76,9 +76,9 @@ export class PeerLink {
     this.attempt += 1;
     this.backoff.reset();
     this.state = { kind: 'idle' };
-    const moved = new Error(`the peer moved to ${address}`);
+    const movedError = new Error(`the peer moved to ${address}`);
     releaseState(state);
-    if (state.kind !== 'waiting') this.owner.onLost(moved);
+    if (state.kind !== 'waiting') this.owner.onLost(movedError);
     if (this.options.keepConnected) this.wake();
   }
 
@@ -142,14 +142,14 @@ export class PeerLink {
     const { state } = this;
     // Only reset the backoff after a connection that lasted for a while. One that breaks at once must not be retried
     // without a pause.
-    const livedMs = state.kind === 'connected' ? this.environment.clock.monotonicMs() - state.since : 0;
-    const wasStable = livedMs >= this.limits.backoffMaxMs;
+    const connectedMs = state.kind === 'connected' ? this.environment.clock.monotonicMs() - state.since : 0;
+    const wasStable = connectedMs >= this.limits.backoffMaxMs;
     if (wasStable) this.backoff.reset();
     this.attempt += 1;
-    const pause = this.backoff.next();
-    const shortened = isConnectionRefused(cause) ? Math.min(pause, this.limits.backoffRefusedMs) : pause;
+    const backoffMs = this.backoff.next();
+    const delayMs = isConnectionRefused(cause) ? Math.min(backoffMs, this.limits.backoffRefusedMs) : backoffMs;
     // After a stable connection broke, retry immediately to find out whether the peer's process has exited.
-    const cancel = this.environment.timers.after(wasStable ? 0 : shortened, () => {
+    const cancel = this.environment.timers.after(wasStable ? 0 : delayMs, () => {
       this.state = { kind: 'idle' };
       if (this.options.keepConnected) this.wake();
     });

@@ -30,7 +30,7 @@ const DEFAULT_MAX_SILENT = 512;
 export class PortMultiplexer {
   private readonly server: Server;
   /** Connections without a first byte, oldest first, each with a function that cancels its timeout. */
-  private readonly silent = new Map<Socket, () => void>();
+  private readonly silentSockets = new Map<Socket, () => void>();
   private readonly sockets = new Set<Socket>();
   private readonly warnings: LogRateLimiter;
 
@@ -67,9 +67,9 @@ export class PortMultiplexer {
     });
     // Without a listener, an error event before the socket has an owner would crash the process.
     socket.on('error', () => undefined);
-    if (this.silent.size >= (this.options.maxSilent ?? DEFAULT_MAX_SILENT)) this.dropOldest();
+    if (this.silentSockets.size >= (this.options.maxSilent ?? DEFAULT_MAX_SILENT)) this.dropOldest();
     const cancel = this.options.timers.after(this.options.firstByteMs ?? DEFAULT_FIRST_BYTE_MS, () => socket.destroy());
-    this.silent.set(socket, cancel);
+    this.silentSockets.set(socket, cancel);
     socket.once('readable', () => this.onReadable(socket));
   }
 
@@ -89,16 +89,16 @@ export class PortMultiplexer {
   }
 
   private cancelFirstByteTimeout(socket: Socket): void {
-    this.silent.get(socket)?.();
-    this.silent.delete(socket);
+    this.silentSockets.get(socket)?.();
+    this.silentSockets.delete(socket);
   }
 
   private dropOldest(): void {
-    const oldest = this.silent.keys().next();
+    const oldest = this.silentSockets.keys().next();
     if (oldest.done === true) return;
     this.warnings.warn(
       { remote: oldest.value.remoteAddress },
-      `${this.silent.size} connections have not sent a byte: closed the oldest`,
+      `${this.silentSockets.size} connections have not sent a byte: closed the oldest`,
     );
     this.cancelFirstByteTimeout(oldest.value);
     oldest.value.destroy();

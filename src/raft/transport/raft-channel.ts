@@ -16,7 +16,7 @@ interface RaftChannelOwner {
   onConnection(): void;
 }
 
-interface Waiting {
+interface QueuedMessage {
   readonly group: number;
   readonly message: EncodedMessage;
 }
@@ -28,7 +28,7 @@ interface Waiting {
 export class RaftChannel {
   private readonly link: PeerLink;
   /** Messages that are queued during the handshake, so that the first vote request is not lost. */
-  private waiting: Waiting[] = [];
+  private waiting: QueuedMessage[] = [];
   private waitingBytes = 0;
   private reportPending = false;
   private closed = false;
@@ -80,8 +80,8 @@ export class RaftChannel {
     }
     const { connection } = this.link;
     const queued = this.queuedBytes;
-    const full = queued > 0 && queued + bytes > this.limits.maxQueueBytes;
-    if (full || (connection === undefined && !this.link.isConnecting)) this.drop(1);
+    const isFull = queued > 0 && queued + bytes > this.limits.maxQueueBytes;
+    if (isFull || (connection === undefined && !this.link.isConnecting)) this.drop(1);
     else if (connection !== undefined) connection.send(FrameType.message, group, encoded.parts, encoded.checkedParts);
     else {
       this.waiting.push({ group, message: encoded });

@@ -34,7 +34,7 @@ export class WireWriter {
 
 /** Truncates a string so that it fits into `maxBytes` of UTF-8. */
 export function truncateText(text: string, maxBytes: number): string {
-  let cut = text;
-  while (Buffer.byteLength(cut) > maxBytes) cut = cut.slice(0, Math.floor(cut.length * 0.9));
-  return cut;
+  let truncated = text;
+  while (Buffer.byteLength(truncated) > maxBytes) truncated = truncated.slice(0, Math.floor(truncated.length * 0.9));
+  return truncated;
 }

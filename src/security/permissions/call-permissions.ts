@@ -17,8 +17,8 @@ export type CallPermission =
    */
   | { readonly needs: 'objects'; readonly actions: readonly Action[]; readonly objects: string };
 
-export const NOTHING: CallPermission = { needs: 'nothing' };
-export const CREDENTIALS: CallPermission = { needs: 'credentials' };
+export const NEEDS_NOTHING: CallPermission = { needs: 'nothing' };
+export const NEEDS_CREDENTIALS: CallPermission = { needs: 'credentials' };
 export const everything = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
 export const onObjects = (objects: string, ...actions: Action[]): CallPermission => ({
   needs: 'objects',
@@ -26,9 +26,9 @@ export const onObjects = (objects: string, ...actions: Action[]): CallPermission
   objects,
 });
 
-export const NEW_LEDGERS = onObjects('each ledger', 'open');
-export const ACCOUNTS_TO_OPEN = onObjects('each account', 'open');
-export const BOTH_ACCOUNTS = onObjects('the debited and the credited account of each transfer', 'transfer');
+export const CREATE_LEDGERS = onObjects('each ledger', 'open');
+export const OPEN_ACCOUNTS = onObjects('each account', 'open');
+export const TRANSFER_ON_BOTH_ACCOUNTS = onObjects('the debited and the credited account of each transfer', 'transfer');
 export const READ_ACCOUNTS = onObjects('each account', 'read');
 export const READ_EITHER_ACCOUNT = onObjects('one of the two accounts', 'read');
 export const READ_LIST = onObjects('lists only what the caller may read', 'read');
@@ -50,7 +50,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/ProduceStream': onObjects('the stream of each record', 'produce'),
   'log.v1.Log/Consume': onObjects('the stream', 'consume'),
   'log.v1.Log/ConsumeStream': onObjects('the stream', 'consume'),
-  'log.v1.Log/GetServers': CREDENTIALS,
+  'log.v1.Log/GetServers': NEEDS_CREDENTIALS,
   'log.v1.Log/CreateStream': CHANGE_STREAM,
   'log.v1.Log/ListStreams': LIST_STREAMS,
   'log.v1.Log/DescribeStream': LIST_STREAMS,
@@ -67,16 +67,16 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/ResumeWebhook': everything('admin'),
   'log.v1.Log/RotateWebhookSecret': everything('admin'),
 
-  'ledger.v1.Ledger/CreateLedgers': NEW_LEDGERS,
-  'ledger.v1.Ledger/OpenAccounts': ACCOUNTS_TO_OPEN,
-  'ledger.v1.Ledger/UpdateAccounts': ACCOUNTS_TO_OPEN,
-  'ledger.v1.Ledger/CreateTransfers': BOTH_ACCOUNTS,
-  'ledger.v1.Ledger/SubmitBatches': BOTH_ACCOUNTS,
-  'ledger.v1.Ledger/Send': BOTH_ACCOUNTS,
-  'ledger.v1.Ledger/PostTransaction': BOTH_ACCOUNTS,
-  'ledger.v1.Ledger/VoidTransaction': BOTH_ACCOUNTS,
-  'ledger.v1.Ledger/ReverseTransaction': BOTH_ACCOUNTS,
-  'ledger.v1.Ledger/LabelTransfer': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/CreateLedgers': CREATE_LEDGERS,
+  'ledger.v1.Ledger/OpenAccounts': OPEN_ACCOUNTS,
+  'ledger.v1.Ledger/UpdateAccounts': OPEN_ACCOUNTS,
+  'ledger.v1.Ledger/CreateTransfers': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/SubmitBatches': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/Send': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/PostTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/VoidTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/ReverseTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/LabelTransfer': TRANSFER_ON_BOTH_ACCOUNTS,
   'ledger.v1.Ledger/GetTransaction': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/BatchCalls': onObjects(
     'each call needs the permissions of its method',
@@ -97,27 +97,27 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/ListTransfers': READ_LIST,
   'ledger.v1.Ledger/ListAccounts': READ_LIST,
   'ledger.v1.Ledger/ListSagas': everything('read'),
-  'ledger.v1.Ledger/GetHead': CREDENTIALS,
-  'ledger.v1.Ledger/GetCheckpoint': CREDENTIALS,
-  'ledger.v1.Ledger/GetConsistencyProof': CREDENTIALS,
+  'ledger.v1.Ledger/GetHead': NEEDS_CREDENTIALS,
+  'ledger.v1.Ledger/GetCheckpoint': NEEDS_CREDENTIALS,
+  'ledger.v1.Ledger/GetConsistencyProof': NEEDS_CREDENTIALS,
 
   'ledger.v1.Accounting/ListLedgers': READ_LIST,
-  'ledger.v1.Accounting/SetChart': NEW_LEDGERS,
+  'ledger.v1.Accounting/SetChart': CREATE_LEDGERS,
   'ledger.v1.Accounting/GetChart': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetTotals': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetReport': READ_ACCOUNTS,
-  'ledger.v1.Accounting/ClosePeriod': NEW_LEDGERS,
+  'ledger.v1.Accounting/ClosePeriod': CREATE_LEDGERS,
   'ledger.v1.Accounting/ListClosedPeriods': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetBalanceProof': READ_ACCOUNTS,
   'ledger.v1.Accounting/Reconcile': RECONCILE,
   'ledger.v1.Accounting/ExportJournal': READ_ACCOUNTS,
 
-  'cluster.v1.Cluster/Status': CREDENTIALS,
-  'cluster.v1.Cluster/Members': CREDENTIALS,
+  'cluster.v1.Cluster/Status': NEEDS_CREDENTIALS,
+  'cluster.v1.Cluster/Members': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/TransferLeadership': everything('admin'),
   'cluster.v1.Cluster/AddMember': everything('admin'),
   'cluster.v1.Cluster/RemoveMember': everything('admin'),
-  'cluster.v1.Cluster/ListPartitions': CREDENTIALS,
+  'cluster.v1.Cluster/ListPartitions': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/SetPartitionReplicas': everything('admin'),
   'cluster.v1.Cluster/TakeSnapshot': everything('admin'),
   'cluster.v1.Cluster/Backup': everything('admin'),
@@ -130,10 +130,10 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   // server.
   'cluster.v1.Cluster/Sql': everything('admin'),
 
-  'grpc.health.v1.Health/Check': NOTHING,
-  'grpc.health.v1.Health/Watch': NOTHING,
-  'grpc.reflection.v1.ServerReflection/ServerReflectionInfo': NOTHING,
-  'grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': NOTHING,
+  'grpc.health.v1.Health/Check': NEEDS_NOTHING,
+  'grpc.health.v1.Health/Watch': NEEDS_NOTHING,
+  'grpc.reflection.v1.ServerReflection/ServerReflectionInfo': NEEDS_NOTHING,
+  'grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': NEEDS_NOTHING,
 };
 
 export function permissionOfMethod(method: string): CallPermission | undefined {

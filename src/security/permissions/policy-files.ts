@@ -19,7 +19,7 @@ interface PolicyTexts {
   readonly model: string | undefined;
 }
 
-const BAD_USAGE = 2;
+const USAGE_EXIT_CODE = 2;
 
 export class PolicyFiles {
   private loggedError = '';
@@ -37,7 +37,7 @@ export class PolicyFiles {
       const texts = await read(names);
       return new PolicyFiles(names, events, texts, new Permissions(await Policy.read(texts.policy, texts.model)));
     } catch (error) {
-      throw new StartupError(`--acl-policy-file ${names.policy}: ${(error as Error).message}`, BAD_USAGE);
+      throw new StartupError(`--acl-policy-file ${names.policy}: ${(error as Error).message}`, USAGE_EXIT_CODE);
     }
   }
 

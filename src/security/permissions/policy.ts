@@ -24,14 +24,14 @@ export const MAX_LINES = 10_000;
 /** A policy refers to the token role `admins` as `oidc-role:admins`, so that a role is never mistaken for a subject. */
 export const ROLE_PREFIX = 'oidc-role:';
 
-const ONLY_ALLOWS = 'some(where (p_eft == allow))';
-const FUNCTION_CALL = /\b\w+\([^()&|]*\)/g;
-const STREAMS = /^(\*|stream\/[\w.-]*\*?)$/;
+const ALLOW_LIST_EFFECT = 'some(where (p_eft == allow))';
+const FUNCTION_CALL_PATTERN = /\b\w+\([^()&|]*\)/g;
+const STREAM_OBJECT_PATTERN = /^(\*|stream\/[\w.-]*\*?)$/;
 /** The objects that are valid for each action in the built-in model. */
-const OBJECTS: Readonly<Record<Action, RegExp>> = {
-  produce: STREAMS,
-  consume: STREAMS,
-  admin: STREAMS,
+const OBJECT_PATTERNS: Readonly<Record<Action, RegExp>> = {
+  produce: STREAM_OBJECT_PATTERN,
+  consume: STREAM_OBJECT_PATTERN,
+  admin: STREAM_OBJECT_PATTERN,
   open: /^(\*|ledger\/[^*/]*\*?|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
   transfer: /^(\*|(debit|credit)\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
   read: /^(\*|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
@@ -62,7 +62,7 @@ export class Policy {
     const model = enforcer.getModel();
     this.rules = definition(model, 'p');
     this.lines = this.rules.policy;
-    this.onlyAllows = definition(model, 'e').value === ONLY_ALLOWS;
+    this.onlyAllows = definition(model, 'e').value === ALLOW_LIST_EFFECT;
     this.conditions = conditionsOf(definition(model, 'm').value);
     this.matchesObject =
       this.isSimpleAllowList && this.rules.tokens.length === 3 ? objectMatcher(this.conditions) : undefined;
@@ -313,7 +313,7 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
 }
 
 function checkPermissionLine([, object = '', action = '']: readonly string[], location: string): void {
-  const objects = (OBJECTS as Partial<Record<string, RegExp>>)[action];
+  const objects = (OBJECT_PATTERNS as Partial<Record<string, RegExp>>)[action];
   if (!objects) {
     throw new PolicyError(`${location}, has the unknown action "${action}"; there are ${ACTIONS.join(', ')}.`);
   }
@@ -350,7 +350,7 @@ function objectMatcher(
 }
 
 function conditionsOf(matcher: string): ReadonlySet<string> | undefined {
-  if (/[|!?]/.test(matcher) || /[()]/.test(matcher.replace(FUNCTION_CALL, ''))) return undefined;
+  if (/[|!?]/.test(matcher) || /[()]/.test(matcher.replace(FUNCTION_CALL_PATTERN, ''))) return undefined;
   return new Set(matcher.split('&&').map((condition) => condition.replace(/\s/g, '')));
 }
 

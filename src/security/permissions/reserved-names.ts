@@ -13,7 +13,7 @@ interface NameLine {
   readonly action: string;
 }
 
-const ACCOUNT_OBJECT = /^(account|debit|credit)\/([^*/]+)\/([^*]+)(\*?)$/;
+const ACCOUNT_OBJECT_PATTERN = /^(account|debit|credit)\/([^*/]+)\/([^*]+)(\*?)$/;
 
 export class ReservedNames {
   /** The lines that let a subject open, read or debit accounts, keyed by their name or name prefix. */
@@ -53,7 +53,7 @@ export class ReservedNames {
 }
 
 function nameLine([, object = '', action = '']: readonly string[]): NameLine | undefined {
-  const [, kind, ledger = '', start = '', star] = ACCOUNT_OBJECT.exec(object) ?? [];
+  const [, kind, ledger = '', start = '', star] = ACCOUNT_OBJECT_PATTERN.exec(object) ?? [];
   return kind === undefined ? undefined : { kind, ledger, start, isPrefix: star === '*', action };
 }
 

@@ -142,17 +142,17 @@ interface AuthorizerOptions {
   readonly requiresRead: boolean;
 }
 
-const UNUSABLE_REFERENCE =
+const UNUSABLE_REFERENCE_MESSAGE =
   'The transfer that it refers to is unknown to this node, or the permissions do not cover its accounts. ' +
   'Name the accounts of that transfer if it was sent a moment ago.';
-const RESERVED_NAME = 'The payment would open this account, and the policy gives its name to another caller.';
+const RESERVED_NAME_MESSAGE = 'The payment would open this account, and the policy gives its name to another caller.';
 
 class WriteAuthorizer {
   private readonly grants: Grants;
   /**
    * The accounts of the earlier transfers in this call, by transfer id. Later commands of the call may refer to them.
    */
-  private readonly earlier = new Map<string, Parties>();
+  private readonly partiesById = new Map<string, Parties>();
 
   constructor(
     private readonly access: Access,
@@ -268,7 +268,7 @@ class WriteAuthorizer {
     const { action, to, debit, credit, ledger } = command;
     if (debit) this.account('debit', debit, ledger);
     if (credit) this.account('credit', credit, ledger);
-    const claimed = this.earlier.get(formatId(to));
+    const claimed = this.partiesById.get(formatId(to));
     const other = debit && credit ? { debit, credit, ledger } : (claimed ?? this.authorizeStored(command));
     const [from, into] = action === 'reverse' ? [other.credit, other.debit] : [other.debit, other.credit];
     const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
@@ -290,11 +290,11 @@ class WriteAuthorizer {
     const payee = view && this.reader.accountByHandle(view.creditHandle);
     if (!payer || !payee) {
       if (!this.options.isUpToDate) throw new StateMayBeStale();
-      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
+      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE_MESSAGE);
     }
     const [from, into] = action === 'reverse' ? [payee, payer] : [payer, payee];
     if ((!debit && !this.allows('debit', from)) || (!credit && !this.allows('credit', into))) {
-      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
+      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE_MESSAGE);
     }
     return { debit: { name: payer.name }, credit: { name: payee.name }, ledger: '' };
   }
@@ -305,7 +305,7 @@ class WriteAuthorizer {
    */
   private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
     const key = formatId(id);
-    if (!this.earlier.has(key)) this.earlier.set(key, { debit, credit, ledger });
+    if (!this.partiesById.has(key)) this.partiesById.set(key, { debit, credit, ledger });
   }
 
   /** Authorizes an operation on an account. Returns the account, or undefined if this node does not know it. */
@@ -381,7 +381,7 @@ class WriteAuthorizer {
     if (this.reader.ledger(ledger)?.autoOpen === false && this.reader.books(ledger).chart === undefined) return;
     if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
     if (!this.options.isUpToDate) throw new StateMayBeStale();
-    throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME);
+    throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME_MESSAGE);
   }
 
   /**

@@ -48,8 +48,12 @@ export async function partitionSums(
   deadlineMs: number,
 ): Promise<NamedSums[][]> {
   const { partitionCount } = ledger;
-  const full: SumsQuery = { ...query, kind: 'sums', ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }) };
-  const parts = await queryEveryPartition(ledger, full, deadlineMs);
+  const sumsQuery: SumsQuery = {
+    ...query,
+    kind: 'sums',
+    ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
+  };
+  const parts = await queryEveryPartition(ledger, sumsQuery, deadlineMs);
   return parts.map(({ sums }) =>
     sums.map(({ opening, debits, credits, ...rest }) => ({
       ...rest,

@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 20;
  * the most recently closed period.
  */
 export class PeriodSealer {
-  private last: { readonly key: string; readonly tree: Promise<SealTree>; isDone: boolean } | undefined;
+  private last: { readonly key: string; readonly tree: Promise<SealTree>; hasFinished: boolean } | undefined;
 
   constructor(private readonly ledger: Ledger) {}
 
@@ -29,15 +29,15 @@ export class PeriodSealer {
   treeOf(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     const key = `${view.code} ${period.before}`;
     if (this.last?.key === key) return this.last.tree;
-    if (this.last?.isDone === false) {
+    if (this.last?.hasFinished === false) {
       const message = 'This node is computing the closing balances of another period. Try again shortly.';
       return Promise.reject(new ApiError('SEAL_IN_PROGRESS', message));
     }
-    const current = { key, tree: this.build(view, period), isDone: false };
+    const current = { key, tree: this.build(view, period), hasFinished: false };
     this.last = current;
     // A failed build is removed from the cache. Its error reaches the callers through the returned promise.
     current.tree.then(
-      () => (current.isDone = true),
+      () => (current.hasFinished = true),
       () => (this.last = undefined),
     );
     return current.tree;
@@ -74,8 +74,8 @@ export class PeriodSealer {
     const { ledger } = this;
     const isSettled = (partition: number): boolean => {
       const reader = ledger.readerOf(partition);
-      const close = reader.books(code).periods.find((period) => period.before === before);
-      return close !== undefined && (reader.oldestCrossTransfer() ?? Infinity) > close.offset;
+      const closedPeriod = reader.books(code).periods.find((period) => period.before === before);
+      return closedPeriod !== undefined && (reader.oldestCrossTransfer() ?? Infinity) > closedPeriod.offset;
     };
     const deadline = performance.now() + STEP_TIMEOUT_MS;
     for (let partition = 0; partition < ledger.partitionCount; partition++) {

@@ -61,8 +61,8 @@ export async function closePeriod(
   checkLedgerCode(code);
   await access.confirm(budget.workMs);
   access.authorize('open', ledgerObject(code));
-  const close = { kind: 'close_period', ledger: code, before, salt: randomBytes(SALT_BYTES) } as const;
-  const { replayed } = await writeAccounting(node, close, context);
+  const closeCommand = { kind: 'close_period', ledger: code, before, salt: randomBytes(SALT_BYTES) } as const;
+  const { replayed } = await writeAccounting(node, closeCommand, context);
   const view = existingLedger(node.ledger.reader, code);
   const period = closedPeriod(node, code, before);
   const seal = period.seal ? undefined : await computedSeal(node, view, period, context);

@@ -118,7 +118,7 @@ function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart
 /** Merges the sums of all partitions into one row per name and account type. */
 function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | undefined): TypedSums[] {
   const withoutInTransit = sums.filter(({ name }) => !isInTransit(ledger, name));
-  const rows = merged(
+  const rows = mergeRows(
     withoutInTransit.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
     ({ name, type }) => `${type} ${name}`,
   );
@@ -141,7 +141,7 @@ function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | un
 /**
  * Adds up the rows that have the same key. A merged row has an account type only if all its parts have the same type.
  */
-function merged(rows: readonly TypedSums[], keyOf: (row: TypedSums) => string): TypedSums[] {
+function mergeRows(rows: readonly TypedSums[], keyOf: (row: TypedSums) => string): TypedSums[] {
   const byKey = new Map<string, TypedSums>();
   for (const row of rows) {
     const sum = byKey.get(keyOf(row));
@@ -156,8 +156,8 @@ function typeOrder({ type }: TypedSums): number {
 }
 
 function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Omit<Report, 'closed'> {
-  const isOfIncome = ({ type }: TypedSums): boolean => type === 'income' || type === 'expense';
-  const reportedSums = sums.filter((row) => kind === 'trial-balance' || isOfIncome(row) === (kind === 'income'));
+  const isIncomeOrExpense = ({ type }: TypedSums): boolean => type === 'income' || type === 'expense';
+  const reportedSums = sums.filter((row) => kind === 'trial-balance' || isIncomeOrExpense(row) === (kind === 'income'));
   const text = (minor: bigint): string => formatMinor(minor, scale);
   const rowOf = (row: TypedSums): ReportRow => ({
     name: row.name,
@@ -169,10 +169,10 @@ function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Om
     closing: text(closingOf(row)),
     amount: text(onNormalSide(row.type, kind === 'income' ? row.credits - row.debits : closingOf(row))),
   });
-  const types = merged(reportedSums, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
-  const income = sums.filter(isOfIncome).reduce(addSums, NO_SUMS);
+  const types = mergeRows(reportedSums, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
+  const income = sums.filter(isIncomeOrExpense).reduce(addSums, NO_SUMS);
   return {
-    rows: (kind === 'trial-balance' ? merged(reportedSums, ({ name }) => name) : reportedSums).map(rowOf),
+    rows: (kind === 'trial-balance' ? mergeRows(reportedSums, ({ name }) => name) : reportedSums).map(rowOf),
     types: types.map((row) => rowOf({ ...row, name: row.type ?? '' })),
     total: rowOf({ ...reportedSums.reduce(addSums, NO_SUMS), name: '', type: undefined }),
     net_income: text(income.credits - income.debits),

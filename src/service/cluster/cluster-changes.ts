@@ -8,7 +8,7 @@ import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
 import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
 
 /** Maximum length of a node name in a request, in bytes. It is limited because error messages quote the name. */
-const MAX_NODE_NAME = 255;
+const MAX_NODE_NAME_LENGTH = 255;
 
 /**
  * Transfers leadership, and resolves to the name of the new leader. If `name` is empty, the current leader chooses its
@@ -41,6 +41,6 @@ export async function setPartitionReplicas(node: Backend, replicas: number, cont
 }
 
 export function checkNodeName(name: string): string {
-  if (Buffer.byteLength(name) <= MAX_NODE_NAME) return name;
-  throw invalid('node_name', 'NODE_NAME_INVALID', `A node name has at most ${MAX_NODE_NAME} bytes.`);
+  if (Buffer.byteLength(name) <= MAX_NODE_NAME_LENGTH) return name;
+  throw invalid('node_name', 'NODE_NAME_INVALID', `A node name has at most ${MAX_NODE_NAME_LENGTH} bytes.`);
 }

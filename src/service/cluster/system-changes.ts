@@ -19,9 +19,13 @@ export async function changeSystem(
   await access?.confirm(budget.workMs);
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
   const request = { type: 1, kind: 'system', chunk, count: 1, subject: caller.subject } as const;
-  const first = node.ledger.partition(0);
-  const { index, outcomes } = await withTimeout(first.submit(request, budget.workMs), budget.timeoutMs, 'write');
-  const applied = first.barrier({ level: 'AT_LEAST', token: first.tokenFor(index) }, budget.workMs);
+  const firstPartition = node.ledger.partition(0);
+  const { index, outcomes } = await withTimeout(
+    firstPartition.submit(request, budget.workMs),
+    budget.timeoutMs,
+    'write',
+  );
+  const applied = firstPartition.barrier({ level: 'AT_LEAST', token: firstPartition.tokenFor(index) }, budget.workMs);
   await withTimeout(applied, budget.timeoutMs, 'write');
   return decodeOutcomeRow(outcomes, 0);
 }

@@ -20,7 +20,7 @@ const CHECK_INTERVAL_MS = 10;
 const CHECK_MS_PER_ACCOUNT = 0.1;
 /** Interval between heartbeats while nothing changes, in milliseconds. */
 const HEARTBEAT_MS = 10_000;
-const ANY_AGE: Consistency = { level: 'STALE', maxStalenessMs: 0 };
+const ANY_STALENESS: Consistency = { level: 'STALE', maxStalenessMs: 0 };
 
 export interface WatchedBalance {
   /** The account name that was requested. */
@@ -77,7 +77,7 @@ export async function* watchBalances(
   for (;;) {
     const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
     const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
-    latest = await readChanges(ANY_AGE);
+    latest = await readChanges(ANY_STALENESS);
     if (latest.value.length > 0 || !hasAdvanced) {
       yield { balances: latest.value, position: latest.position };
       lastSentAt = performance.now();

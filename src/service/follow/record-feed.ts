@@ -66,9 +66,9 @@ export async function* recordPages(from: number, options: FeedOptions): AsyncGen
     if (page.records.length === 0) {
       if (next < page.firstOffset) throw offsetOutOfRange(next, page);
       if (progress.isDue(next)) yield progress.report(next);
-      const dueIn = progress.dueIn(next);
-      if (dueIn === undefined) await port.waitForOffset(next, signal);
-      else await waitForRecord(port, next, dueIn, signal, time);
+      const dueInMs = progress.dueInMs(next);
+      if (dueInMs === undefined) await port.waitForOffset(next, signal);
+      else await waitForRecord(port, next, dueInMs, signal, time);
       continue;
     }
     if (filter) await waitUntilApplied(port, page.records, signal);
@@ -99,7 +99,7 @@ class Progress {
   }
 
   /** Returns the milliseconds until the next progress message, or undefined if the reader is up to date. */
-  dueIn(next: number): number | undefined {
+  dueInMs(next: number): number | undefined {
     return next > this.reportedOffset ? Math.max(1, this.reportedAt + PROGRESS_MS - this.time.now()) : undefined;
   }
 

@@ -24,17 +24,17 @@ export async function waitForRecord(
   time: FeedClock = systemFeedClock,
 ): Promise<boolean> {
   // AbortSignal.any would leak: a long-lived signal keeps a reference to every signal derived from it.
-  const wait = new AbortController();
-  const end = (): void => wait.abort();
+  const waitController = new AbortController();
+  const end = (): void => waitController.abort();
   const cancel = time.after(ms, end);
   signal.addEventListener('abort', end, { once: true });
   try {
     signal.throwIfAborted();
-    await port.waitForOffset(offset, wait.signal);
+    await port.waitForOffset(offset, waitController.signal);
     return true;
   } catch (error) {
     signal.throwIfAborted();
-    if (!wait.signal.aborted) throw error;
+    if (!waitController.signal.aborted) throw error;
     return false;
   } finally {
     cancel();

@@ -9,8 +9,8 @@ export function queryEveryPartition<Q extends HistoryQuery>(
 ): Promise<HistoryResultOf<Q>[]> {
   return Promise.all(
     Array.from({ length: ledger.partitionCount }, async (_, partition) => {
-      const needs = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
-      return ledger.history(partition, query, needs, deadlineMs);
+      const minPosition = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
+      return ledger.history(partition, query, minPosition, deadlineMs);
     }),
   );
 }

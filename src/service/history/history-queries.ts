@@ -15,7 +15,7 @@ import { type AccountState } from '../ledger/reads';
 import { type Label } from '../../proto/ledger-v1';
 import { labelFilterOf } from '../ledger/label-items';
 
-export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;
+export const TRANSFER_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;
 /** Filter value that matches every result. */
 const ANY_RESULT = 'any';
 /** Filter value that matches every result except `ok`. */
@@ -95,9 +95,9 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
     throw invalid('ids', 'PAGE_TOO_LARGE', `At most ${limits.pageItems} ids can be requested at once.`);
   }
   if (ledger !== '' && !isLedgerCode(ledger)) throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
-  const invalidValue = kinds.find((kind) => !(PAST_KINDS as readonly string[]).includes(kind));
+  const invalidValue = kinds.find((kind) => !(TRANSFER_KINDS as readonly string[]).includes(kind));
   if (invalidValue !== undefined)
-    throw filterError('kinds', `A kind is one of ${PAST_KINDS.join(', ')}, not "${invalidValue}".`);
+    throw filterError('kinds', `A kind is one of ${TRANSFER_KINDS.join(', ')}, not "${invalidValue}".`);
   if (codes.length > limits.pageItems) throw filterError('codes', `At most ${limits.pageItems} codes can be named.`);
   const minAmount = parseAmount(request.minAmount, 'min_amount');
   const maxAmount = parseAmount(request.maxAmount, 'max_amount');
@@ -148,7 +148,7 @@ function rangeOf(
  * Builds a point in time from exactly one of an offset and a time.
  * @param by must be `posting` if the point in time is an offset
  */
-export function momentOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
+export function pointOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
   if ((offset === undefined) === (time === undefined)) {
     throw invalid('at', 'MOMENT_INVALID', 'A point in time is an offset or a time: exactly one of the two.');
   }

@@ -37,9 +37,9 @@ export async function mergedTransfers(
   const partitions = Array.from({ length: count }, (_, partition) => partition);
   const lists = await Promise.all(partitions.map((partition) => readPartitionPage(partition, query, queryPartition)));
   const { limit, newestFirst = false } = query;
-  const order = newestFirst ? -1 : 1;
+  const sortSign = newestFirst ? -1 : 1;
   const found = lists.flatMap((list) => list.found);
-  found.sort((a, b) => order * (a.time - b.time || a.partition - b.partition || a.past.offset - b.past.offset));
+  found.sort((a, b) => sortSign * (a.time - b.time || a.partition - b.partition || a.past.offset - b.past.offset));
   const page = found.slice(0, limit);
   const last = page.at(-1);
   const isEnd = found.length <= limit && lists.every((list) => list.isEnd);

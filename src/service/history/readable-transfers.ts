@@ -37,9 +37,9 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
   let [bytes, scanned] = [0, 0];
   for (;;) {
     const { answer, placeAfter } = await scan.read(unfiltered);
-    const isReadable = await scan.readable(answer.transfers);
+    const readableFlags = await scan.readable(answer.transfers);
     for (const [index, transfer] of answer.transfers.entries()) {
-      if (isReadable[index] !== true || !matchesFilters(transfer, query)) continue;
+      if (readableFlags[index] !== true || !matchesFilters(transfer, query)) continue;
       const isFull = transfers.length >= query.limit || bytes >= MAX_PAGE_BYTES;
       if (last && isFull) return { asOf: last.asOf, transfers, next: last.place };
       transfers.push(transfer);

@@ -18,7 +18,7 @@ export const MAX_MATCHES = 6;
  * Number of candidates to fetch. Matches are filtered by permission afterwards, so a caller who may read only some
  * accounts needs more candidates.
  */
-const CANDIDATES = { everything: 100, some: 1_000 };
+const CANDIDATE_LIMITS = { everything: 100, some: 1_000 };
 
 export interface Matches {
   readonly accounts: readonly AccountState[];
@@ -27,7 +27,7 @@ export interface Matches {
 
 export async function search(ledger: Ledger, searchText: string, context: CallContext): Promise<Matches> {
   const { access, budget } = context;
-  const limit = access.grants.allowsAll('read') ? CANDIDATES.everything : CANDIDATES.some;
+  const limit = access.grants.allowsAll('read') ? CANDIDATE_LIMITS.everything : CANDIDATE_LIMITS.some;
   const text = searchText.normalize('NFC').trim();
   if (text === '' || Buffer.byteLength(text) > NAME_MAX_BYTES || /\p{Cc}/u.test(text)) {
     throw invalid(
@@ -74,7 +74,7 @@ async function readTransfers(
     ids,
     by: 'posting',
     newestFirst: true,
-    limit: CANDIDATES.some,
+    limit: CANDIDATE_LIMITS.some,
   };
   return (await readHistory(ledger, { level: 'STALE', maxStalenessMs: 0 }, context, () => query)).answer.transfers;
 }

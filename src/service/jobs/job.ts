@@ -21,7 +21,7 @@ const MAX_STDERR_CHARACTERS = 8_192;
 const PROGRAM = join(__dirname, '..', '..', '..', 'dist', 'service', 'jobs', 'job-main.js');
 
 /** For each node, the callers that have a job running. */
-const running = new WeakMap<Backend, string[]>();
+const callersWithJobs = new WeakMap<Backend, string[]>();
 
 export interface JobContext extends CallContext {
   /** Aborted when the caller is gone or the node stops. */
@@ -38,27 +38,27 @@ export async function* withJob<Kind extends keyof Jobs, T>(
   { quotaOwner, signal }: JobContext,
   work: (job: Job<Jobs[Kind]>) => AsyncIterable<T>,
 ): AsyncGenerator<T> {
-  const callers = running.get(node) ?? [];
+  const callers = callersWithJobs.get(node) ?? [];
   if (callers.length >= MAX_JOBS || callers.filter((caller) => caller === quotaOwner).length >= MAX_JOBS_PER_CALLER) {
-    const limits = `${MAX_JOBS} reconciliations and journal exports at once, and ${MAX_JOBS_PER_CALLER} for one caller`;
-    throw new ApiError('ACCOUNTING_BUSY', `A node runs at most ${limits}. Try again when one has ended.`);
+    const limitsText = `${MAX_JOBS} reconciliations and journal exports at once, and ${MAX_JOBS_PER_CALLER} for one caller`;
+    throw new ApiError('ACCOUNTING_BUSY', `A node runs at most ${limitsText}. Try again when one has ended.`);
   }
-  running.set(node, callers);
+  callersWithJobs.set(node, callers);
   callers.push(quotaOwner);
-  const leave = (): void => void callers.splice(callers.indexOf(quotaOwner), 1);
+  const releaseSlot = (): void => void callers.splice(callers.indexOf(quotaOwner), 1);
   const folder = await mkdtemp(join(tmpdir(), 'ledger-job-')).catch((error: unknown) => {
-    leave();
+    releaseSlot();
     throw error;
   });
   // The job's slot is freed when its process ends, so a caller that stops reading occupies it only until the time
   // limit.
   let job: Job<Jobs[Kind]> | undefined;
   try {
-    job = new Job<Jobs[Kind]>(kind, folder, signal, leave);
+    job = new Job<Jobs[Kind]>(kind, folder, signal, releaseSlot);
     yield* work(job);
   } finally {
     if (job) await job.close();
-    else leave();
+    else releaseSlot();
     await rm(folder, { recursive: true, force: true });
   }
 }
@@ -69,7 +69,7 @@ type Result<Method> = Method extends (argument: never) => infer R ? Awaited<R> :
 export class Job<Methods> {
   private readonly child: ChildProcess;
   private readonly exited: Promise<void>;
-  private readonly ended = new AbortController();
+  private readonly endController = new AbortController();
   private onReply: ((reply: JobReply | undefined) => void) | undefined;
   private stderr = '';
 
@@ -117,7 +117,7 @@ export class Job<Methods> {
 
   /** Aborted, with the error as its reason, once the job cannot continue. */
   get signal(): AbortSignal {
-    return this.ended.signal;
+    return this.endController.signal;
   }
 
   async call<Name extends keyof Methods & string>(
@@ -142,7 +142,7 @@ export class Job<Methods> {
   }
 
   private end(reason: Error): void {
-    this.ended.abort(reason);
+    this.endController.abort(reason);
     this.child.kill('SIGKILL');
     this.onReply?.(undefined);
   }

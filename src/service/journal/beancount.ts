@@ -30,7 +30,7 @@ export class BeancountFormat implements JournalFormat {
   private readonly currency: string;
   private readonly names = new Map<string, string>();
   /** How many real account names have been mapped to each Beancount name. Repeated names get a number. */
-  private readonly uses = new Map<string, number>();
+  private readonly nameCounts = new Map<string, number>();
 
   constructor(private readonly ledger: JournalLedger) {
     const code = ledger.code.toUpperCase().slice(0, 22);
@@ -45,8 +45,8 @@ export class BeancountFormat implements JournalFormat {
   declare(account: string, date: string): string {
     const type = this.ledger.typeOf(account);
     const segments = [type ? ROOTS[type] : ROOT_WITHOUT_TYPE, ...account.split(':').map(component)].join(':');
-    const count = (this.uses.get(segments) ?? 0) + 1;
-    this.uses.set(segments, count);
+    const count = (this.nameCounts.get(segments) ?? 0) + 1;
+    this.nameCounts.set(segments, count);
     // No component has two dashes in a row, so a numbered name is never another account's name.
     const name = count === 1 ? segments : `${segments.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
     this.names.set(account, name);
@@ -56,7 +56,7 @@ export class BeancountFormat implements JournalFormat {
   entry({ date, description, labels, postings }: JournalEntry): string {
     const metadata = Object.keys(labels).length === 0 ? '' : `  labels: ${quoted(JSON.stringify(labels))}\n`;
     const lines = postings.map(
-      ([account, amount]) => `  ${this.names.get(account)}  ${this.number(amount)} ${this.currency}\n`,
+      ([account, amount]) => `  ${this.names.get(account)}  ${this.formatAmount(amount)} ${this.currency}\n`,
     );
     return `\n${date} * ${quoted(description)}\n${metadata}${lines.join('')}\n`;
   }
@@ -75,10 +75,10 @@ export class BeancountFormat implements JournalFormat {
       }
     }
     for (const [name, total] of totals)
-      yield `${nextDay} balance ${name}  ${this.number(total)} ~ 0 ${this.currency}\n`;
+      yield `${nextDay} balance ${name}  ${this.formatAmount(total)} ~ 0 ${this.currency}\n`;
   }
 
-  private number(minor: bigint): string {
+  private formatAmount(minor: bigint): string {
     return formatMinor(minor, this.ledger.scale);
   }
 }

@@ -84,12 +84,12 @@ async function trialBalanceAt(
 async function comparisonComment(job: Job<JournalWriter>, report: Report | undefined): Promise<string> {
   if (report === undefined)
     return '; The ledger has too many accounts for one trial balance, so these sums were not compared with it.\n';
-  const other = await job.call('differingAccount', report.rows);
-  if (other === undefined) return '';
+  const differingAccount = await job.call('differingAccount', report.rows);
+  if (differingAccount === undefined) return '';
   // Sums may legitimately differ if money is in transit at the end of the range: the journal has the transfer, but its
   // payee was credited just afterwards.
   if (report.closed && !report.rows.some(({ name }) => name === 'in-transit')) {
-    throw new ApiError('JOURNAL_DIFFERS', `The journal and the trial balance differ for ${other}.`);
+    throw new ApiError('JOURNAL_DIFFERS', `The journal and the trial balance differ for ${differingAccount}.`);
   }
   return '; Balances changed during the export, so these are the sums of the exported transfers.\n';
 }

@@ -13,9 +13,9 @@ const SPECIAL_IN_NAMES = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
 const SPECIAL_IN_TEXTS = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;
 
 function escaped(text: string, special: RegExp): string {
-  const percent = (character: string): string =>
+  const percentEncode = (character: string): string =>
     Buffer.from(character).toString('hex').toUpperCase().replaceAll(/../g, '%$&');
-  return text.replaceAll(special, percent);
+  return text.replaceAll(special, percentEncode);
 }
 
 /**

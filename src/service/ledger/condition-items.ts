@@ -20,7 +20,7 @@ export function conditionsOf(messages: readonly ConditionMessage[]): Condition[]
         return conditionError(`${test} of condition ${i + 1} must be a decimal, such as 10.00 or -5.`);
       conditions.push({ account, test, value, number: conditions.length + 1 });
     }
-    if (conditions.length > MAX_CONDITIONS) return tooMany();
+    if (conditions.length > MAX_CONDITIONS) return tooManyConditionsError();
   }
   return conditions;
 }
@@ -31,10 +31,10 @@ export function joinConditions(
   additional: readonly Condition[] = [],
 ): Condition[] | ItemError {
   const all = [...own, ...additional].map((condition, i) => ({ ...condition, number: i + 1 }));
-  return all.length > MAX_CONDITIONS ? tooMany() : all;
+  return all.length > MAX_CONDITIONS ? tooManyConditionsError() : all;
 }
 
-function tooMany(): ItemError {
+function tooManyConditionsError(): ItemError {
   return conditionError(`A request has at most ${MAX_CONDITIONS} conditions.`);
 }
 

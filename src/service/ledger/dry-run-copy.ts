@@ -70,7 +70,7 @@ export class DryRunCopy {
 class TouchedAccounts {
   private order = new Float64Array(INITIAL_CAPACITY);
   /** Whether each account is in the set. There is one array per partition, with one byte per local handle. */
-  private readonly isKnown: Uint8Array[] = [];
+  private readonly seenFlags: Uint8Array[] = [];
   private used = 0;
 
   get count(): number {
@@ -79,14 +79,14 @@ class TouchedAccounts {
 
   add(handle: number): void {
     const [partition, local] = [partitionOfHandle(handle), localHandle(handle)];
-    let isKnown = this.isKnown[partition] ?? new Uint8Array(0);
-    if (local >= isKnown.length) {
-      const larger = new Uint8Array(Math.max(local + 1, isKnown.length * 2));
-      larger.set(isKnown);
-      this.isKnown[partition] = isKnown = larger;
+    let seenFlags = this.seenFlags[partition] ?? new Uint8Array(0);
+    if (local >= seenFlags.length) {
+      const larger = new Uint8Array(Math.max(local + 1, seenFlags.length * 2));
+      larger.set(seenFlags);
+      this.seenFlags[partition] = seenFlags = larger;
     }
-    if (isKnown[local] === 1) return;
-    isKnown[local] = 1;
+    if (seenFlags[local] === 1) return;
+    seenFlags[local] = 1;
     if (this.used === this.order.length) {
       const larger = new Float64Array(this.order.length * 2);
       larger.set(this.order);

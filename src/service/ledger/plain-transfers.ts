@@ -18,13 +18,24 @@ import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
 import { MAX_LIST_ITEMS } from '../../proto/field-limits';
 
 /** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */
-const Request = { ID: 1, DEBIT: 2, CREDIT: 3, AMOUNT: 4, LEDGER: 5, CODE: 6, USER_DATA: 7, METADATA: 8, GROUP: 18 };
-const REQUIRED = (1 << Request.ID) | (1 << Request.DEBIT) | (1 << Request.CREDIT) | (1 << Request.AMOUNT);
+const TransferField = {
+  ID: 1,
+  DEBIT: 2,
+  CREDIT: 3,
+  AMOUNT: 4,
+  LEDGER: 5,
+  CODE: 6,
+  USER_DATA: 7,
+  METADATA: 8,
+  GROUP: 18,
+};
+const REQUIRED_FIELDS_MASK =
+  (1 << TransferField.ID) | (1 << TransferField.DEBIT) | (1 << TransferField.CREDIT) | (1 << TransferField.AMOUNT);
 /** Minimum length of a UUID in any notation. */
 const MIN_UUID_LENGTH = 32;
 /** Bytes that a record needs in addition to the transfer's message, for its length, tags and transaction fields. */
 const RECORD_OVERHEAD_BYTES = 16;
-const RESERVED = Buffer.from(IN_TRANSIT_PREFIX);
+const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 const NO_RECORDS: Buffer = Buffer.alloc(0);
 
 /** The transfers of one request, which all belong to one transaction or all to none. */
@@ -53,7 +64,7 @@ export interface RequestLayout {
 }
 
 export class PlainTransferReader {
-  private readonly outer = new WireReader();
+  private readonly requestReader = new WireReader();
   private readonly reader = new WireReader();
   private readonly decimal = new DecimalBytes();
   private readonly uuid = Buffer.alloc(16);
@@ -65,13 +76,13 @@ export class PlainTransferReader {
 
   /** Converts a request to log records. Returns undefined unless the request is valid and has only plain transfers. */
   read(request: Buffer): PlainTransfers | undefined {
-    const { outer } = this;
+    const { requestReader } = this;
     const plain = new PlainTransfers(request);
     if (!this.readEnvelope(plain)) return undefined;
     const out = new WireWriter(request.length + plain.count * RECORD_OVERHEAD_BYTES);
-    outer.reset(request, 0, request.length);
-    for (let index = 0; outer.next();) {
-      if (outer.field !== this.layout.transfers) continue;
+    requestReader.reset(request, 0, request.length);
+    for (let index = 0; requestReader.next();) {
+      if (requestReader.field !== this.layout.transfers) continue;
       const record = out.beginRecord();
       const command = out.beginNested(LogRecordField.TRANSFER);
       if (!this.writeTransfer(out, plain, index++)) return undefined;
@@ -83,36 +94,46 @@ export class PlainTransferReader {
   }
 
   private readEnvelope(plain: PlainTransfers): boolean {
-    const { layout, outer } = this;
-    outer.reset(plain.request, 0, plain.request.length);
-    while (outer.next()) {
-      if (outer.field === layout.transfers && outer.type === WireType.BYTES) plain.count++;
-      else if (outer.field === layout.sequence && outer.type === WireType.VARINT) plain.sequence = outer.value;
+    const { layout, requestReader } = this;
+    requestReader.reset(plain.request, 0, plain.request.length);
+    while (requestReader.next()) {
+      if (requestReader.field === layout.transfers && requestReader.type === WireType.BYTES) plain.count++;
+      else if (requestReader.field === layout.sequence && requestReader.type === WireType.VARINT)
+        plain.sequence = requestReader.value;
       else return false;
     }
-    return !outer.malformed && plain.count > 0 && plain.count <= MAX_LIST_ITEMS && Number.isSafeInteger(plain.sequence);
+    return (
+      !requestReader.malformed &&
+      plain.count > 0 &&
+      plain.count <= MAX_LIST_ITEMS &&
+      Number.isSafeInteger(plain.sequence)
+    );
   }
 
   private writeTransfer(out: WireWriter, plain: PlainTransfers, index: number): boolean {
-    const { outer, reader } = this;
-    reader.reset(plain.request, outer.start, outer.start + outer.length);
-    let present = 0;
+    const { requestReader, reader } = this;
+    reader.reset(plain.request, requestReader.start, requestReader.start + requestReader.length);
+    let presentFields = 0;
     // The fields must be in ascending order, as libraries write them, so that they are in the order of the record too.
     for (let previous = 0; reader.next(); previous = reader.field) {
       if (reader.field <= previous) return false;
       const isWritten = reader.type === WireType.BYTES ? this.writeBytes(out, plain, index) : this.writeNumber(out);
       if (!isWritten) return false;
-      present |= 1 << reader.field;
+      presentFields |= 1 << reader.field;
     }
-    const isMember = (present & (1 << Request.GROUP)) !== 0;
-    return !reader.malformed && (present & REQUIRED) === REQUIRED && isMember === (plain.transaction !== '');
+    const isMember = (presentFields & (1 << TransferField.GROUP)) !== 0;
+    return (
+      !reader.malformed &&
+      (presentFields & REQUIRED_FIELDS_MASK) === REQUIRED_FIELDS_MASK &&
+      isMember === (plain.transaction !== '')
+    );
   }
 
   private writeNumber(out: WireWriter): boolean {
     const { field, type, low, high } = this.reader;
     if (type !== WireType.VARINT) return false;
-    if (field === Request.USER_DATA) out.uint(Field.USER_DATA, toBigInt64(low, high));
-    else if (field === Request.CODE && high === 0) out.uint(Field.CODE, low);
+    if (field === TransferField.USER_DATA) out.uint(Field.USER_DATA, toBigInt64(low, high));
+    else if (field === TransferField.CODE && high === 0) out.uint(Field.CODE, low);
     else return false;
     return true;
   }
@@ -121,30 +142,31 @@ export class PlainTransferReader {
     const { debit } = this;
     const { bytes, field, start, length } = this.reader;
     switch (field) {
-      case Request.ID:
+      case TransferField.ID:
         return this.writeId(out, Field.ID, Field.TEXT_ID);
-      case Request.DEBIT:
+      case TransferField.DEBIT:
         debit.start = start;
         debit.length = length;
         return this.writeName(out, Field.DEBIT_ACCOUNT);
-      case Request.CREDIT:
+      case TransferField.CREDIT:
         return !this.equals(debit) && this.writeName(out, Field.CREDIT_ACCOUNT);
-      case Request.AMOUNT:
+      case TransferField.AMOUNT:
         return this.writeAmount(out, plain);
-      case Request.LEDGER:
+      case TransferField.LEDGER:
         return this.writeText(out, Field.LEDGER, NAME_MAX_BYTES) && isLedgerCode(textOf(bytes, start, start + length));
-      case Request.METADATA:
+      case TransferField.METADATA:
         out.range(Field.METADATA, bytes, start, length);
         return length <= METADATA_MAX_BYTES;
       default:
-        return field === Request.GROUP && this.writeMembership(out, plain, index);
+        return field === TransferField.GROUP && this.writeMembership(out, plain, index);
     }
   }
 
   /** Declines the names of in-transit accounts, which a ledger with several partitions has to refuse. */
   private writeName(out: WireWriter, field: number): boolean {
     const { bytes, start, length } = this.reader;
-    const isReserved = length >= RESERVED.length && sameBytes(bytes, start, RESERVED, 0, RESERVED.length);
+    const isReserved =
+      length >= RESERVED_PREFIX.length && sameBytes(bytes, start, RESERVED_PREFIX, 0, RESERVED_PREFIX.length);
     return !isReserved && this.writeText(out, field, NAME_MAX_BYTES);
   }
 

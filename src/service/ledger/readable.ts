@@ -77,8 +77,8 @@ export function readableTransfer<T extends TwoParties>(
   transfer: T | undefined,
 ): T {
   if (transfer !== undefined && mayReadTransfer(reader, access, transfer)) return transfer;
-  const scope = access.grants.allowsAll('read') ? '' : ' on the accounts that you may read';
-  throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was completed or permanently refused${scope}.`);
+  const scopeText = access.grants.allowsAll('read') ? '' : ' on the accounts that you may read';
+  throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was completed or permanently refused${scopeText}.`);
 }
 
 /** Returns the normalised name, or throws the validation error for the request's `field`. */

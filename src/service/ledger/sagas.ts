@@ -68,8 +68,8 @@ function isEndedPredicate(ledger: Ledger): (saga: Saga<number>) => boolean {
 
 function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
   const payers = reader.crossTransfers().map((crossTransfer) => payerSide(crossTransfer, partition));
-  const payees = reader.incomingTransfers().map((arrival) => payeeSide(arrival, partition));
-  return [payers, payees].flatMap((side) => side.slice(0, MAX_SAGAS));
+  const payeeSides = reader.incomingTransfers().map((arrival) => payeeSide(arrival, partition));
+  return [payers, payeeSides].flatMap((side) => side.slice(0, MAX_SAGAS));
 }
 
 /**
@@ -89,12 +89,12 @@ function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga
     const view = readers[to]?.incomingTransfer(from, start, id);
     return view ? [endedSide('payee', view, to, { partition: from, start })] : [];
   });
-  const payees = readers.flatMap((reader, partition) =>
+  const payeeSides = readers.flatMap((reader, partition) =>
     inProgress(reader, partition).filter(
       (saga) => saga.side === 'payee' && !isOneOf(ended, saga) && (saga.id === id || isOneOf(payers, saga)),
     ),
   );
-  return [...payers, ...payees, ...ended];
+  return [...payers, ...payeeSides, ...ended];
 }
 
 /** Describes one side of a transfer that has finished. The transfer is kept for as long as its id is remembered. */

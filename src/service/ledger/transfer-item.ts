@@ -36,12 +36,12 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   const id = transferId(item.id, reader);
   if (id instanceof ItemError) return id;
   const kind = item.kind ?? TransferKind.PLAIN;
-  const refers = refersTo(item, kind);
-  const debit = accountRef(item.debit_account, item.debit_handle, 'debit_account', refers);
+  const refersToAnother = refersTo(item, kind);
+  const debit = accountRef(item.debit_account, item.debit_handle, 'debit_account', refersToAnother);
   if (debit instanceof ItemError) return debit;
-  const credit = accountRef(item.credit_account, item.credit_handle, 'credit_account', refers);
+  const credit = accountRef(item.credit_account, item.credit_handle, 'credit_account', refersToAnother);
   if (credit instanceof ItemError) return credit;
-  const amount = amountOf(item, kind, refers);
+  const amount = amountOf(item, kind, refersToAnother);
   if (amount instanceof ItemError) return amount;
   const command = commandFromParts(item, { id, debit, credit, amount });
   if (command instanceof ItemError) return command;
@@ -152,15 +152,15 @@ function referencedId(item: Transfer, kind: number): TransferId {
 
 /**
  * Validates the payer or payee of a transfer.
- * @param refers whether the transfer refers to another one and may omit its accounts
+ * @param refersToAnother whether the transfer refers to another one and may omit its accounts
  */
 function accountRef(
   name: string,
   handle: string,
   side: 'debit_account' | 'credit_account',
-  refers: boolean,
+  refersToAnother: boolean,
 ): Party | ItemError {
-  if (refers && name === '' && handle === '0') return undefined;
+  if (refersToAnother && name === '' && handle === '0') return undefined;
   if ((name === '') === (handle === '0')) return itemError(`${side}_required`, side);
   if (name === '') {
     const number = Number(handle);
@@ -173,9 +173,9 @@ function accountRef(
 function amountOf(
   { amount: text, keep_rest }: Transfer,
   kind: number,
-  refers: boolean,
+  refersToAnother: boolean,
 ): NormalisedAmount | undefined | ItemError {
-  if (text === '' && refers) return undefined;
+  if (text === '' && refersToAnother) return undefined;
   if (kind === TransferKind.VOID && !keep_rest) return itemError('amount_not_allowed', 'amount');
   const amount = normaliseAmount(text);
   return 'error' in amount ? itemError(amount.error, 'amount') : amount;
@@ -210,12 +210,12 @@ function validateParties(debit: Party, credit: Party): ItemError | undefined {
 /** Checks timeouts, references and the fields that the ledger only stores. */
 function validateRemainingFields(item: Transfer, kind: number): ItemError | undefined {
   const { pending_id: pending = '', reverses = '', timeout_ms: timeout = '0', imported_time: imported = '0' } = item;
-  const resolves = changesHold(kind);
+  const isHoldChange = changesHold(kind);
   const hasTimeout = kind === TransferKind.PENDING || kind === TransferKind.ADJUST;
   // An imported hold cannot have a timeout, because timeouts count from the ledger's time and not the imported time.
   const mayTimeOut = hasTimeout && imported === '0' && Number(timeout) <= MAX_TIMEOUT_MS;
   if (timeout !== '0' && !mayTimeOut) return itemError('timeout_invalid', 'timeout_ms');
-  if (resolves ? normaliseId(pending) === undefined : pending !== '')
+  if (isHoldChange ? normaliseId(pending) === undefined : pending !== '')
     return itemError('pending_id_invalid', 'pending_id');
   if (reverses !== '' && (kind !== TransferKind.PLAIN || normaliseId(reverses) === undefined)) {
     return itemError('reverses_invalid', 'reverses');

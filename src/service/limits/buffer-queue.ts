@@ -61,9 +61,9 @@ export class BufferQueue {
   }
 
   add(lease: Lease, request: SpaceRequest): void {
-    const full = lease.fullBuffer(request.share);
-    if (request.refuse && full && full.waiting >= MAX_WAITING[full.scope]) {
-      request.refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
+    const fullUsage = lease.fullBuffer(request.share);
+    if (request.refuse && fullUsage && fullUsage.waiting >= MAX_WAITING[fullUsage.scope]) {
+      request.refuse(this.options.refuse(fullUsage.refusal('bufferBytes'), lease.owner));
       return;
     }
     this.waiters.add({ ...request, lease, since: this.sweeps });
@@ -108,17 +108,17 @@ export class BufferQueue {
 
   private sweep(isOnTime: boolean): void {
     const now = ++this.sweeps;
-    const maxWait = this.options.times.maxWaitMs / SWEEP_INTERVAL_MS;
+    const maxWaitSweeps = this.options.times.maxWaitMs / SWEEP_INTERVAL_MS;
     const needsAnotherSweep = !isOnTime || this.abortStalled();
     this.wake();
     for (const waiter of [...this.waiters]) {
       const { lease, share, since, refuse } = waiter;
-      const full = lease.fullBuffer(share);
-      if (!refuse || !full) continue;
-      const isMoving = now - Math.max(since, this.lastProgressAt.get(full) ?? since) < maxWait;
-      if (isMoving && now - since < 10 * maxWait) continue;
+      const fullUsage = lease.fullBuffer(share);
+      if (!refuse || !fullUsage) continue;
+      const isProgressing = now - Math.max(since, this.lastProgressAt.get(fullUsage) ?? since) < maxWaitSweeps;
+      if (isProgressing && now - since < 10 * maxWaitSweeps) continue;
       this.remove(waiter);
-      refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
+      refuse(this.options.refuse(fullUsage.refusal('bufferBytes'), lease.owner));
     }
     if (needsAnotherSweep || !this.isEmpty) this.scheduleSweep();
   }
@@ -131,17 +131,17 @@ export class BufferQueue {
     const { leases, abort } = this.options;
     const requestedBytes = new Map<Usage, number>();
     for (const { lease, share } of this.waiters) {
-      const full = lease.fullBuffer(share);
-      if (full) requestedBytes.set(full, Math.min(share, requestedBytes.get(full) ?? share));
+      const fullUsage = lease.fullBuffer(share);
+      if (fullUsage) requestedBytes.set(fullUsage, Math.min(share, requestedBytes.get(fullUsage) ?? share));
     }
-    const isShort = (usage: Usage): boolean =>
+    const lacksSpace = (usage: Usage): boolean =>
       usage.bufferBytes >= usage.quota.bufferBytes * (requestedBytes.get(usage) ?? BufferShare.WORK);
-    const holders = [...leases].filter((lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(isShort));
+    const holders = [...leases].filter((lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(lacksSpace));
     const stalled = holders.filter((lease) => this.isStalled(lease));
     for (const lease of stalled.sort((a, b) => b.bytes - a.bytes)) {
-      if (lease.usages.some(isShort)) abort(lease);
+      if (lease.usages.some(lacksSpace)) abort(lease);
     }
-    return holders.some((lease) => lease.usages.some(isShort));
+    return holders.some((lease) => lease.usages.some(lacksSpace));
   }
 
   private isStalled(lease: Lease): boolean {

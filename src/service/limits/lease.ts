@@ -92,8 +92,8 @@ export class Lease {
   /** Counts an HTTP request as a stream from now on. Throws RESOURCE_EXHAUSTED if a stream quota is used up. */
   becomeStream(): void {
     if (this.isClosed) return;
-    const full = this.usages.find((usage) => !usage.isBelow('streams', this.holder));
-    if (full) throw this.host.refuse(full.refusal('streams'), this.owner);
+    const fullUsage = this.usages.find((usage) => !usage.isBelow('streams', this.holder));
+    if (fullUsage) throw this.host.refuse(fullUsage.refusal('streams'), this.owner);
     for (const usage of this.usages) {
       usage[this.kind]--;
       usage.streams++;
@@ -149,10 +149,10 @@ export class Lease {
 
   /** Throws RESOURCE_EXHAUSTED if a buffer is full, for work that cannot wait. */
   requireSpace(): void {
-    const full = this.fullBuffer(BufferShare.WORK);
-    if (!full) return;
+    const fullUsage = this.fullBuffer(BufferShare.WORK);
+    if (!fullUsage) return;
     this.host.onOverLimit();
-    throw this.host.refuse(full.refusal('bufferBytes'), this.owner);
+    throw this.host.refuse(fullUsage.refusal('bufferBytes'), this.owner);
   }
 
   /**

@@ -22,7 +22,7 @@ import { Usage } from './usage';
 export type CallClass = 'health' | 'public' | 'operations' | 'ordinary';
 
 const HEALTH_CHECKS = new Set(['grpc.health.v1.Health/Check', 'GET /healthz', 'GET /readyz']);
-const OPERATIONS = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
+const OPERATIONS_CALL_PATTERN = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
 /**
  * Maximum number of health checks in flight. At the limit, the oldest one is aborted: a check normally finishes at
  * once, so an old one belongs to a stalled caller.
@@ -38,7 +38,7 @@ const MIN_CALLERS_TO_PRUNE = 1024;
 export function classOfCall(call: string, permission = permissionOfMethod(call)): CallClass {
   if (HEALTH_CHECKS.has(call)) return 'health';
   if (permission?.needs === 'nothing') return 'public';
-  return OPERATIONS.test(call) ? 'operations' : 'ordinary';
+  return OPERATIONS_CALL_PATTERN.test(call) ? 'operations' : 'ordinary';
 }
 
 /**
@@ -149,15 +149,15 @@ export class Limiter {
     call: Pick<NewCall, 'connection' | 'headerBytes' | 'holder'>,
   ): Promise<T> {
     const usages = this.usagesAt(`admitting ${call.connection.address}`, this.host.now(), [this.node]);
-    const full = usages.find(
+    const fullUsage = usages.find(
       (usage) =>
         !usage.isBelow('calls', POSSIBLE_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, POSSIBLE_OPERATOR),
     );
-    if (full) {
+    if (fullUsage) {
       // Ignore the admission's result: it logs and counts its own refusal, and the caller gets the quota error below.
       admission.catch(() => undefined);
-      const resource = full.isBelow('calls', POSSIBLE_OPERATOR) ? 'bufferBytes' : 'calls';
-      throw this.host.refuse(full.refusal(resource), call.connection.address);
+      const resource = fullUsage.isBelow('calls', POSSIBLE_OPERATOR) ? 'bufferBytes' : 'calls';
+      throw this.host.refuse(fullUsage.refusal(resource), call.connection.address);
     }
     const lease = new Lease(this.host, call.connection.address, usages, call.holder, 'calls');
     lease.claim(call.headerBytes);

@@ -72,8 +72,8 @@ export class Usage {
     this.tokens = Math.min(rate, this.tokens + ((now - this.refilledAt) * rate) / 1000);
     this.refilledAt = now;
     if (this.tokens >= 1) return 0;
-    const missing = 1 - this.tokens - Math.ceil(rate * this.reserveOf(claimant));
-    return missing <= 0 ? 0 : Math.ceil((missing * 1000) / rate);
+    const missingTokens = 1 - this.tokens - Math.ceil(rate * this.reserveOf(claimant));
+    return missingTokens <= 0 ? 0 : Math.ceil((missingTokens * 1000) / rate);
   }
 
   countRequest(): void {

@@ -47,24 +47,24 @@ export async function applyWrites(
   const key = reconciledLabel(target.account.name);
   await job.call('planWrites', target.book !== '');
   for (let writes: Write[]; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
-    const step = { ...context, receivedAt: performance.now() };
-    const label = async ({ line, id, transfer, isDistant }: Exclude<Write, Booking>): Promise<void> => {
+    const stepContext = { ...context, receivedAt: performance.now() };
+    const labelMatch = async ({ line, id, transfer, isDistant }: Exclude<Write, Booking>): Promise<void> => {
       const labels = [{ key, value: id }, ...(isDistant ? [DISTANT_LABEL] : [])];
       try {
-        await labelTransfer(services, { id: transfer, labels, delete_labels: [] }, step);
+        await labelTransfer(services, { id: transfer, labels, delete_labels: [] }, stepContext);
         applied.labelled++;
       } catch (error) {
         if (!concernsOneTransfer(error)) throw error;
         applied.refused.push({ line, result: error.reason.toLowerCase(), message: error.message });
       }
     };
-    await Promise.all(writes.flatMap((write) => ('transfer' in write ? label(write) : [])));
+    await Promise.all(writes.flatMap((write) => ('transfer' in write ? labelMatch(write) : [])));
     await bookLines(
       services,
       writes.filter((write) => 'amount' in write),
       target,
       applied,
-      step,
+      stepContext,
     );
   }
   applied.refused.sort((a, b) => a.line - b.line);
@@ -120,9 +120,9 @@ async function bookLines(
 function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | ItemError, account: string): boolean {
   if (isOk(outcome)) return false;
   const isReplayed = !(outcome instanceof ItemError) && outcome.replayed;
-  const other = isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id) : undefined;
-  if (other === undefined || other.result === ResultCode.TRANSFER_UNDER_WAY) return false;
-  return other.result !== ResultCode.OK || (other.debitAccount !== account && other.creditAccount !== account);
+  const existing = isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id) : undefined;
+  if (existing === undefined || existing.result === ResultCode.TRANSFER_UNDER_WAY) return false;
+  return existing.result !== ResultCode.OK || (existing.debitAccount !== account && existing.creditAccount !== account);
 }
 
 function transferOf(

@@ -59,7 +59,7 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   }
   let lines = allLines.filter((line) => !matches.has(line));
   let transfers = allTransfers.filter(({ reconciledWith }) => reconciledWith === undefined);
-  const pair = (by: MatchedBy, finder: <T extends Item>(items: readonly T[]) => Finder<T>): boolean => {
+  const matchBy = (by: MatchedBy, finder: <T extends Item>(items: readonly T[]) => Finder<T>): boolean => {
     const [findLines, findTransfers] = [finder(lines), finder(transfers)];
     const taken = new Set<Transfer>();
     for (const line of lines) {
@@ -74,8 +74,8 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   };
   for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++) {
     hasMatched =
-      pair('reference', (items) => byReference(items, true)) ||
-      pair('amount', (items) => byAmount(items, windowMicros));
+      matchBy('reference', (items) => byReference(items, true)) ||
+      matchBy('amount', (items) => byAmount(items, windowMicros));
   }
   // Find the transfers of this period that were reconciled with a line that is not in this statement. They may still
   // match one of its lines, because another export of the same statement can give that line a different id.
@@ -106,7 +106,7 @@ function findAmbiguities<Line extends Item>(
   return doubts;
 }
 
-function grouped<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<Key>): Map<Key, T[]> {
+function groupByKeys<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<Key>): Map<Key, T[]> {
   const groups = new Map<Key, T[]>();
   for (const item of items) {
     for (const key of keysOf(item)) {
@@ -121,7 +121,7 @@ function grouped<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<Key>
 function byReference<T extends Item>(items: readonly T[], needsSameAmount: boolean): Finder<T> {
   const keysOf = ({ amount, references }: Item): Set<string> =>
     new Set(needsSameAmount ? references.map((reference) => `${amount} ${reference}`) : references);
-  const groups = grouped(items, keysOf);
+  const groups = groupByKeys(items, keysOf);
   return (item) => {
     const found = [...keysOf(item)].map((key) => groups.get(key) ?? []);
     // A reference that many items share, such as a currency, must not outweigh one that only a single item has.
@@ -135,13 +135,13 @@ function byReference<T extends Item>(items: readonly T[], needsSameAmount: boole
  */
 function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
   const sorted = items.filter(({ time }) => time !== undefined).sort((a, b) => (a.time as number) - (b.time as number));
-  const datedByAmount = grouped(sorted, ({ amount }) => [amount]);
-  const undated = grouped(items, ({ amount, time }) => (time === undefined ? [amount] : []));
+  const datedByAmount = groupByKeys(sorted, ({ amount }) => [amount]);
+  const undated = groupByKeys(items, ({ amount, time }) => (time === undefined ? [amount] : []));
   return ({ amount, time }) => {
     const group = datedByAmount.get(amount) ?? [];
     const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
     const first = lastIndexWhere(group, (item) => (item.time as number) < from) + 1;
-    const nearby = group.slice(first, first + 2).filter((one) => (one.time as number) <= to);
+    const nearby = group.slice(first, first + 2).filter((candidate) => (candidate.time as number) <= to);
     return [...nearby, ...(undated.get(amount)?.slice(0, 2) ?? [])];
   };
 }

@@ -34,7 +34,7 @@ const { signal } = new AbortController();
  * The statement readers require a counter account for each line, so they get this dummy name. Lines are really booked
  * against the account that `--book` names.
  */
-const PLACEHOLDER = 'reconcile:unmatched';
+const PLACEHOLDER_ACCOUNT = 'reconcile:unmatched';
 
 export interface BankLine extends StatementLine {
   /** The line number in the file. */
@@ -61,7 +61,7 @@ export interface Upload {
 export async function readStatement(upload: Upload, folder: string): Promise<Statement> {
   try {
     const sheetName = upload.reading.sheet || undefined;
-    const { path, sheet } = await tableOf(await unpacked(upload.path, folder), 'the file', {
+    const { path, sheet } = await tableOf(await decompress(upload.path, folder), 'the file', {
       sheetName,
       folder,
       signal,
@@ -82,7 +82,7 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
 }
 
 /** Decompresses the file if it is gzipped, and returns the path of the uncompressed content. */
-async function unpacked(path: string, folder: string): Promise<string> {
+async function decompress(path: string, folder: string): Promise<string> {
   const bytes = readFileSync(path);
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== GZIP_MAGIC) return path;
   let size = 0;
@@ -108,7 +108,7 @@ async function unpacked(path: string, folder: string): Promise<string> {
 function profilesToTry({ account, reading }: Upload): GivenProfile[] {
   const baseProfile = profileOf(reading.profile);
   const flags = reading.options === '' ? {} : parseProfile(reading.options, 'options');
-  const set = { counter_account: PLACEHOLDER, fee_account: PLACEHOLDER, ...flags.set };
+  const set = { counter_account: PLACEHOLDER_ACCOUNT, fee_account: PLACEHOLDER_ACCOUNT, ...flags.set };
   const asStatement = { ...flags, 'own-account': account.name, set };
   const withBankProfile = reading.profile === '' ? [{ baseProfile: profileOf('bank'), flags: asStatement }] : [];
   // A file that names both accounts in each row is not a statement, so that format is tried last.

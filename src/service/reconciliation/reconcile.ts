@@ -37,7 +37,7 @@ import {
 
 export const DEFAULT_DAYS = 3;
 export const MAX_DAYS = 366;
-const LATEST: Consistency = { level: 'LINEARIZABLE' };
+const LINEARIZABLE: Consistency = { level: 'LINEARIZABLE' };
 /** Later than every effective time that the ledger accepts. */
 const END_OF_TIME = Number.MAX_SAFE_INTEGER;
 
@@ -57,7 +57,7 @@ interface Services {
   readonly transfers: TransferWrites;
 }
 
-interface Subject extends ReconciledAccount {
+interface AccountToReconcile extends ReconciledAccount {
   readonly handle: number;
   readonly sides: readonly MoneyIn[];
 }
@@ -73,8 +73,8 @@ export async function* reconcile(
 ): AsyncGenerator<ReconciliationPart> {
   const { ledger } = node;
   const { file, reading, days, book } = request;
-  const { value: account } = await readAt(ledger, LATEST, context.budget, (reader) =>
-    subjectOf(reader, context.access, request),
+  const { value: account } = await readAt(ledger, LINEARIZABLE, context.budget, (reader) =>
+    accountToReconcile(reader, context.access, request),
   );
   checkRequest(request, account);
   if (request.apply) requireMoneyFlows(ledger);
@@ -82,12 +82,12 @@ export async function* reconcile(
     const path = join(job.folder, 'upload');
     await writeFile(path, file);
     const range = await job.call('read', { path, account, reading, days });
-    const step = { ...context, signal: job.signal };
+    const jobContext = { ...context, signal: job.signal };
     const compare = (sides: readonly MoneyIn[]): Promise<{ moneyIn: MoneyIn; balances: Balances }> =>
-      compareWithLedger(ledger, job, { ...account, ...range, sides, days }, step);
+      compareWithLedger(ledger, job, { ...account, ...range, sides, days }, jobContext);
     const { moneyIn, balances } = await compare(account.sides);
     const { refused = [], ...counts } = request.apply
-      ? await applyWrites({ ledger, transfers }, job, { account, moneyIn, book }, step)
+      ? await applyWrites({ ledger, transfers }, job, { account, moneyIn, book }, jobContext)
       : { labelled: 0, booked: 0 };
     const summary = {
       account: account.name,
@@ -103,7 +103,7 @@ export async function* reconcile(
   });
 }
 
-function subjectOf(reader: LedgerReader, access: Access, request: ReconcileRequest): Subject {
+function accountToReconcile(reader: LedgerReader, access: Access, request: ReconcileRequest): AccountToReconcile {
   const { account } = readableAccount(reader, access, request.account, 'account');
   const { name, handle, ledger } = account;
   access.require(`reconcile ${name}`, () => {
@@ -126,16 +126,16 @@ function likelySides(reader: LedgerReader, ledger: string, name: string): MoneyI
   return type === 'asset' ? ['debit', 'credit'] : ['credit', 'debit'];
 }
 
-function checkRequest({ file, reading, days, apply, book }: ReconcileRequest, account: Subject): void {
+function checkRequest({ file, reading, days, apply, book }: ReconcileRequest, account: AccountToReconcile): void {
   if (file.length === 0) throw invalid('file', 'STATEMENT_UNREADABLE', 'The file is empty.');
   if (days > MAX_DAYS) throw invalid('days', 'FILTER_INVALID', `days is at most ${MAX_DAYS}.`);
   if (!['', 'csv', 'ndjson'].includes(reading.format))
     throw invalid('format', 'FILTER_INVALID', 'format must be csv or ndjson.');
   if (book === '') return;
   if (!apply) throw invalid('book', 'FILTER_INVALID', 'book writes transfers, so it needs apply.');
-  const other = normaliseName(book);
-  if (other === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'book');
-  if (other === account.name) throw errorForResult(refusalInfo('accounts_must_be_different'), 'book');
+  const counterAccount = normaliseName(book);
+  if (counterAccount === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'book');
+  if (counterAccount === account.name) throw errorForResult(refusalInfo('accounts_must_be_different'), 'book');
 }
 
 async function compareWithLedger(
@@ -150,22 +150,22 @@ async function compareWithLedger(
     end = END_OF_TIME,
     sides,
     days,
-  }: Subject & StatementRange & { days: number },
+  }: AccountToReconcile & StatementRange & { days: number },
   context: JobContext,
 ): Promise<{ moneyIn: MoneyIn; balances: Balances }> {
-  for await (const page of transferPages(ledger, { account: name, fromTime, toTime }, LATEST, context)) {
+  for await (const page of transferPages(ledger, { account: name, fromTime, toTime }, LINEARIZABLE, context)) {
     await job.call('addTransfers', page);
   }
-  const distant = { account: name, labels: [DISTANT_LABEL], fromTime: undefined, toTime: undefined };
+  const distantFilter = { account: name, labels: [DISTANT_LABEL], fromTime: undefined, toTime: undefined };
   const isMissing = ({ effectiveTime, timestamp, labels = {} }: PastTransfer): boolean => {
     const time = effectiveTime || timestamp;
     const wasRead = time >= (fromTime ?? -Infinity) && time < (toTime ?? Infinity);
     return !wasRead && Object.hasOwn(labels, reconciledLabel(name));
   };
-  for await (const page of transferPages(ledger, distant, LATEST, context)) {
+  for await (const page of transferPages(ledger, distantFilter, LINEARIZABLE, context)) {
     await job.call('addTransfers', page.filter(isMissing));
   }
   const query: PastBalanceQuery = { kind: 'balance', account: handle, at: { time: end - 1, by: 'effective' } };
-  const { answer } = await retrying(context, () => readHistory(ledger, LATEST, context, () => query));
+  const { answer } = await retrying(context, () => readHistory(ledger, LINEARIZABLE, context, () => query));
   return job.call('compare', { days, sides, balance: parseMinorUnits(answer.balance?.posted ?? '0', scale) });
 }

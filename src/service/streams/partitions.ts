@@ -139,6 +139,6 @@ export function streamNotFound(name: string): ApiError {
 
 function partitionNotFound(stream: CatalogStream | undefined, partition: number, count = countOf(stream)): ApiError {
   const description = stream ? `The stream "${stream.name}"` : 'The default stream';
-  const numbers = count === 1 ? 'only partition 0' : `the partitions 0 to ${count - 1}`;
-  return notFound('PARTITION_NOT_FOUND', `${description} has ${numbers}, and no partition ${partition}.`);
+  const partitionsText = count === 1 ? 'only partition 0' : `the partitions 0 to ${count - 1}`;
+  return notFound('PARTITION_NOT_FOUND', `${description} has ${partitionsText}, and no partition ${partition}.`);
 }

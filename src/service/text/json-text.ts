@@ -28,8 +28,8 @@ export function parseJsonText(text: string): unknown {
 }
 
 export function decodeJson(bytes: Buffer): string {
-  const other = detectWideEncoding(bytes);
-  if (other !== undefined) throw new JsonTextError(`it is ${other}, not UTF-8`);
+  const wideEncoding = detectWideEncoding(bytes);
+  if (wideEncoding !== undefined) throw new JsonTextError(`it is ${wideEncoding}, not UTF-8`);
   try {
     return UTF8.decode(bytes);
   } catch {
@@ -69,38 +69,38 @@ type Expected = keyof typeof EXPECTED;
  * Describes the first syntax error in text that is known to be invalid. Node.js 20 does not always report its position.
  */
 function describeSyntaxError(text: string): string {
-  const open: string[] = [];
+  const openBrackets: string[] = [];
   let expected: Expected = 'value';
-  let comma = -1;
+  let lastCommaAt = -1;
   for (let at = skipWhitespace(text, 0); ;) {
     const token = tokenAt(text, at);
-    const next: Expected | undefined = isValid(token) ? nextState(token, expected, open) : undefined;
+    const next: Expected | undefined = isValid(token) ? nextState(token, expected, openBrackets) : undefined;
     if (next === undefined) {
-      if (comma >= 0 && (token === '}' || token === ']'))
-        return `line ${lineOf(text, comma)}: nothing follows the comma`;
+      if (lastCommaAt >= 0 && (token === '}' || token === ']'))
+        return `line ${lineOf(text, lastCommaAt)}: nothing follows the comma`;
       const found = token === '' ? 'the end' : JSON.stringify(token.slice(0, 30));
       return `line ${lineOf(text, at)}: ${EXPECTED[expected]} is expected, not ${found}`;
     }
     expected = next;
-    comma = token === ',' ? at : -1;
+    lastCommaAt = token === ',' ? at : -1;
     at = skipWhitespace(text, at + token.length);
   }
 }
 
 /** Returns the parser state after the token, or undefined if the token is not allowed here. */
-function nextState(token: string, expected: Expected, open: string[]): Expected | undefined {
-  const afterValue = (): Expected => (open.length === 0 ? 'nothing' : 'comma');
-  const isEnd = token === (open.at(-1) === '{' ? '}' : ']');
-  if (isEnd && open.length > 0 && (expected === 'comma' || expected.endsWith('or end'))) {
-    open.pop();
+function nextState(token: string, expected: Expected, openBrackets: string[]): Expected | undefined {
+  const afterValue = (): Expected => (openBrackets.length === 0 ? 'nothing' : 'comma');
+  const isEnd = token === (openBrackets.at(-1) === '{' ? '}' : ']');
+  if (isEnd && openBrackets.length > 0 && (expected === 'comma' || expected.endsWith('or end'))) {
+    openBrackets.pop();
     return afterValue();
   }
-  if (expected === 'comma') return token === ',' ? (open.at(-1) === '{' ? 'name' : 'value') : undefined;
+  if (expected === 'comma') return token === ',' ? (openBrackets.at(-1) === '{' ? 'name' : 'value') : undefined;
   if (expected === 'colon') return token === ':' ? 'value' : undefined;
   if (expected.startsWith('name')) return token.startsWith('"') ? 'colon' : undefined;
   if (!expected.startsWith('value') || /^[\]},:]?$/.test(token)) return undefined;
   if (token !== '{' && token !== '[') return afterValue();
-  open.push(token);
+  openBrackets.push(token);
   return token === '{' ? 'name or end' : 'value or end';
 }
 

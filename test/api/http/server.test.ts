@@ -137,7 +137,7 @@ describe('operator endpoints', () => {
 
   test('/readyz', async () => {
     expect((await fetch(`${server.url}/readyz`)).status).toBe(200);
-    port.ready = { ready: false, why: 'No leader is known.' };
+    port.ready = { ready: false, reason: 'No leader is known.' };
     const answer = await fetch(`${server.url}/readyz`);
     expect(answer.status).toBe(503);
     expect(answer.headers.get('retry-after')).toBe('1');

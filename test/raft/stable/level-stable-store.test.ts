@@ -38,7 +38,11 @@ describe('a store with damage', () => {
     const dataDir = await prepared();
     unlinkSync(join(dataDir, 'groups', '0', 'vote'));
     const store = await openAt(dataDir);
-    expect(store.voteState(0)).toMatchObject({ kind: 'doubtful', highestTermSeen: 3, why: 'the vote file is missing' });
+    expect(store.voteState(0)).toMatchObject({
+      kind: 'doubtful',
+      highestTermSeen: 3,
+      reason: 'the vote file is missing',
+    });
     await expect(store.saveHardState(0, { term: 9, vote: '' })).rejects.toMatchObject({ code: 'VOTE_DOUBTFUL' });
     await store.reincarnate('00000000000000a9');
     expect(store.voteState(0)).toEqual({ kind: 'ok', hardState: { term: 3, vote: '' } });

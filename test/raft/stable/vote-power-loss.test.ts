@@ -52,7 +52,7 @@ async function surviveLoss(operation: number, survival: Survival, again: Surviva
   }
   const state = third.voteState(0);
   const where = `loss at operation ${operation}`;
-  if (state.kind === 'doubtful') throw new Error(`${where}: ${state.why}`);
+  if (state.kind === 'doubtful') throw new Error(`${where}: ${state.reason}`);
   expect([where, state.hardState.term >= last.answered.term]).toEqual([where, true]);
   expect([before.answered, before.underWay, last.answered, last.underWay]).toContainEqual(state.hardState);
   await third.close();

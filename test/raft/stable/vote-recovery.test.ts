@@ -4,7 +4,7 @@ import { decodeSlot, encodeSlot, SLOT_BYTES, type Slot, type SlotRecord } from '
 
 const NODE = '00000000000000a1';
 const OWNER = { group: 0, nodeId: NODE, incarnation: 1, clusterId: 'c'.repeat(32) };
-const DAMAGED: Slot = { kind: 'damaged', why: 'a test spoilt it' };
+const DAMAGED: Slot = { kind: 'damaged', reason: 'a test spoilt it' };
 const EMPTY: Slot = { kind: 'empty' };
 const WRITES = 6;
 

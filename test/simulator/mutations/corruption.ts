@@ -12,7 +12,7 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
       {
         file: JUDGEMENT,
         original: `> mark.zeroSectors) return this.cut(dirtyEnd);`,
-        replacement: `> mark.zeroSectors) return this.cut(dirtyEnd, this.expected);`,
+        replacement: `> mark.zeroSectors) return this.cut(dirtyEnd, this.expectedIndex);`,
       },
     ],
   },
@@ -23,7 +23,7 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: JUDGEMENT,
-        original: `return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, validIndex - 1) };`,
+        original: `return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expectedIndex, validIndex - 1) };`,
         replacement: `return this.cut(this.size);`,
       },
     ],

@@ -124,7 +124,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/replica/snapshotter.ts',
-        original: `if (total - segment.bytes < bound || segment.lastIndex > index) break;`,
+        original: `if (total - segment.bytes < maxBytes || segment.lastIndex > index) break;`,
         replacement: `if (total - segment.bytes < retentionBytes) break;`,
       },
     ],

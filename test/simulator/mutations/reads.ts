@@ -26,8 +26,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: READ_INDEX,
-        original: `const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? own : (r.progress.get(id)?.readRound ?? 0)));`,
-        replacement: `const upTo = own;`,
+        original: `const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? ownRound : (r.progress.get(id)?.readRound ?? 0)));`,
+        replacement: `const upTo = ownRound;`,
       },
     ],
   },

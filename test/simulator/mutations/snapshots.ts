@@ -64,8 +64,8 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ids/id-run.ts',
-        original: `const inBlock = row % BLOCK_ROWS;`,
-        replacement: `const inBlock = (row % BLOCK_ROWS) ^ 1;`,
+        original: `const rowInBlock = row % BLOCK_ROWS;`,
+        replacement: `const rowInBlock = (row % BLOCK_ROWS) ^ 1;`,
       },
     ],
   },

@@ -197,8 +197,8 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
       setTimeout(() => lease?.close(), this.environment.api.limits.deadlineMs).unref();
     } else if (!this.isWorking) lease?.close();
     if (stream.closed || stream.readableEnded) return;
-    const linger = setTimeout(() => stream.close(), LINGER_MS).unref();
-    stream.once('close', () => clearTimeout(linger));
+    const lingerTimer = setTimeout(() => stream.close(), LINGER_MS).unref();
+    stream.once('close', () => clearTimeout(lingerTimer));
   }
 
   private endWork(): void {

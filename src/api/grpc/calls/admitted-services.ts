@@ -34,8 +34,8 @@ export class AdmittedServices {
 
   /** Adds a service. Services must not be added to the server directly, because that would bypass admission. */
   add(definition: ServiceDefinition, handlers: UntypedServiceImplementation): void {
-    const asBytes: Record<string, MethodDefinition<unknown, Buffer>> = {};
-    const admitted: Record<string, AnyHandler> = {};
+    const rawDefinitions: Record<string, MethodDefinition<unknown, Buffer>> = {};
+    const admittedHandlers: Record<string, AnyHandler> = {};
     for (const [name, methodDefinition] of Object.entries(definition)) {
       const { path } = methodDefinition;
       const handler = (handlers[name] ?? handlers[path.slice(path.lastIndexOf('/') + 1)]) as AnyHandler | undefined;
@@ -43,10 +43,10 @@ export class AdmittedServices {
       const method = servedMethod(methodDefinition, this.environment.api.limits);
       this.methods.set(path, method);
       // AdmittedCall encodes the responses, since it counts their bytes.
-      asBytes[name] = { ...methodDefinition, responseSerialize: (bytes: Buffer) => bytes };
-      admitted[name] = method.requestStream ? handler : this.withAccessRecheck(method, handler);
+      rawDefinitions[name] = { ...methodDefinition, responseSerialize: (bytes: Buffer) => bytes };
+      admittedHandlers[name] = method.requestStream ? handler : this.withAccessRecheck(method, handler);
     }
-    this.server.addService(asBytes, admitted);
+    this.server.addService(rawDefinitions, admittedHandlers);
   }
 
   private methodAt(path: string): ServedMethod {

@@ -60,12 +60,12 @@ export abstract class DuplexSession<Request, Response> {
 
   /** Serves the call until it ends. */
   serve(): void {
-    const leave = this.api.calls.enter();
+    const endCall = this.api.calls.enter();
     this.run()
       .catch((error: unknown) => this.api.onUnexpectedError(error, this.name))
       .finally(() => {
         this.lifetime.release();
-        leave();
+        endCall();
       });
   }
 

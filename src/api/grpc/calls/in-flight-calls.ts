@@ -4,29 +4,29 @@ import { setMaxListeners } from 'node:events';
 export class InFlightCalls {
   private count = 0;
   private onIdle: (() => void) | undefined;
-  private readonly stop = new AbortController();
+  private readonly stopController = new AbortController();
 
   constructor() {
     // Remove the listener limit, because every open stream adds a listener.
-    setMaxListeners(0, this.stop.signal);
+    setMaxListeners(0, this.stopController.signal);
   }
 
   get stopping(): boolean {
-    return this.stop.signal.aborted;
+    return this.stopController.signal.aborted;
   }
 
   /** Aborted when the server closes: open streams must end. */
   get stopSignal(): AbortSignal {
-    return this.stop.signal;
+    return this.stopController.signal;
   }
 
   /** Registers a call. Returns an idempotent function that must be called when the call has been answered. */
   enter(): () => void {
     this.count++;
-    let isDone = false;
+    let hasEnded = false;
     return () => {
-      if (isDone) return;
-      isDone = true;
+      if (hasEnded) return;
+      hasEnded = true;
       this.count--;
       if (this.count === 0) this.onIdle?.();
     };
@@ -34,7 +34,7 @@ export class InFlightCalls {
 
   /** Tells all streams to end, and resolves once no call is in flight. */
   drain(): Promise<void> {
-    this.stop.abort();
+    this.stopController.abort();
     if (this.count === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.onIdle = resolve;

@@ -40,7 +40,7 @@ export class RequestReader {
   private step: 'prefix' | 'space' | 'body' | 'decode' = 'prefix';
   /** The length of the current message, and the bytes that were claimed for it. */
   private length = 0;
-  private claimed = 0;
+  private claimedBytes = 0;
   private body: Buffer | undefined;
   /** Bytes claimed for each request of a stream. The entries from index `answered` on are still unanswered. */
   private unanswered: number[] = [];
@@ -103,7 +103,7 @@ export class RequestReader {
     this.body = undefined;
     this.framer.clear();
     this.lease.endReceiving();
-    this.lease.release(this.claimed);
+    this.lease.release(this.claimedBytes);
     this.stream.resume();
   }
 
@@ -169,7 +169,7 @@ export class RequestReader {
   }
 
   private claimBody(): void {
-    this.claimed = this.length;
+    this.claimedBytes = this.length;
     this.lease.claim(this.length);
     this.lease.beginReceiving();
     this.step = 'body';
@@ -224,13 +224,13 @@ export class RequestReader {
       this.sink.fail(status.INTERNAL, `Error deserializing request: ${(error as Error).message}`);
       return;
     }
-    const held = bytes.length + heapBytesOf(request);
-    this.lease.claim(held - this.claimed);
-    this.claimed = 0;
+    const retainedBytes = bytes.length + heapBytesOf(request);
+    this.lease.claim(retainedBytes - this.claimedBytes);
+    this.claimedBytes = 0;
     if (this.method.answersEachRequest) {
-      this.unanswered.push(held);
-      this.unansweredBytes += held;
-    } else if (this.method.requestStream) this.lease.release(held);
+      this.unanswered.push(retainedBytes);
+      this.unansweredBytes += retainedBytes;
+    } else if (this.method.requestStream) this.lease.release(retainedBytes);
     this.body = undefined;
     this.step = 'prefix';
     this.isFirst = this.isWanted = false;

@@ -5,8 +5,8 @@ import { SMALL_MESSAGE_BYTES } from '../../../service/limits/lease';
 import { type CallClass, classOfCall } from '../../../service/limits/limiter';
 
 /** Streams that keep each request in memory until its response is sent. Other streams consume a request immediately. */
-const ANSWERS_EACH_REQUEST = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
-const READS = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
+const RESPONSE_PER_REQUEST_PATTERN = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
+const READ_METHOD_PATTERN = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
 /** The method whose request contains a whole file. */
 const UPLOAD_METHOD = 'ledger.v1.Accounting/Reconcile';
 const UPLOAD_MESSAGE_BYTES = 16 * 1024 * 1024;
@@ -38,8 +38,8 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     requestStream,
     responseStream,
     isSubscription: responseStream && !requestStream,
-    answersEachRequest: ANSWERS_EACH_REQUEST.test(path),
-    isUnaryRead: !responseStream && READS.test(path),
+    answersEachRequest: RESPONSE_PER_REQUEST_PATTERN.test(path),
+    isUnaryRead: !responseStream && READ_METHOD_PATTERN.test(path),
     // Health and reflection requests contain only a name, so a small limit is enough.
     maxRequestBytes: needsNoCredentials
       ? SMALL_MESSAGE_BYTES

@@ -29,20 +29,20 @@ export async function serveStream(
   call: StreamingCall,
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const leave = api.calls.enter();
-  const permission = api.accessOf(call).watch();
-  const lifetime = lifetimeOf(call, api.calls.stopSignal, permission.lost);
+  const endCall = api.calls.enter();
+  const accessWatch = api.accessOf(call).watch();
+  const lifetime = lifetimeOf(call, api.calls.stopSignal, accessWatch.lost);
   try {
     await work(lifetime.signal);
   } catch (error) {
     if (call.cancelled) return;
-    failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), name));
+    failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (accessWatch.lost.reason ?? error), name));
     // Drain what the caller still sends, or it would never see the status.
     if ('resume' in call) call.resume();
   } finally {
-    permission.release();
+    accessWatch.release();
     lifetime.release();
-    leave();
+    endCall();
   }
 }
 
@@ -73,12 +73,12 @@ export function writeAndFlush<Response>(
 /** Counts a stream as in flight until it ends, and fails it when the server stops, so that it cannot delay the stop. */
 export function serveUntilShutdown(api: GrpcApi, name: string, call: StreamingCall, onEnd?: () => void): void {
   const { calls } = api;
-  const leave = calls.enter();
+  const endCall = calls.enter();
   const stop = (): void => failStream(call, api.failure(shuttingDown(), name));
   const end = (): void => {
     onEnd?.();
     calls.stopSignal.removeEventListener('abort', stop);
-    leave();
+    endCall();
   };
   call.once('cancelled', end);
   call.once('close', end);

@@ -5,7 +5,7 @@ import { normaliseName } from '../../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Ledger } from '../../../partitions/ledger';
 import { LimitChange } from '../../../proto/ledger-v1';
-import { ACCOUNTS_TO_OPEN, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
+import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { openAccountCommand, updateAccountCommand } from '../../../service/ledger/account-item';
 import { accountPage, checkPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
@@ -14,18 +14,25 @@ import { ItemError, singleOutcome, valid } from '../../../service/ledger/item-er
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
-import { ACCOUNT } from '../account-json';
+import { ACCOUNT_VIEW } from '../account-json';
 import * as field from '../fields';
 import { DEFAULT_LEDGER } from '../payment-ledger';
-import { CONSISTENCY, consistencyOf, LABEL_FILTER, optionalText, PAGE, wholeNumber } from '../query';
+import {
+  CONSISTENCY_PARAMETERS,
+  consistencyOf,
+  LABEL_FILTER,
+  optionalText,
+  PAGE_PARAMETERS,
+  wholeNumber,
+} from '../query';
 import { ok, replayHeaders, type Reply } from '../reply';
 import { failWith, requestBody } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
-import { type Json, namedSchema, NextPageToken, POSITION } from '../schemas';
+import { type Json, namedSchema, NextPageToken, POSITION_FIELDS } from '../schemas';
 import { labelFilterOf } from '../../../service/ledger/label-items';
 import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
 
-const openingLimit = (bound: string): z.ZodOptional<z.ZodNullable<z.ZodString>> =>
+const initialLimitField = (bound: string): z.ZodOptional<z.ZodNullable<z.ZodString>> =>
   field.text().nullish().describe(`${bound}, or null for no limit. The ledger's default if omitted.`);
 
 const AccountRequest = requestBody(
@@ -33,9 +40,9 @@ const AccountRequest = requestBody(
   {
     name: field.unboundedText().default('').describe('1 to 128 bytes; unique in the cluster.'),
     ledger: field.unboundedText().default(DEFAULT_LEDGER),
-    min_balance: openingLimit('At most zero'),
+    min_balance: initialLimitField('At most zero'),
     no_min_balance: field.flag.default(false).describe('The same as `min_balance: null`.'),
-    max_balance: openingLimit('At least zero'),
+    max_balance: initialLimitField('At least zero'),
     user_data: field.userData,
     metadata: field.metadata,
     labels: labelsField,
@@ -48,13 +55,13 @@ const AccountRequest = requestBody(
   },
 );
 
-const changedLimit = z
+const changedLimitField = z
   .string('must be text, such as "-100.00", or null')
   .nullish()
   .describe("Decimal text, `default` for the ledger's default, or null for no limit. Unchanged if omitted.");
 
 // Null is rejected for `closed`, because it could mean either closing or reopening.
-const NULL_CLOSED = 'closed must be true or false, not null. Omit it to leave it unchanged.';
+const NULL_CLOSED_MESSAGE = 'closed must be true or false, not null. Omit it to leave it unchanged.';
 
 const AccountUpdate = requestBody(
   'AccountUpdate',
@@ -63,41 +70,41 @@ const AccountUpdate = requestBody(
       .nullable()
       .refine(
         (closed) => closed !== null,
-        failWith((name) => invalid(name, 'JSON_INVALID', NULL_CLOSED)),
+        failWith((name) => invalid(name, 'JSON_INVALID', NULL_CLOSED_MESSAGE)),
       )
       .optional()
       .meta({ type: 'boolean', description: 'true closes the account, false opens it again.' }),
-    min_balance: changedLimit,
-    max_balance: changedLimit,
+    min_balance: changedLimitField,
+    max_balance: changedLimitField,
     labels: labelChangeField,
   },
   { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, max_balance: null } },
 );
 
-const Account = namedSchema(
+const AccountSchema = namedSchema(
   'Account',
   z.object({
-    ...ACCOUNT.shape,
-    balance: ACCOUNT.shape.balance
+    ...ACCOUNT_VIEW.shape,
+    balance: ACCOUNT_VIEW.shape.balance
       .optional()
       .describe('Left out if a caller without the permission to read the account changes it, or opens it again.'),
-    ...POSITION,
+    ...POSITION_FIELDS,
   }),
 );
 
-export const AccountPage = namedSchema(
+export const AccountPageSchema = namedSchema(
   'AccountPage',
-  z.object({ accounts: z.array(z.object(ACCOUNT.shape)), next_page_token: NextPageToken, ...POSITION }),
+  z.object({ accounts: z.array(z.object(ACCOUNT_VIEW.shape)), next_page_token: NextPageToken, ...POSITION_FIELDS }),
 );
 
 export const ACCOUNT_ROUTES = [
   route('POST /api/v1/accounts', {
     id: 'openAccount',
     summary: 'Open an account; repeating the request returns the same account',
-    permission: ACCOUNTS_TO_OPEN,
+    permission: OPEN_ACCOUNTS,
     body: AccountRequest,
     responses: {
-      201: ['The account.', Account],
+      201: ['The account.', AccountSchema],
       409: 'An account with this name exists with different settings.',
       422: 'There is no such ledger.',
     },
@@ -110,18 +117,18 @@ export const ACCOUNT_ROUTES = [
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
       };
-      const opening = valid(openAccountCommand(spec, services.node.ledger.reader));
-      const command = max === null ? { ...opening, max: { kind: 'none' } as const } : opening;
+      const openCommand = valid(openAccountCommand(spec, services.node.ledger.reader));
+      const command = max === null ? { ...openCommand, max: { kind: 'none' } as const } : openCommand;
       return writeAccount(services, request, command, command.name);
     },
   }),
   route('PATCH /api/v1/accounts/{name}', {
     id: 'updateAccount',
     summary: 'Close or reopen an account, or change its limits or labels; omitted fields stay unchanged',
-    permission: ACCOUNTS_TO_OPEN,
+    permission: OPEN_ACCOUNTS,
     body: AccountUpdate,
     responses: {
-      200: ['The account.', Account],
+      200: ['The account.', AccountSchema],
       422: 'There is no such account, or its balance is outside the new limits.',
     },
     async handle(request, services) {
@@ -150,13 +157,13 @@ export const ACCOUNT_ROUTES = [
     summary: 'List accounts in the order in which they were opened',
     permission: READ_LIST,
     query: {
-      ...PAGE,
+      ...PAGE_PARAMETERS,
       ledger: optionalText('Only accounts of this ledger.'),
       prefix: optionalText('Only names with this prefix. Pages may then be short.'),
       ...LABEL_FILTER,
-      ...CONSISTENCY,
+      ...CONSISTENCY_PARAMETERS,
     },
-    responses: { 200: ['One page.', AccountPage] },
+    responses: { 200: ['One page.', AccountPageSchema] },
     async handle({ query, budget, access }, { node, limits }) {
       const page = {
         size: wholeNumber(query, 'page_size'),
@@ -169,18 +176,18 @@ export const ACCOUNT_ROUTES = [
       const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
         accountPage(reader, access, page, from, size),
       );
-      return ok({ accounts: value.accounts.map(ACCOUNT.json), next_page_token: value.nextToken, ...position });
+      return ok({ accounts: value.accounts.map(ACCOUNT_VIEW.json), next_page_token: value.nextToken, ...position });
     },
   }),
   route('GET /api/v1/accounts/{name}', {
     id: 'getAccount',
     summary: 'Get an account with its balance',
     permission: READ_ACCOUNTS,
-    query: CONSISTENCY,
-    responses: { 200: ['The account.', Account], 404: 'There is no such account.' },
+    query: CONSISTENCY_PARAMETERS,
+    responses: { 200: ['The account.', AccountSchema], 404: 'There is no such account.' },
     async handle(request, { node }) {
       const { value, position } = await readAccount(node.ledger, request);
-      return ok({ ...ACCOUNT.json(value), ...position });
+      return ok({ ...ACCOUNT_VIEW.json(value), ...position });
     },
   }),
 ];
@@ -197,7 +204,7 @@ async function writeAccount(
   context: CallContext,
   command: OpenAccountCommand | UpdateAccountCommand,
   name: string,
-): Promise<Reply<Json<typeof Account>>> {
+): Promise<Reply<Json<typeof AccountSchema>>> {
   const { outcomes, position } = await submitItems(ledger, limits, [command], 'account', context);
   const outcome = singleOutcome(outcomes);
   if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
@@ -210,7 +217,7 @@ async function writeAccount(
   const status = command.kind === 'open_account' ? 201 : 200;
   // Opening an account again or changing it must not show its balance to a caller without the permission to read it.
   const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(read.value.account);
-  const json = { ...ACCOUNT.json(read.value), ...(!showsBalance && { balance: undefined }), ...read.position };
+  const json = { ...ACCOUNT_VIEW.json(read.value), ...(!showsBalance && { balance: undefined }), ...read.position };
   return ok(json, status, replayHeaders(outcome.replayed));
 }
 

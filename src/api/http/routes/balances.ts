@@ -6,16 +6,16 @@ import { invalid } from '../../../service/errors';
 import { type Limits } from '../../../group/limits';
 import { checkedAccountName, findReadableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
-import { BALANCE, formatLimit, namedBalanceJson } from '../account-json';
-import { MOMENT, parseMoment } from '../history-query';
-import { CONSISTENCY, consistencyOf } from '../query';
+import { BALANCE_VIEW, formatLimit, namedBalanceJson } from '../account-json';
+import { POINT_IN_TIME_PARAMETERS, parsePointInTime } from '../history-query';
+import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
-import { Decimal, Limit, namedSchema, POSITION, Text } from '../schemas';
+import { Decimal, Limit, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 import { readAccount } from './accounts';
-import { getPastBalance, PAST_BALANCE } from './history';
+import { getPastBalance, PAST_BALANCE_VIEW } from './history';
 
-const AMOUNTS = [
+const AMOUNT_FIELDS = [
   'posted',
   'available',
   'debits_posted',
@@ -24,28 +24,35 @@ const AMOUNTS = [
   'credits_pending',
 ] as const;
 
-function eachAmount<T>(value: T): Record<(typeof AMOUNTS)[number], T> {
-  return Object.fromEntries(AMOUNTS.map((name) => [name, value])) as Record<(typeof AMOUNTS)[number], T>;
+function amountFieldsWith<T>(value: T): Record<(typeof AMOUNT_FIELDS)[number], T> {
+  return Object.fromEntries(AMOUNT_FIELDS.map((name) => [name, value])) as Record<(typeof AMOUNT_FIELDS)[number], T>;
 }
 
-const NO_BALANCE = { ledger: null, ...eachAmount(null), version: 0 };
+const NO_BALANCE = { ledger: null, ...amountFieldsWith(null), version: 0 };
 
-const Balances = namedSchema(
+const BalancesSchema = namedSchema(
   'Balances',
   z.object({
     balances: z
-      .array(z.object({ account: Text, ledger: Text.nullable(), ...BALANCE.shape, ...eachAmount(Text.nullable()) }))
+      .array(
+        z.object({
+          account: Text,
+          ledger: Text.nullable(),
+          ...BALANCE_VIEW.shape,
+          ...amountFieldsWith(Text.nullable()),
+        }),
+      )
       .describe('In the order of the request. The ledger and amounts are null for an account that does not exist.'),
-    ...POSITION,
+    ...POSITION_FIELDS,
   }),
 );
 
-const Balance = namedSchema(
+const BalanceSchema = namedSchema(
   'Balance',
   z
-    .object(PAST_BALANCE.shape)
+    .object(PAST_BALANCE_VIEW.shape)
     .partial()
-    .extend({ account: Text, ledger: Text, posted: Decimal, available: Limit, ...POSITION }),
+    .extend({ account: Text, ledger: Text, posted: Decimal, available: Limit, ...POSITION_FIELDS }),
 );
 
 export const BALANCE_ROUTES = [
@@ -53,14 +60,14 @@ export const BALANCE_ROUTES = [
     id: 'getBalance',
     summary: 'Get the balance of an account',
     permission: READ_ACCOUNTS,
-    query: { ...MOMENT, ...CONSISTENCY },
+    query: { ...POINT_IN_TIME_PARAMETERS, ...CONSISTENCY_PARAMETERS },
     responses: {
-      200: ['The balance. Only a past balance includes the totals.', Balance],
+      200: ['The balance. Only a past balance includes the totals.', BalanceSchema],
       400: 'The point in time is invalid or has not been reached.',
       404: 'There is no such account.',
     },
     async handle(request, { node }) {
-      const at = parseMoment(request.query);
+      const at = parsePointInTime(request.query);
       if (at !== undefined) return ok(await getPastBalance(node.ledger, request, at));
       const { value, position } = await readAccount(node.ledger, request);
       const { name, ledger } = value.account;
@@ -82,9 +89,9 @@ export const BALANCE_ROUTES = [
     permission: READ_ACCOUNTS,
     query: {
       account: z.array(Text).meta({ description: 'The names; at most 1,000.', examples: [['Alice']] }),
-      ...CONSISTENCY,
+      ...CONSISTENCY_PARAMETERS,
     },
-    responses: { 200: ['The balances.', Balances] },
+    responses: { 200: ['The balances.', BalancesSchema] },
     async handle({ access, query, budget }, { node, limits }) {
       const names = parseAccountNames(query, limits);
       const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>

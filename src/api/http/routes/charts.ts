@@ -1,24 +1,25 @@
 /** `/api/v1/ledgers/{code}/chart`: the chart of accounts of a ledger. */
 import { z } from 'zod';
 import { ACCOUNT_TYPES } from '../../../ledger/accounting/chart';
-import { NEW_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { CREATE_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { type ChartEntrySpec, getChart, setChart } from '../../../service/accounting/charts';
 import * as field from '../fields';
-import { CONSISTENCY, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { namedSchema, POSITION, Text } from '../schemas';
+import { namedSchema, POSITION_FIELDS, Text } from '../schemas';
 
 export const AccountType = z.enum(ACCOUNT_TYPES);
-const LIMIT = 'The limit of new accounts: a decimal, or `none` or null for no limit. If omitted, that of the ledger.';
+const LIMIT_DESCRIPTION =
+  'The limit of new accounts: a decimal, or `none` or null for no limit. If omitted, that of the ledger.';
 
 const ChartEntryRequest = requestBody('ChartEntryRequest', {
   pattern: field.text('sellers:*:payable').describe('An account name in which `*` stands for one segment.'),
   type: field.oneOf(ACCOUNT_TYPES),
   auto_open: field.flag.optional().describe('Accounts are opened on first use. If omitted, as in the ledger.'),
-  min_balance: field.text('0').nullish().describe(LIMIT),
-  max_balance: field.text('100').nullish().describe(LIMIT),
+  min_balance: field.text('0').nullish().describe(LIMIT_DESCRIPTION),
+  max_balance: field.text('100').nullish().describe(LIMIT_DESCRIPTION),
 });
 
 const ChartRequest = requestBody(
@@ -30,22 +31,25 @@ const ChartRequest = requestBody(
   { example: { strict: false, accounts: [{ pattern: 'sellers:*:payable', type: 'liability', auto_open: true }] } },
 );
 
-const Entry = z.object({
+const ChartEntrySchema = z.object({
   pattern: Text,
   type: AccountType,
   auto_open: z.boolean(),
   min_balance: Text,
   max_balance: Text,
 });
-export const Chart = namedSchema('Chart', z.object({ strict: z.boolean(), accounts: z.array(Entry), ...POSITION }));
+export const ChartSchema = namedSchema(
+  'Chart',
+  z.object({ strict: z.boolean(), accounts: z.array(ChartEntrySchema), ...POSITION_FIELDS }),
+);
 
 export const CHART_ROUTES = [
   route('POST /api/v1/ledgers/{code}/chart', {
     id: 'setChart',
     summary: 'Replace the chart of accounts; existing accounts and balances do not change',
-    permission: NEW_LEDGERS,
+    permission: CREATE_LEDGERS,
     body: ChartRequest,
-    responses: { 200: ['The chart, with the defaults filled in.', Chart], 404: 'There is no such ledger.' },
+    responses: { 200: ['The chart, with the defaults filled in.', ChartSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { strict, accounts } = request.body;
       const { value, position } = await setChart(
@@ -61,8 +65,8 @@ export const CHART_ROUTES = [
     id: 'getChart',
     summary: 'Get the chart of accounts',
     permission: READ_ACCOUNTS,
-    query: CONSISTENCY,
-    responses: { 200: ['The chart. It has no entries if none was set.', Chart], 404: 'There is no such ledger.' },
+    query: CONSISTENCY_PARAMETERS,
+    responses: { 200: ['The chart. It has no entries if none was set.', ChartSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { value, position } = await getChart(node, request.params.code, consistencyOf(request.query), request);
       return ok({ ...value, ...position });

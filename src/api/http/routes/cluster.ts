@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type GroupStatusView, type MemberView, type PartitionView } from '../../../group/node-port';
 import { REPLICAS } from '../../../ledger/metadata/replication';
-import { CREDENTIALS, everything } from '../../../security/permissions/call-permissions';
+import { NEEDS_CREDENTIALS, everything } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
 import * as field from '../fields';
@@ -12,7 +12,7 @@ import { requestBody } from '../request-body';
 import { route } from '../route';
 import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 
-const MEMBER = view<MemberView>()({
+const MEMBER_VIEW = view<MemberView>()({
   name: [Text, (member) => member.name],
   node_id: [Text, (member) => member.nodeId],
   rpc_addr: [Text, (member) => member.rpcAddr],
@@ -23,11 +23,11 @@ const MEMBER = view<MemberView>()({
   is_leader: [z.boolean(), (member) => member.isLeader],
 });
 
-const NewestSnapshot = z
+const NewestSnapshotSchema = z
   .object({ bytes: Integer, time: Microseconds })
   .describe('Size of the newest snapshot, and the time of the last entry in it.');
 
-const GROUP = view<GroupStatusView>()({
+const GROUP_VIEW = view<GroupStatusView>()({
   group: [Integer, (group) => group.group],
   role: [Text, (group) => group.role],
   term: [Integer, (group) => group.term],
@@ -37,43 +37,45 @@ const GROUP = view<GroupStatusView>()({
   commit_index: [Integer, (group) => group.commitIndex],
   applied_index: [Integer, (group) => group.appliedIndex],
   snapshot_index: [Integer, (group) => group.snapshotIndex],
-  snapshot: [NewestSnapshot.nullable(), (group) => group.snapshot ?? null],
+  snapshot: [NewestSnapshotSchema.nullable(), (group) => group.snapshot ?? null],
   next_offset: [Integer, (group) => group.nextOffset],
   rules_version: [Integer, (group) => group.rulesVersion],
   rules_known: [Integer, (group) => group.rulesKnown],
 });
 
-const PARTITION = view<PartitionView>()({
+const PARTITION_VIEW = view<PartitionView>()({
   partition: [Integer, ({ partition }) => partition],
   leader: [Text.nullable(), ({ leader }) => (leader === '' ? null : leader)],
   nodes: [z.array(Text), ({ nodes }) => [...nodes]],
   moving: [z.boolean().describe('Whether nodes are being added or removed.'), ({ isMoving }) => isMoving],
 });
 
-const Seconds = z.number().meta({ type: ['number', 'integer'] as never });
-const WriteSeconds = z
-  .object({ bounds: z.array(Seconds), counts: z.array(Integer), sum: Seconds })
+const SecondsSchema = z.number().meta({ type: ['number', 'integer'] as never });
+const WriteLatencySchema = z
+  .object({ bounds: z.array(SecondsSchema), counts: z.array(Integer), sum: SecondsSchema })
   .describe('Latency histogram of requests with transfers. Counts are per bucket; the last is above all bounds.');
 
-export const Cluster = namedSchema(
+export const ClusterSchema = namedSchema(
   'Cluster',
   z.object({
     cluster_id: Text,
     node: z.object({ name: Text, id: Text, version: Text, public_key: Text.nullable() }),
     leader: Text.nullable(),
-    members: z.array(z.object(MEMBER.shape)),
-    groups: z.array(z.object(GROUP.shape)),
+    members: z.array(z.object(MEMBER_VIEW.shape)),
+    groups: z.array(z.object(GROUP_VIEW.shape)),
     ledger_partitions: Integer.describe('The partitions of the ledger are the first groups.'),
-    partitions: z.array(z.object(PARTITION.shape)).describe('All partitions of the ledger, also those on other nodes.'),
+    partitions: z
+      .array(z.object(PARTITION_VIEW.shape))
+      .describe('All partitions of the ledger, also those on other nodes.'),
     partition_replicas: Integer.nullable().describe('Nodes that hold each partition other than 0; null for all.'),
     projection: z.object({ state: Text, lag_records: Integer }),
     archive: z.object({ state: Text, lag_ms: Integer }),
-    write_seconds: WriteSeconds.optional(),
+    write_seconds: WriteLatencySchema.optional(),
     disk: z.object({ full: z.boolean(), free_bytes: Integer }).optional(),
   }),
 );
 
-export const Access = namedSchema(
+export const AccessSchema = namedSchema(
   'Access',
   z.object({
     subject: Text.describe('Identity of the caller; empty without credentials.'),
@@ -83,8 +85,8 @@ export const Access = namedSchema(
   }),
 );
 
-const NewLeader = field.text().default('').describe('Name of the new leader. If omitted, the leader chooses one.');
-const Snapshot = namedSchema(
+const newLeaderField = field.text().default('').describe('Name of the new leader. If omitted, the leader chooses one.');
+const SnapshotSchema = namedSchema(
   'Snapshot',
   z.object({ index: Integer.describe('Index of the last entry in the snapshot.') }),
 );
@@ -93,8 +95,8 @@ export const CLUSTER_ROUTES = [
   route('GET /api/v1/cluster', {
     id: 'getCluster',
     summary: 'Get the members and the state of the cluster',
-    permission: CREDENTIALS,
-    responses: { 200: ['The cluster as this node sees it.', Cluster] },
+    permission: NEEDS_CREDENTIALS,
+    responses: { 200: ['The cluster as this node sees it.', ClusterSchema] },
     handle(_, { node: { cluster, ledger } }) {
       const { clusterId, nodeName, nodeId, version, publicKey } = cluster.info;
       const { groups, projection, projectionLagRecords, archive, disk, placement } = cluster.status({
@@ -106,10 +108,10 @@ export const CLUSTER_ROUTES = [
         cluster_id: clusterId,
         node: { name: nodeName, id: nodeId, version, public_key: publicKey?.toString('base64') ?? null },
         leader: cluster.leaderName() ?? null,
-        members: cluster.members().map(MEMBER.json),
-        groups: groups.map(GROUP.json),
+        members: cluster.members().map(MEMBER_VIEW.json),
+        groups: groups.map(GROUP_VIEW.json),
         ledger_partitions: ledger.partitionCount,
-        partitions: placement?.partitions.map(PARTITION.json) ?? [],
+        partitions: placement?.partitions.map(PARTITION_VIEW.json) ?? [],
         partition_replicas: placement?.isSpread ? REPLICAS : null,
         projection: { state: projection, lag_records: projectionLagRecords },
         archive: { state: archive?.state ?? 'off', lag_ms: archive?.lagMs ?? 0 },
@@ -122,7 +124,7 @@ export const CLUSTER_ROUTES = [
     id: 'transferLeadership',
     summary: 'Transfer leadership to another node',
     permission: everything('admin'),
-    body: requestBody('LeaderRequest', { node: NewLeader }, { example: { node: 'node-2' } }),
+    body: requestBody('LeaderRequest', { node: newLeaderField }, { example: { node: 'node-2' } }),
     responses: {
       200: ['The new leader.', namedSchema('Leader', z.object({ leader: Text }))],
       422: 'That node cannot lead.',
@@ -134,7 +136,7 @@ export const CLUSTER_ROUTES = [
     summary: 'Take a snapshot on this node now',
     permission: everything('admin'),
     body: requestBody('SnapshotRequest', {}, { example: {} }),
-    responses: { 201: ['The newest snapshot.', Snapshot] },
+    responses: { 201: ['The newest snapshot.', SnapshotSchema] },
     // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
     handle: async ({ budget }, { node }) =>
       ok({ index: await snapshotNow(node.cluster, { ...budget, timeoutMs: Infinity }) }, 201),
@@ -142,13 +144,15 @@ export const CLUSTER_ROUTES = [
   route('GET /api/v1/access', {
     id: 'getAccess',
     summary: 'Get the identity and the global permissions of the caller',
-    permission: CREDENTIALS,
+    permission: NEEDS_CREDENTIALS,
     query: {
       ledger: optionalText('With `from` and `to`: also check whether the caller may make a payment in this ledger.'),
       from: optionalText('The paying account of the payment to check.'),
       to: optionalText('The receiving account of the payment to check.'),
     },
-    responses: { 200: ['Permissions on individual objects are omitted, because there may be very many.', Access] },
+    responses: {
+      200: ['Permissions on individual objects are omitted, because there may be very many.', AccessSchema],
+    },
     handle({ access: { caller, grants }, query }) {
       const [ledger, from, to] = [query.get('ledger'), query.get('from'), query.get('to')];
       const everywhere = ACTIONS.filter((action) => grants.allowsAll(action));

@@ -1,14 +1,14 @@
 /** `/`: serves the web console, which `npm run build` builds from src/console. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { NOTHING } from '../../../security/permissions/call-permissions';
+import { NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
 import { notFound } from '../../../service/errors';
 import { text } from '../reply';
 import { route } from '../route';
 
 /** The folder of the built console. The relative path is the same from the sources and from the build. */
-const FOLDER = join(__dirname, '..', '..', '..', '..', 'dist', 'console');
-const TYPES: Readonly<Record<string, string>> = {
+const CONSOLE_FOLDER = join(__dirname, '..', '..', '..', '..', 'dist', 'console');
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
@@ -17,7 +17,7 @@ const TYPES: Readonly<Record<string, string>> = {
 /**
  * Content Security Policy that allows only the page's own files. `pageHeaders` adds the nodes that the page may call.
  */
-const POLICY = [
+const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -32,8 +32,8 @@ const POLICY = [
  * An empty page that the console loads in a frame to call nodes that joined after the console was opened. It is needed
  * because the Content Security Policy of an open page cannot change. See src/console/reach.ts.
  */
-const REACH_PAGE = '<!doctype html><title>Calls of other nodes</title>';
-const REACH_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
+const CROSS_NODE_PAGE = '<!doctype html><title>Calls of other nodes</title>';
+const CROSS_NODE_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
 
 /** Assets can be cached indefinitely, because their names change with their content. */
 const ASSET_HEADERS = { 'Cache-Control': 'public, max-age=31536000, immutable' };
@@ -50,10 +50,10 @@ let files: ConsoleFiles | undefined;
  * replaced.
  */
 function consoleFiles(): ConsoleFiles {
-  const contentOf = (...path: string[]): string => readFileSync(join(FOLDER, ...path), 'utf8');
+  const contentOf = (...path: string[]): string => readFileSync(join(CONSOLE_FOLDER, ...path), 'utf8');
   return (files ??= {
     page: contentOf('index.html'),
-    assets: new Map(readdirSync(join(FOLDER, 'assets')).map((name) => [name, contentOf('assets', name)])),
+    assets: new Map(readdirSync(join(CONSOLE_FOLDER, 'assets')).map((name) => [name, contentOf('assets', name)])),
   });
 }
 
@@ -64,19 +64,20 @@ function consoleFiles(): ConsoleFiles {
 export const CONSOLE_ROUTES = [
   route('GET /', {
     summary: 'Get the console',
-    permission: NOTHING,
+    permission: NEEDS_NOTHING,
     responses: {},
-    handle: (_, { cors }) => text(consoleFiles().page, contentTypeOf('.html'), pageHeaders(POLICY, cors.urls())),
+    handle: (_, { cors }) =>
+      text(consoleFiles().page, contentTypeOf('.html'), pageHeaders(CONTENT_SECURITY_POLICY, cors.urls())),
   }),
   route('GET /reach', {
     summary: 'Get the frame through which the console calls other nodes',
-    permission: NOTHING,
+    permission: NEEDS_NOTHING,
     responses: {},
-    handle: (_, { cors }) => text(REACH_PAGE, contentTypeOf('.html'), pageHeaders(REACH_POLICY, cors.urls())),
+    handle: (_, { cors }) => text(CROSS_NODE_PAGE, contentTypeOf('.html'), pageHeaders(CROSS_NODE_POLICY, cors.urls())),
   }),
   route('GET /assets/{file}', {
     summary: 'Get a script or a style sheet of the console',
-    permission: NOTHING,
+    permission: NEEDS_NOTHING,
     responses: {},
     handle({ params: { file } }) {
       const content = consoleFiles().assets.get(file);
@@ -92,5 +93,5 @@ function pageHeaders(basePolicy: string, nodes: readonly string[]): Readonly<Rec
 }
 
 function contentTypeOf(extension: string): string {
-  return TYPES[extension] ?? 'text/plain; charset=utf-8';
+  return CONTENT_TYPES[extension] ?? 'text/plain; charset=utf-8';
 }

@@ -15,7 +15,14 @@ import { type EventReply, type EventStream } from '../event-stream';
 import { recordJson } from '../record-json';
 import { type Backend } from '../../../service/backend';
 import { namedBalanceJson } from '../account-json';
-import { CONSISTENCY, consistencyOf, optionalList, optionalText, PARTITION, wholeNumber } from '../query';
+import {
+  CONSISTENCY_PARAMETERS,
+  consistencyOf,
+  optionalList,
+  optionalText,
+  PARTITION_PARAMETER,
+  wholeNumber,
+} from '../query';
 import { type HttpRequest, route } from '../route';
 import { Integer } from '../schemas';
 
@@ -24,7 +31,7 @@ export const EVENT_ROUTES = [
     id: 'watchBalance',
     summary: 'Stream the current balance of an account and its changes as server-sent events',
     permission: READ_ACCOUNTS,
-    query: CONSISTENCY,
+    query: CONSISTENCY_PARAMETERS,
     responses: {
       200: ['`balance` events, each with the balance, its offset and a consistency token.', 'text/event-stream'],
       404: 'There is no such account.',
@@ -38,7 +45,7 @@ export const EVENT_ROUTES = [
     query: {
       from: Integer.optional().describe('The first offset. If omitted, only new records are sent.'),
       stream: optionalText("The stream to read; the ledger's log if omitted."),
-      ...PARTITION,
+      ...PARTITION_PARAMETER,
       type: optionalList('Only these types of record: 0 for values, 1 for ledger records.'),
       command: optionalList('Only these commands, such as `transfer`.'),
       ledger: optionalList('Only records of these ledgers.'),

@@ -12,7 +12,13 @@ import { type AccountState, type ReadPosition } from '../../../service/ledger/re
 import { consistencyOf, enumParameter } from '../query';
 import { ok, type Reply, text } from '../reply';
 import { type Backend } from '../../../service/backend';
-import { parseListRequest, parseNewestFirst, RANGE, refuseTimesAsOffsets, TRANSFER_FILTERS } from '../history-query';
+import {
+  parseListRequest,
+  parseNewestFirst,
+  RANGE_PARAMETERS,
+  refuseTimesAsOffsets,
+  TRANSFER_FILTERS,
+} from '../history-query';
 import { type HttpRequest, route, type Services } from '../route';
 import {
   Decimal,
@@ -22,30 +28,30 @@ import {
   Microseconds,
   namedSchema,
   NextPageToken,
-  POSITION,
+  POSITION_FIELDS,
   Text,
   UserData,
   view,
 } from '../schemas';
-import { STORED_TRANSFER } from '../transfer-json';
+import { STORED_TRANSFER_VIEW } from '../transfer-json';
 import { LabelsJson } from '../label-json';
 
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
 
-const PendingTotal = Text.nullable().describe('Decimal text; null with `by=effective`.');
+const PendingTotalSchema = Text.nullable().describe('Decimal text; null with `by=effective`.');
 
-export const PAST_BALANCE = view<PastBalance>()({
+export const PAST_BALANCE_VIEW = view<PastBalance>()({
   posted: [Decimal, (balance) => balance.posted],
   available: [Limit, (balance) => balance.available],
   debits_posted: [Decimal, (balance) => balance.debitsPosted],
   credits_posted: [Decimal, (balance) => balance.creditsPosted],
-  debits_pending: [PendingTotal, (balance) => balance.debitsPending],
-  credits_pending: [PendingTotal, (balance) => balance.creditsPending],
+  debits_pending: [PendingTotalSchema, (balance) => balance.debitsPending],
+  credits_pending: [PendingTotalSchema, (balance) => balance.creditsPending],
 });
 
 /** The effect of a transfer on one of its accounts. Every transfer in the list of an account has an entry. */
-const ENTRY = view<PastTransfer>()({
+const ENTRY_VIEW = view<PastTransfer>()({
   side: [z.enum(['debit', 'credit']), ({ entry }) => entry!.side],
   other_account: [Text, counterpartyOf],
   change: [Decimal.describe('Change of the posted balance.'), ({ entry }) => entry!.change],
@@ -56,7 +62,7 @@ const ENTRY = view<PastTransfer>()({
   ],
 });
 
-const STATEMENT_LINE = view<PastTransfer>()({
+const STATEMENT_LINE_VIEW = view<PastTransfer>()({
   offset: [Integer, (past) => past.offset],
   timestamp: [Microseconds, (past) => past.timestamp],
   effective_time: [Microseconds, (past) => past.effectiveTime ?? past.timestamp],
@@ -68,16 +74,21 @@ const STATEMENT_LINE = view<PastTransfer>()({
   labels: [LabelsJson, (past) => past.labels ?? {}],
 });
 
-const RangeBalance = namedSchema('PastBalance', z.object(PAST_BALANCE.shape)).optional();
-const PAGE_FIELDS = { opening: RangeBalance, closing: RangeBalance, next_page_token: NextPageToken, ...POSITION };
-const Entries = z.array(z.object({ ...STATEMENT_LINE.shape, ...ENTRY.shape }));
-export const Statement = namedSchema(
+const RangeBalanceSchema = namedSchema('PastBalance', z.object(PAST_BALANCE_VIEW.shape)).optional();
+const PAGE_FIELDS = {
+  opening: RangeBalanceSchema,
+  closing: RangeBalanceSchema,
+  next_page_token: NextPageToken,
+  ...POSITION_FIELDS,
+};
+const EntriesSchema = z.array(z.object({ ...STATEMENT_LINE_VIEW.shape, ...ENTRY_VIEW.shape }));
+export const StatementSchema = namedSchema(
   'Statement',
-  z.object({ account: Text, ledger: Text, entries: Entries, ...PAGE_FIELDS }),
+  z.object({ account: Text, ledger: Text, entries: EntriesSchema, ...PAGE_FIELDS }),
 );
-const ListedTransfer = z.object({ ...STORED_TRANSFER.shape, entry: z.object(ENTRY.shape).optional() });
+const ListedTransferSchema = z.object({ ...STORED_TRANSFER_VIEW.shape, entry: z.object(ENTRY_VIEW.shape).optional() });
 
-const ERRORS = {
+const ERROR_RESPONSES = {
   400: 'A parameter is invalid, or refers to a point that the log has not reached.',
   404: 'There is no such account.',
 };
@@ -87,16 +98,19 @@ export const HISTORY_ROUTES = [
     id: 'listTransfers',
     summary: 'List the transfers that match the filters; new transfers do not affect the pages',
     permission: READ_LIST,
-    query: { ...RANGE, ...TRANSFER_FILTERS },
+    query: { ...RANGE_PARAMETERS, ...TRANSFER_FILTERS },
     responses: {
-      200: ['One page.', namedSchema('TransferPage', z.object({ transfers: z.array(ListedTransfer), ...PAGE_FIELDS }))],
-      ...ERRORS,
+      200: [
+        'One page.',
+        namedSchema('TransferPage', z.object({ transfers: z.array(ListedTransferSchema), ...PAGE_FIELDS })),
+      ],
+      ...ERROR_RESPONSES,
     },
     async handle(request, { node, limits }) {
       const page = await readPage(node, limits, request);
       const transfers = page.answer.transfers.map((past) => ({
-        ...STORED_TRANSFER.json(transferViewOf(past, node.ledger.reader)),
-        entry: past.entry && ENTRY.json(past),
+        ...STORED_TRANSFER_VIEW.json(transferViewOf(past, node.ledger.reader)),
+        entry: past.entry && ENTRY_VIEW.json(past),
       }));
       return ok({ transfers, ...pageJson(page) });
     },
@@ -106,13 +120,13 @@ export const HISTORY_ROUTES = [
     summary: 'Get the entries of an account with opening, running and closing balances',
     permission: READ_ACCOUNTS,
     query: {
-      ...RANGE,
+      ...RANGE_PARAMETERS,
       format: z
         .enum(['json', 'csv'])
         .default('json')
         .describe('With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.'),
     },
-    responses: { 200: ['One page.', Statement, 'text/csv'], ...ERRORS },
+    responses: { 200: ['One page.', StatementSchema, 'text/csv'], ...ERROR_RESPONSES },
     handle: getStatement,
   }),
 ];
@@ -124,10 +138,10 @@ export async function getPastBalance(
   ledger: Ledger,
   request: AccountRequest,
   at: HistoryPoint,
-): Promise<AccountNames & ReturnType<typeof PAST_BALANCE.json> & ReadPosition> {
+): Promise<AccountNames & ReturnType<typeof PAST_BALANCE_VIEW.json> & ReadPosition> {
   const query = { name: request.params.name, field: 'name', at };
   const { account, balance, position } = await readPastBalance(ledger, query, consistencyOf(request.query), request);
-  return { ...namesOf(account), ...PAST_BALANCE.json(balance), ...position };
+  return { ...namesOf(account), ...PAST_BALANCE_VIEW.json(balance), ...position };
 }
 
 async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
@@ -160,15 +174,18 @@ async function readAllPages(node: Backend, limits: Limits, request: HttpRequest,
 async function getStatement(
   request: AccountRequest,
   { node, limits }: Services,
-): Promise<Reply<Json<typeof Statement> | string>> {
+): Promise<Reply<Json<typeof StatementSchema> | string>> {
   const { params, query } = request;
   const format = enumParameter(query, 'format', ['json', 'csv']);
   const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
-  const list = wantsAllPages ? readAllPages : readPage;
-  const page = await list(node, limits, request, params.name);
+  const readPages = wantsAllPages ? readAllPages : readPage;
+  const page = await readPages(node, limits, request, params.name);
   if (!page.account) throw new Error('A statement has no account.');
   if (format === 'csv') return csvReply(page, query);
-  const entries = page.answer.transfers.map((past) => ({ ...STATEMENT_LINE.json(past), ...ENTRY.json(past) }));
+  const entries = page.answer.transfers.map((past) => ({
+    ...STATEMENT_LINE_VIEW.json(past),
+    ...ENTRY_VIEW.json(past),
+  }));
   return ok({ ...namesOf(page.account), entries, ...pageJson(page) });
 }
 
@@ -209,7 +226,8 @@ function namesOf({ account }: AccountState): AccountNames {
 
 function pageJson({ answer, nextPageToken, position }: TransferPage): Json<z.ZodObject<typeof PAGE_FIELDS>> {
   const { opening, closing } = answer;
-  const balances = opening && closing && { opening: PAST_BALANCE.json(opening), closing: PAST_BALANCE.json(closing) };
+  const balances = opening &&
+    closing && { opening: PAST_BALANCE_VIEW.json(opening), closing: PAST_BALANCE_VIEW.json(closing) };
   return { ...balances, next_page_token: nextPageToken, ...position };
 }
 

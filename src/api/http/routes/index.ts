@@ -3,7 +3,7 @@ import { CHART_ROUTES } from './charts';
 import { PERIOD_ROUTES } from './periods';
 import { RECONCILIATION_ROUTES } from './reconciliation';
 import { REPORT_ROUTES } from './reports';
-import { NOTHING } from '../../../security/permissions/call-permissions';
+import { NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
 import { openApiDocument } from '../openapi';
 import { text } from '../reply';
 import { type Route, route } from '../route';
@@ -52,7 +52,7 @@ export const ROUTES: readonly Route[] = [
   ...CONSOLE_ROUTES,
   route('GET /openapi.json', {
     summary: 'Get the OpenAPI document, which is the same on every cluster',
-    permission: NOTHING,
+    permission: NEEDS_NOTHING,
     responses: {},
     handle: (_, { node }) =>
       text((document ??= JSON.stringify(openApiDocument(ROUTES, node.cluster.info.version))), 'application/json'),

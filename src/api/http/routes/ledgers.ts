@@ -1,11 +1,11 @@
 /** `/api/v1/ledgers`: creates and lists ledgers. */
 import { z } from 'zod';
 import { listLedgers } from '../../../service/accounting/ledger-list';
-import { CONSISTENCY, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type LedgerSpec } from '../../../proto/ledger-v1';
-import { NEW_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
+import { CREATE_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, valid } from '../../../service/ledger/item-error';
@@ -16,7 +16,7 @@ import * as field from '../fields';
 import { ok, replayHeaders } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { route } from '../route';
-import { Integer, Limit, Microseconds, namedSchema, POSITION, Text, view } from '../schemas';
+import { Integer, Limit, Microseconds, namedSchema, POSITION_FIELDS, Text, view } from '../schemas';
 
 /** Rounding modes, indexed by their number in ledger.proto. */
 const ROUNDINGS = ['reject', 'half_up'];
@@ -39,7 +39,7 @@ const LedgerRequest = requestBody(
   },
 );
 
-const LEDGER = view<LedgerView>()({
+const LEDGER_VIEW = view<LedgerView>()({
   code: [Text, (ledger) => ledger.code],
   scale: [Integer, (ledger) => ledger.scale],
   auto_open: [z.boolean(), (ledger) => ledger.autoOpen],
@@ -49,13 +49,16 @@ const LEDGER = view<LedgerView>()({
   created_at: [Microseconds, (ledger) => ledger.createdAt],
 });
 
-export const Ledgers = namedSchema(
+export const LedgersSchema = namedSchema(
   'Ledgers',
   z.object({
     ledgers: z.array(
-      z.object({ ...LEDGER.shape, closed_before: Microseconds.nullable().describe('Null if no period is closed.') }),
+      z.object({
+        ...LEDGER_VIEW.shape,
+        closed_before: Microseconds.nullable().describe('Null if no period is closed.'),
+      }),
     ),
-    ...POSITION,
+    ...POSITION_FIELDS,
   }),
 );
 
@@ -64,21 +67,24 @@ export const LEDGER_ROUTES = [
     id: 'listLedgers',
     summary: 'List the ledgers in which the caller may read accounts',
     permission: READ_LIST,
-    query: CONSISTENCY,
-    responses: { 200: ['The ledgers, in the order of their creation.', Ledgers] },
+    query: CONSISTENCY_PARAMETERS,
+    responses: { 200: ['The ledgers, in the order of their creation.', LedgersSchema] },
     async handle(request, { node }) {
       const { value, position } = await listLedgers(node.ledger, consistencyOf(request.query), request);
-      const ledgers = value.map((ledger) => ({ ...LEDGER.json(ledger), closed_before: ledger.closedBefore ?? null }));
+      const ledgers = value.map((ledger) => ({
+        ...LEDGER_VIEW.json(ledger),
+        closed_before: ledger.closedBefore ?? null,
+      }));
       return ok({ ledgers, ...position });
     },
   }),
   route('POST /api/v1/ledgers', {
     id: 'createLedger',
     summary: 'Create a ledger, which cannot be changed later; repeating the request returns the same ledger',
-    permission: NEW_LEDGERS,
+    permission: CREATE_LEDGERS,
     body: LedgerRequest,
     responses: {
-      201: ['The ledger.', namedSchema('Ledger', z.object({ ...LEDGER.shape, ...POSITION }))],
+      201: ['The ledger.', namedSchema('Ledger', z.object({ ...LEDGER_VIEW.shape, ...POSITION_FIELDS }))],
       409: 'A ledger with this code exists with different settings.',
     },
     async handle(request, { node, limits }) {
@@ -90,7 +96,7 @@ export const LEDGER_ROUTES = [
       const at = { level: 'AT_LEAST', token: position.token } as const;
       const read = await readAt(node.ledger, at, request.budget, (reader) => reader.ledger(command.code));
       if (read.value === undefined) throw new Error(`The ledger ${command.code} was created but cannot be found.`);
-      return ok({ ...LEDGER.json(read.value), ...read.position }, 201, replayHeaders(outcome.replayed));
+      return ok({ ...LEDGER_VIEW.json(read.value), ...read.position }, 201, replayHeaders(outcome.replayed));
     },
   }),
 ];

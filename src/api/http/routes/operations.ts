@@ -1,13 +1,13 @@
 /** Health, readiness and metrics. */
 import { z } from 'zod';
 import { type Readiness } from '../../../group/node-port';
-import { CREDENTIALS, NOTHING } from '../../../security/permissions/call-permissions';
+import { NEEDS_CREDENTIALS, NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
 import { ANY_PARAMETERS } from '../query';
 import { ok, text } from '../reply';
 import { route } from '../route';
 import { namedSchema, Text } from '../schemas';
 
-const Status = namedSchema(
+const StatusSchema = namedSchema(
   'Status',
   z.object({
     status: z.enum(['ok', 'unavailable']),
@@ -17,33 +17,33 @@ const Status = namedSchema(
   }),
 );
 
-const STOPPING: Readiness = { ready: false, why: 'The node is stopping.' };
+const STOPPING_READINESS: Readiness = { ready: false, reason: 'The node is stopping.' };
 
 export const OPERATION_ROUTES = [
   route('GET /healthz', {
     id: 'getHealth',
     summary: 'Check that the node is alive',
-    permission: NOTHING,
+    permission: NEEDS_NOTHING,
     query: ANY_PARAMETERS,
-    responses: { 200: ['The node is alive.', Status] },
+    responses: { 200: ['The node is alive.', StatusSchema] },
     handle: () => ok({ status: 'ok' } as const),
   }),
   route('GET /readyz', {
     id: 'getReadiness',
     summary: 'Check that the node is ready to serve',
-    permission: NOTHING,
+    permission: NEEDS_NOTHING,
     query: ANY_PARAMETERS,
-    responses: { 200: ['The node is ready.', Status], 503: ['The node is not ready.', Status] },
+    responses: { 200: ['The node is ready.', StatusSchema], 503: ['The node is not ready.', StatusSchema] },
     handle(_, { node, isStopping }) {
-      const { ready, why, warning } = isStopping() ? STOPPING : node.cluster.readiness();
+      const { ready, reason, warning } = isStopping() ? STOPPING_READINESS : node.cluster.readiness();
       if (ready) return ok({ status: 'ok', warning } as const);
-      return ok({ status: 'unavailable', message: why, code: 'not_ready' } as const, 503, { 'Retry-After': '1' });
+      return ok({ status: 'unavailable', message: reason, code: 'not_ready' } as const, 503, { 'Retry-After': '1' });
     },
   }),
   route('GET /metrics', {
     id: 'getMetrics',
     summary: 'Get the metrics in the Prometheus text format',
-    permission: CREDENTIALS,
+    permission: NEEDS_CREDENTIALS,
     query: ANY_PARAMETERS,
     responses: { 200: ['The metrics.', 'text/plain'] },
     handle: async (_, { node }) => text(await node.cluster.metricsText(), 'text/plain; version=0.0.4; charset=utf-8'),

@@ -1,27 +1,27 @@
 /** Search, and the summaries that the console shows. */
 import { z } from 'zod';
-import { CREDENTIALS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
+import { NEEDS_CREDENTIALS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { readActivity } from '../../../service/accounting/activity';
 import { MAX_MATCHES, search } from '../../../service/history/search';
-import { ACCOUNT } from '../account-json';
+import { ACCOUNT_VIEW } from '../account-json';
 import { parseTime } from '../history-query';
 import { optionalText } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
 import { Decimal, Integer, Microseconds, namedSchema, Text } from '../schemas';
-import { STORED_TRANSFER } from '../transfer-json';
+import { STORED_TRANSFER_VIEW } from '../transfer-json';
 
-export const SearchResults = namedSchema(
+export const SearchResultsSchema = namedSchema(
   'SearchResults',
   z.object({
-    accounts: z.array(z.object(ACCOUNT.shape)).describe(`At most ${MAX_MATCHES}.`),
+    accounts: z.array(z.object(ACCOUNT_VIEW.shape)).describe(`At most ${MAX_MATCHES}.`),
     transfers: z
-      .array(z.object(STORED_TRANSFER.shape))
+      .array(z.object(STORED_TRANSFER_VIEW.shape))
       .describe(`Of at most ${MAX_MATCHES} transactions or single transfers.`),
   }),
 );
 
-export const Activity = namedSchema(
+export const ActivitySchema = namedSchema(
   'Activity',
   z.object({
     days: z
@@ -35,19 +35,22 @@ export const Activity = namedSchema(
   }),
 );
 
-const Latency = z.number().nullable().describe('Of the writes that this node received; null if there were none.');
+const LatencySchema = z.number().nullable().describe('Of the writes that this node received; null if there were none.');
 
-const Sample = z.object({
+const SampleSchema = z.object({
   time: Microseconds,
   records_per_second: z.number().describe('In all Raft groups on this node.'),
-  write_p50_ms: Latency,
-  write_p99_ms: Latency,
+  write_p50_ms: LatencySchema,
+  write_p99_ms: LatencySchema,
   unapplied_entries: Integer,
   projection_lag_records: Integer.nullable(),
   free_bytes: Integer.nullable(),
 });
 
-export const MetricsHistory = namedSchema('MetricsHistory', z.object({ node: Text, samples: z.array(Sample) }));
+export const MetricsHistorySchema = namedSchema(
+  'MetricsHistory',
+  z.object({ node: Text, samples: z.array(SampleSchema) }),
+);
 
 export const OVERVIEW_ROUTES = [
   route('GET /api/v1/search', {
@@ -55,10 +58,10 @@ export const OVERVIEW_ROUTES = [
     summary: 'Find accounts and transfers by a part of a name, an id or a label value',
     permission: READ_LIST,
     query: { q: Text.meta({ description: 'The text to search for.', examples: ['1234'] }) },
-    responses: { 200: ['The closest matches.', SearchResults] },
+    responses: { 200: ['The closest matches.', SearchResultsSchema] },
     async handle(request, { node }) {
       const { accounts, transfers } = await search(node.ledger, request.query.get('q') ?? '', request);
-      return ok({ accounts: accounts.map(ACCOUNT.json), transfers: transfers.map(STORED_TRANSFER.json) });
+      return ok({ accounts: accounts.map(ACCOUNT_VIEW.json), transfers: transfers.map(STORED_TRANSFER_VIEW.json) });
     },
   }),
   route('GET /api/v1/ledgers/{code}/activity', {
@@ -66,7 +69,7 @@ export const OVERVIEW_ROUTES = [
     summary: 'Get the volume by day, the refusals by reason and the open holds of a ledger',
     permission: READ_ACCOUNTS,
     query: { from: optionalText('Start of the range: a date or a time.') },
-    responses: { 200: ['The activity.', Activity], 404: 'There is no such ledger.' },
+    responses: { 200: ['The activity.', ActivitySchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const from = parseTime(request.query.get('from'), 'from') ?? 0;
       return ok(await readActivity(node.ledger, request.params.code, from, request));
@@ -75,8 +78,8 @@ export const OVERVIEW_ROUTES = [
   route('GET /api/v1/cluster/history', {
     id: 'getMetricsHistory',
     summary: "Get this node's main metrics for the last hour, or since it started",
-    permission: CREDENTIALS,
-    responses: { 200: ['One sample for every five seconds, oldest first.', MetricsHistory] },
+    permission: NEEDS_CREDENTIALS,
+    responses: { 200: ['One sample for every five seconds, oldest first.', MetricsHistorySchema] },
     handle: (_, { node, metrics }) => ok({ node: node.cluster.info.nodeName, samples: metrics.samples }),
   }),
 ];

@@ -1,19 +1,19 @@
 /** Closed periods, their seals, and proofs of closing balances. */
 import { z } from 'zod';
 import { balanceProofJson, sealJson } from '../../../proof/balance-proof';
-import { NEW_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { CREATE_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../../service/accounting/periods';
 import { invalid } from '../../../service/errors';
 import * as field from '../fields';
 import { parseTime } from '../history-query';
-import { CONSISTENCY, consistencyOf, optionalText } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText } from '../query';
 import { ok, replayHeaders } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { Decimal, Integer, Microseconds, namedSchema, POSITION, Text, view } from '../schemas';
+import { Decimal, Integer, Microseconds, namedSchema, POSITION_FIELDS, Text, view } from '../schemas';
 import { AccountType } from './charts';
 
-const Seal = namedSchema(
+const SealSchema = namedSchema(
   'Seal',
   z.object({
     cluster: Text,
@@ -28,23 +28,23 @@ const Seal = namedSchema(
   }),
 );
 
-const PERIOD = view<PeriodView>()({
+const PERIOD_VIEW = view<PeriodView>()({
   before: [Microseconds, (period) => period.before],
   closed_at: [Microseconds, (period) => period.closedAt],
   seal: [
-    Seal.nullable().describe('Null until the close is repeated on a node with a projection.'),
+    SealSchema.nullable().describe('Null until the close is repeated on a node with a projection.'),
     ({ seal }) => (seal ? sealJson(seal) : null),
   ],
   totals: [z.array(z.object({ type: AccountType.nullable(), closing: Decimal })), (period) => period.totals],
   totals_salt: [Text.nullable(), ({ totalsSalt }) => totalsSalt?.toString('hex') ?? null],
 });
 
-export const ClosedPeriods = namedSchema(
+export const ClosedPeriodsSchema = namedSchema(
   'ClosedPeriods',
-  z.object({ periods: z.array(z.object(PERIOD.shape)), ...POSITION }),
+  z.object({ periods: z.array(z.object(PERIOD_VIEW.shape)), ...POSITION_FIELDS }),
 );
 
-const BalanceProof = namedSchema(
+const BalanceProofSchema = namedSchema(
   'BalanceProof',
   z.object({
     format: Text,
@@ -53,7 +53,7 @@ const BalanceProof = namedSchema(
     salt: Text,
     index: Integer,
     path: z.array(Text),
-    seal: Seal,
+    seal: SealSchema,
   }),
 );
 
@@ -67,12 +67,12 @@ export const PERIOD_ROUTES = [
   route('POST /api/v1/ledgers/{code}/close', {
     id: 'closePeriod',
     summary: 'Refuse transfers that are dated before a time, and seal the closing balances; this cannot be undone',
-    permission: NEW_LEDGERS,
+    permission: CREATE_LEDGERS,
     body: CloseRequest,
     responses: {
       201: [
         'The closed period.',
-        namedSchema('ClosedPeriod', z.object({ ledger: Text, ...PERIOD.shape, ...POSITION })),
+        namedSchema('ClosedPeriod', z.object({ ledger: Text, ...PERIOD_VIEW.shape, ...POSITION_FIELDS })),
       ],
       422: 'There is no such ledger, the time is in the future, or a later period is closed.',
     },
@@ -81,15 +81,15 @@ export const PERIOD_ROUTES = [
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'before is missing: give a time such as 2026-12-01.');
       const { code } = request.params;
       const { value, position, replayed } = await closePeriod(node, code, before, request);
-      return ok({ ledger: code, ...PERIOD.json(value), ...position }, 201, replayHeaders(replayed));
+      return ok({ ledger: code, ...PERIOD_VIEW.json(value), ...position }, 201, replayHeaders(replayed));
     },
   }),
   route('GET /api/v1/ledgers/{code}/periods', {
     id: 'listClosedPeriods',
     summary: 'List the newest 1,000 closed periods, oldest first',
     permission: READ_ACCOUNTS,
-    query: CONSISTENCY,
-    responses: { 200: ['The periods.', ClosedPeriods], 404: 'There is no such ledger.' },
+    query: CONSISTENCY_PARAMETERS,
+    responses: { 200: ['The periods.', ClosedPeriodsSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { value, position } = await listClosedPeriods(
         node,
@@ -97,7 +97,7 @@ export const PERIOD_ROUTES = [
         consistencyOf(request.query),
         request,
       );
-      return ok({ periods: value.map(PERIOD.json), ...position });
+      return ok({ periods: value.map(PERIOD_VIEW.json), ...position });
     },
   }),
   route('GET /api/v1/accounts/{name}/balance/proof', {
@@ -106,7 +106,7 @@ export const PERIOD_ROUTES = [
     permission: READ_ACCOUNTS,
     query: { close: optionalText('The time before which the period was closed. If omitted, the newest close.') },
     responses: {
-      200: ['The proof.', BalanceProof],
+      200: ['The proof.', BalanceProofSchema],
       404: 'There is no such account or close, or the account had no posting before it.',
       422: 'The period is not sealed.',
     },

@@ -22,30 +22,32 @@ const MAX_RECORDS = 80_000;
  * Rejects text with unpaired surrogates. JSON allows them but UTF-8 cannot encode them, so different keys would become
  * equal.
  */
-function utf8(text: z.ZodString): z.ZodOptional<z.ZodString> {
+function utf8Field(text: z.ZodString): z.ZodOptional<z.ZodString> {
   return text.refine((value) => !/\p{Surrogate}/u.test(value), 'has an unpaired surrogate').optional();
 }
 
 const NewRecord = requestBody(
   'NewRecord',
   {
-    value: utf8(field.unboundedText()),
+    value: utf8Field(field.unboundedText()),
     value_base64: field.base64().optional().describe('Instead of `value`, for bytes that are not UTF-8.'),
-    key: utf8(field.unboundedText()).describe('Records with the same key are in the same partition.'),
+    key: utf8Field(field.unboundedText()).describe('Records with the same key are in the same partition.'),
     key_base64: field.base64().optional().describe('Instead of `key`.'),
     partition: field.wholeNumber.nullish().describe('By default, the key selects the partition.'),
-    idempotency_key: utf8(field.text()).describe('A record that is resent with the same key is appended only once.'),
+    idempotency_key: utf8Field(field.text()).describe(
+      'A record that is resent with the same key is appended only once.',
+    ),
   },
   { errorOrder: [UNKNOWN_FIELDS, 'value', 'value_base64', 'key', 'key_base64', 'idempotency_key'] },
 );
 
-const RecordPlace = namedSchema(
+const RecordPlaceSchema = namedSchema(
   'RecordPlace',
   z.object({ partition: Integer, offset: Integer, replayed: z.boolean().optional() }),
 );
-const Produced = namedSchema('Produced', z.object({ records: z.array(RecordPlace) }));
+const ProducedSchema = namedSchema('Produced', z.object({ records: z.array(RecordPlaceSchema) }));
 
-const PRODUCE = {
+const PRODUCE_DEFINITION = {
   permission: onObjects('the stream', 'produce'),
   body: requestBody(
     'ProduceRequest',
@@ -55,34 +57,34 @@ const PRODUCE = {
   maxItems: MAX_RECORDS,
   idempotencyKey: 'idempotency_key',
   responses: {
-    201: ['The partition and offset of each record, in the order of the request.', Produced],
+    201: ['The partition and offset of each record, in the order of the request.', ProducedSchema],
     409: 'An idempotency key belongs to another record.',
   },
 } as const;
 
 export const PRODUCE_ROUTES = [
   route('POST /api/v1/records', {
-    ...PRODUCE,
+    ...PRODUCE_DEFINITION,
     id: 'produce',
     summary: 'Append records to the log of the ledger',
     authorize: (access) => access.authorize('produce', streamObject('')),
     handle: (request, services) => produce('', request, services),
   }),
   route('POST /api/v1/streams/{name}/records', {
-    ...PRODUCE,
+    ...PRODUCE_DEFINITION,
     id: 'produceToStream',
     summary: 'Append records to a stream',
     authorize: (access, { name }) => access.authorize('produce', streamObject(name)),
-    responses: { ...PRODUCE.responses, 404: 'There is no such stream.' },
+    responses: { ...PRODUCE_DEFINITION.responses, 404: 'There is no such stream.' },
     handle: (request, services) => produce(request.params.name, request, services),
   }),
 ];
 
 async function produce(
   stream: string,
-  request: HttpRequest<BodyOf<typeof PRODUCE.body>>,
+  request: HttpRequest<BodyOf<typeof PRODUCE_DEFINITION.body>>,
   { node, limits, partitions }: Services,
-): Promise<Reply<Json<typeof Produced>>> {
+): Promise<Reply<Json<typeof ProducedSchema>>> {
   const rawRecords = request.body.records;
   if (rawRecords.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
   if (request.idempotencyKey !== undefined && rawRecords.length > 1) {
@@ -90,7 +92,7 @@ async function produce(
       'Idempotency-Key applies to a single record. With several records, give each its own idempotency_key.',
     );
   }
-  const places: RecordDestination[] = [];
+  const destinations: RecordDestination[] = [];
   const records = rawRecords.map((item: unknown, i) => {
     const json = withIdempotencyKey(asObject(item), 'idempotency_key', request.idempotencyKey);
     const fields = NewRecord.parse(json, `in records[${i}]`);
@@ -99,18 +101,18 @@ async function produce(
     // Without a key, route by the idempotency key, because only the partition that has a record can detect its
     // duplicate.
     const key = record.key.length > 0 ? record.key : Buffer.from(record.idempotencyKey, 'utf8');
-    places.push({ stream, partition: fields.partition ?? undefined, key });
+    destinations.push({ stream, partition: fields.partition ?? undefined, key });
     return record;
   });
-  const chosen = await partitions.choose(places, request.budget);
-  const appended = new Array<Json<typeof RecordPlace>>(records.length);
+  const chosen = await partitions.choose(destinations, request.budget);
+  const appended = new Array<Json<typeof RecordPlaceSchema>>(records.length);
   const groups = groupBy(chosen.keys(), (i) => chosen[i]!.group);
   await Promise.all(
     [...groups.values()].map(async (indexes) => {
       const { port: to, partition } = chosen[indexes[0]!]!;
       const batch = indexes.map((i) => records[i]!);
-      const done = await appendRecords(node, to, batch, request);
-      for (const [n, { offset, replayed }] of done.entries()) {
+      const results = await appendRecords(node, to, batch, request);
+      for (const [n, { offset, replayed }] of results.entries()) {
         appended[indexes[n]!] = { partition, offset, ...(replayed && { replayed }) };
       }
     }),

@@ -2,14 +2,14 @@
 import { z } from 'zod';
 import { continuationJson } from '../../../proof/consistency-proof';
 import { headJson, proofJson } from '../../../proof/transfer-proof';
-import { CREDENTIALS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
+import { NEEDS_CREDENTIALS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../../../service/ledger/proofs';
-import { CONSISTENCY, consistencyOf, PARTITION, wholeNumber } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, PARTITION_PARAMETER, wholeNumber } from '../query';
 import { ok, text } from '../reply';
 import { route } from '../route';
 import { Integer, type Json, namedSchema, Text } from '../schemas';
 
-const HEAD = {
+const HEAD_FIELDS = {
   cluster: Text,
   group: Integer,
   node: Text,
@@ -21,9 +21,9 @@ const HEAD = {
   signature: Text,
 };
 
-const Head = namedSchema('Head', z.object(HEAD));
+const HeadSchema = namedSchema('Head', z.object(HEAD_FIELDS));
 
-export const Proof = namedSchema(
+export const ProofSchema = namedSchema(
   'Proof',
   z.object({
     format: Text,
@@ -32,70 +32,73 @@ export const Proof = namedSchema(
     batch: Text.describe('Base64: the batch as it is in the log, or a signed excerpt of it.'),
     outcomes: Text.describe('Base64: 64 bytes for each record of the batch.'),
     path: z.array(Text).describe('Hashes from the leaf of the batch to the root.'),
-    head: z.object(HEAD),
+    head: z.object(HEAD_FIELDS),
   }),
 );
 
-const ConsistencyProof = namedSchema(
+const ConsistencyProofSchema = namedSchema(
   'ConsistencyProof',
   z.object({
     format: Text,
     path: z.array(Text).describe('Hashes, the lowest first (RFC 6962, 2.1.2).'),
-    newer: z.object(HEAD).optional(),
+    newer: z.object(HEAD_FIELDS).optional(),
   }),
 );
 
-const NO_PARTITION = { 404: 'There is no such partition.' };
+const NO_PARTITION_RESPONSE = { 404: 'There is no such partition.' };
 
 export const PROOF_ROUTES = [
   route('GET /api/v1/transfers/{request_id}/proof', {
     id: 'getProof',
     summary: 'Get a proof that a transfer and its outcome are in the log; `ledger verify-proof` checks it',
     permission: READ_EITHER_ACCOUNT,
-    query: CONSISTENCY,
+    query: CONSISTENCY_PARAMETERS,
     responses: {
-      200: ['The proof: with the whole batch if the caller may `consume` `*`, otherwise with a signed excerpt.', Proof],
+      200: [
+        'The proof: with the whole batch if the caller may `consume` `*`, otherwise with a signed excerpt.',
+        ProofSchema,
+      ],
       404: 'There is no such transfer.',
     },
     async handle(request, { node }) {
       const proof = await proofOf(node.ledger, request.params.request_id, consistencyOf(request.query), request);
-      return ok(proofJson(proof) as Json<typeof Proof>);
+      return ok(proofJson(proof) as Json<typeof ProofSchema>);
     },
   }),
   route('GET /api/v1/head', {
     id: 'getHead',
     summary: 'Get the head of the log that this node has applied, signed with its key',
-    permission: CREDENTIALS,
-    query: PARTITION,
-    responses: { 200: ['The signed head.', Head], ...NO_PARTITION },
+    permission: NEEDS_CREDENTIALS,
+    query: PARTITION_PARAMETER,
+    responses: { 200: ['The signed head.', HeadSchema], ...NO_PARTITION_RESPONSE },
     handle: async ({ query }, { node }) =>
-      ok(headJson(await headOf(node.ledger, wholeNumber(query, 'partition'))) as Json<typeof Head>),
+      ok(headJson(await headOf(node.ledger, wholeNumber(query, 'partition'))) as Json<typeof HeadSchema>),
   }),
   route('GET /api/v1/head/consistency', {
     id: 'getConsistencyProof',
     summary:
       'Get a proof that the log extends an older head; with that head as `older`, `ledger verify-proof` checks it',
-    permission: CREDENTIALS,
+    permission: NEEDS_CREDENTIALS,
     query: {
-      ...PARTITION,
+      ...PARTITION_PARAMETER,
       from: Integer.min(1).meta({ description: 'The size of the older head.', examples: [42] }),
       to: Integer.optional().describe('The size of the newer head. If omitted, the node signs a new head.'),
-      ...CONSISTENCY,
+      ...CONSISTENCY_PARAMETERS,
     },
-    responses: { 200: ['The proof.', ConsistencyProof], ...NO_PARTITION },
+    responses: { 200: ['The proof.', ConsistencyProofSchema], ...NO_PARTITION_RESPONSE },
     async handle({ query, budget }, { node }) {
       const partition = wholeNumber(query, 'partition');
       const sizes = { partition, from: wholeNumber(query, 'from'), to: wholeNumber(query, 'to'), fromField: 'from' };
       const proof = await consistencyProofOf(node.ledger, sizes, consistencyOf(query), budget);
-      return ok(continuationJson(proof) as Json<typeof ConsistencyProof>);
+      return ok(continuationJson(proof) as Json<typeof ConsistencyProofSchema>);
     },
   }),
   route('GET /api/v1/checkpoint', {
     id: 'getCheckpoint',
     summary: 'Get the head as a checkpoint (c2sp.org/tlog-checkpoint), which public witnesses can sign',
-    permission: CREDENTIALS,
-    query: PARTITION,
-    responses: { 200: ['A signed note.', 'text/plain'], ...NO_PARTITION },
+    permission: NEEDS_CREDENTIALS,
+    query: PARTITION_PARAMETER,
+    responses: { 200: ['A signed note.', 'text/plain'], ...NO_PARTITION_RESPONSE },
     handle: async ({ query }, { node }) =>
       text(await checkpointOf(node.ledger, wholeNumber(query, 'partition')), 'text/plain; charset=utf-8'),
   }),

@@ -6,19 +6,19 @@ import { exportJournal } from '../../../service/journal/export-journal';
 import { JOURNAL_FORMATS } from '../../../service/journal/journal-format';
 import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
 import { parseTime } from '../history-query';
-import { CONSISTENCY, consistencyOf, enumParameter, optionalText, wholeNumber } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, enumParameter, optionalText, wholeNumber } from '../query';
 import { route } from '../route';
-import { Decimal, Integer, namedSchema, POSITION, Text } from '../schemas';
+import { Decimal, Integer, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 
 const SIDES = ['debit', 'credit'] as const;
-const LINE = {
+const LINE_FIELDS = {
   line: Integer.describe('The line number in the file.'),
   date: Text.nullable(),
   amount: Decimal,
   text: Text,
 };
 
-export const Reconciliation = namedSchema(
+export const ReconciliationSchema = namedSchema(
   'Reconciliation',
   z
     .object({
@@ -35,13 +35,15 @@ export const Reconciliation = namedSchema(
         unexplained: Decimal.nullable().describe('The part of the difference that is from before the statement.'),
       }),
       applied: z.object({ labelled: Integer, booked: Integer }).nullable(),
-      matched: z.array(z.object({ ...LINE, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) })),
-      only_at_bank: z.array(z.object({ ...LINE, doubt: z.enum(['several_candidates', 'amount_differs']).nullable() })),
+      matched: z.array(z.object({ ...LINE_FIELDS, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) })),
+      only_at_bank: z.array(
+        z.object({ ...LINE_FIELDS, doubt: z.enum(['several_candidates', 'amount_differs']).nullable() }),
+      ),
       only_in_ledger: z.array(z.object({ transfer: Text, date: Text, amount: Decimal })),
       refused: z
         .array(z.object({ line: Integer, result: Text, message: Text }))
         .describe('The lines that could not be labelled or booked.'),
-      ...POSITION,
+      ...POSITION_FIELDS,
     })
     .describe('Amounts are positive for money that the bank received.'),
 );
@@ -83,7 +85,7 @@ export const RECONCILIATION_ROUTES = [
       description: 'The statement, in any format that `ledger import` reads. It may be compressed with gzip.',
       maxBytes: MAX_UPLOAD_BYTES,
     },
-    responses: { 200: ['The result.', Reconciliation], 404: 'There is no such account.' },
+    responses: { 200: ['The result.', ReconciliationSchema], 404: 'There is no such account.' },
     handle(context, services) {
       const { query, params, file } = context;
       const text = (name: string): string => query.get(name) ?? '';
@@ -118,7 +120,7 @@ export const RECONCILIATION_ROUTES = [
         .meta({ description: 'The program that reads the journal.', examples: ['hledger'] }),
       from: optionalText('The first effective time. Earlier transfers become opening balances.'),
       to: optionalText('The effective time before which the journal ends.'),
-      ...CONSISTENCY,
+      ...CONSISTENCY_PARAMETERS,
     },
     responses: {
       200: ['The journal. The connection is closed early if it cannot be completed.', 'text/plain'],

@@ -3,16 +3,16 @@ import { z } from 'zod';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { readReport, type ReportKind } from '../../../service/accounting/reports';
 import { readTotals } from '../../../service/accounting/totals';
-import { MOMENT, parseMoment, parseTime, parseTimeBasis } from '../history-query';
-import { CONSISTENCY, consistencyOf, optionalText, wholeNumber } from '../query';
+import { POINT_IN_TIME_PARAMETERS, parsePointInTime, parseTime, parseTimeBasis } from '../history-query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route, type Route } from '../route';
-import { Decimal, Integer, namedSchema, POSITION, Text } from '../schemas';
+import { Decimal, Integer, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 import { AccountType } from './charts';
 
-const LEDGER = { ledger: Text.meta({ description: 'Code of the ledger.', examples: ['USD'] }) };
+const LEDGER_PARAMETER = { ledger: Text.meta({ description: 'Code of the ledger.', examples: ['USD'] }) };
 
-export const Totals = namedSchema(
+export const TotalsSchema = namedSchema(
   'Totals',
   z.object({
     ledger: Text,
@@ -21,11 +21,11 @@ export const Totals = namedSchema(
     debits_posted: Decimal,
     credits_posted: Decimal,
     posted: Decimal.describe('Credits minus debits.'),
-    ...POSITION,
+    ...POSITION_FIELDS,
   }),
 );
 
-const ReportRow = namedSchema(
+const ReportRowSchema = namedSchema(
   'ReportRow',
   z.object({
     name: Text,
@@ -41,26 +41,26 @@ const ReportRow = namedSchema(
   }),
 );
 
-export const Report = namedSchema(
+export const ReportSchema = namedSchema(
   'Report',
   z.object({
     ledger: Text,
-    rows: z.array(ReportRow).describe('Ordered by name. At most 10,000.'),
-    types: z.array(ReportRow).describe('One row for each type that occurs in `rows`.'),
-    total: ReportRow,
+    rows: z.array(ReportRowSchema).describe('Ordered by name. At most 10,000.'),
+    types: z.array(ReportRowSchema).describe('One row for each type that occurs in `rows`.'),
+    total: ReportRowSchema,
     net_income: Decimal.describe('Income minus expenses: within the range, or up to its end in a balance sheet.'),
     closed: z.boolean().describe('Whether the whole range lies in closed periods.'),
-    ...POSITION,
+    ...POSITION_FIELDS,
   }),
 );
 
-const UNTIL = {
-  ...LEDGER,
+const END_TIME_PARAMETERS = {
+  ...LEDGER_PARAMETER,
   to: optionalText('End of the range, exclusive: a date or a time.'),
   by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
   depth: z.int().min(0).max(64).optional().describe('Groups accounts by this many segments of their names.'),
   prefix: optionalText('Only accounts whose names begin with this text.'),
-  ...CONSISTENCY,
+  ...CONSISTENCY_PARAMETERS,
 };
 
 function reportRoute(kind: ReportKind, id: string, summary: string): Route {
@@ -68,8 +68,11 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
     id,
     summary,
     permission: READ_ACCOUNTS,
-    query: kind === 'balance-sheet' ? UNTIL : { ...UNTIL, from: optionalText('Start of the range: a date or a time.') },
-    responses: { 200: ['The report.', Report], 404: 'There is no such ledger.' },
+    query:
+      kind === 'balance-sheet'
+        ? END_TIME_PARAMETERS
+        : { ...END_TIME_PARAMETERS, from: optionalText('Start of the range: a date or a time.') },
+    responses: { 200: ['The report.', ReportSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { query } = request;
       const report = {
@@ -93,19 +96,19 @@ export const REPORT_ROUTES = [
     summary: 'Sum the balances of the accounts whose names match a pattern',
     permission: READ_ACCOUNTS,
     query: {
-      ...LEDGER,
+      ...LEDGER_PARAMETER,
       pattern: Text.meta({
         description: 'A name in which `*` stands for one segment.',
         examples: ['sellers:*:payable'],
       }),
-      ...MOMENT,
-      ...CONSISTENCY,
+      ...POINT_IN_TIME_PARAMETERS,
+      ...CONSISTENCY_PARAMETERS,
     },
-    responses: { 200: ['The totals.', Totals], 404: 'There is no such ledger.' },
+    responses: { 200: ['The totals.', TotalsSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { query } = request;
       const selection = { ledger: query.get('ledger') ?? '', pattern: query.get('pattern') ?? '' };
-      const at = parseMoment(query);
+      const at = parsePointInTime(query);
       const { value, position } = await readTotals(node.ledger, { ...selection, at }, consistencyOf(query), request);
       return ok({ ...selection, ...value, ...position });
     },

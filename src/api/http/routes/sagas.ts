@@ -2,14 +2,14 @@
 import { z } from 'zod';
 import { everything } from '../../../security/permissions/call-permissions';
 import { sagasOf } from '../../../service/ledger/sagas';
-import { CONSISTENCY, consistencyOf, optionalText, PARTITION, wholeNumber } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText, PARTITION_PARAMETER, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
-import { Decimal, Integer, Microseconds, namedSchema, POSITION, Text } from '../schemas';
+import { Decimal, Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 
 const STATUSES = ['trying', 'posting', 'cancelling', 'held', 'refused', 'posted', 'cancelled', 'voided', 'expired'];
 
-const Saga = z.object({
+const SagaSchema = z.object({
   side: Text.meta({ enum: ['payer', 'payee'] }),
   from: Integer.describe("The payer's partition."),
   start: Integer.describe('Offset of the record that began the transfer, in the partition `from`.'),
@@ -26,7 +26,7 @@ const Saga = z.object({
   subject: Text,
 });
 
-export const Sagas = namedSchema('Sagas', z.object({ sagas: z.array(Saga), ...POSITION }));
+export const SagasSchema = namedSchema('Sagas', z.object({ sagas: z.array(SagaSchema), ...POSITION_FIELDS }));
 
 export const SAGA_ROUTES = [
   route('GET /api/v1/sagas', {
@@ -34,12 +34,12 @@ export const SAGA_ROUTES = [
     summary: 'List the cross-partition transfers in progress, as seen by one partition',
     permission: everything('read'),
     query: {
-      ...PARTITION,
+      ...PARTITION_PARAMETER,
       id: optionalText('Instead of a partition: both sides of the transfer with this id, also after it has ended.'),
-      ...CONSISTENCY,
+      ...CONSISTENCY_PARAMETERS,
     },
     responses: {
-      200: ['Oldest first, at most 1,000 of each side.', Sagas],
+      200: ['Oldest first, at most 1,000 of each side.', SagasSchema],
       404: 'There is no such partition.',
     },
     async handle({ query, budget }, { node }) {

@@ -39,13 +39,13 @@ const ResetRequest = requestBody(
   { example: { to: 'earliest' } },
 );
 
-const STREAM = view<CatalogStream>()({
+const STREAM_VIEW = view<CatalogStream>()({
   name: [Text, (stream) => stream.name],
   partitions: [Integer.describe('Number of partitions, which count from 0.'), (stream) => stream.partitions.length],
   created_at: [Microseconds, (stream) => stream.createdAt],
 });
 
-const PARTITION = view<PartitionView>()({
+const PARTITION_VIEW = view<PartitionView>()({
   partition: [Integer, ({ partition }) => partition],
   group: [Integer.describe('Number of its Raft group.'), ({ group }) => group],
   leader: [Text.nullable().describe('Null if unknown.'), ({ leader }) => (leader === '' ? null : leader)],
@@ -54,22 +54,22 @@ const PARTITION = view<PartitionView>()({
   next_offset: [Integer.describe('Offset that the next record will get.'), ({ nextOffset }) => nextOffset],
 });
 
-const CONSUMER_POSITION = view<ConsumerPosition>()({
+const CONSUMER_POSITION_VIEW = view<ConsumerPosition>()({
   consumer: [Text, ({ consumer }) => consumer],
   partition: [Integer, ({ partition }) => partition],
   lag: [Integer.describe('Number of records not yet processed.'), ({ lag }) => lag],
   next_offset: [Integer.describe('All records before it have been processed.'), ({ nextOffset }) => nextOffset],
 });
 
-export const Streams = namedSchema('Streams', z.object({ streams: z.array(z.object(STREAM.shape)) }));
-const Positions = z.array(z.object(CONSUMER_POSITION.shape));
-export const StreamDescription = namedSchema(
+export const StreamsSchema = namedSchema('Streams', z.object({ streams: z.array(z.object(STREAM_VIEW.shape)) }));
+const PositionsSchema = z.array(z.object(CONSUMER_POSITION_VIEW.shape));
+export const StreamDescriptionSchema = namedSchema(
   'StreamDescription',
-  z.object({ ...STREAM.shape, partitions: z.array(z.object(PARTITION.shape)), positions: Positions }),
+  z.object({ ...STREAM_VIEW.shape, partitions: z.array(z.object(PARTITION_VIEW.shape)), positions: PositionsSchema }),
 );
-export const Consumers = namedSchema('Consumers', z.object({ positions: Positions }));
-const ResetPositions = namedSchema('ResetPositions', z.object({ positions: Positions }));
-const DeletedConsumer = namedSchema('DeletedConsumer', z.object({ deleted: Text }));
+export const ConsumersSchema = namedSchema('Consumers', z.object({ positions: PositionsSchema }));
+const ResetPositionsSchema = namedSchema('ResetPositions', z.object({ positions: PositionsSchema }));
+const DeletedConsumerSchema = namedSchema('DeletedConsumer', z.object({ deleted: Text }));
 
 export const STREAM_ROUTES = [
   route('POST /api/v1/streams', {
@@ -78,27 +78,31 @@ export const STREAM_ROUTES = [
     permission: CHANGE_STREAM,
     body: StreamRequest,
     responses: {
-      201: ['The stream.', namedSchema('Stream', z.object(STREAM.shape))],
+      201: ['The stream.', namedSchema('Stream', z.object(STREAM_VIEW.shape))],
       409: 'The stream exists with a different number of partitions.',
     },
-    handle: async (request, { node }) => ok(STREAM.json(await createStream(node, request.body, request)), 201),
+    handle: async (request, { node }) => ok(STREAM_VIEW.json(await createStream(node, request.body, request)), 201),
   }),
   route('GET /api/v1/streams', {
     id: 'listStreams',
     summary: 'List the streams that the caller may access, ordered by name',
     permission: LIST_STREAMS,
-    responses: { 200: ['The streams.', Streams] },
-    handle: async (request, { node }) => ok({ streams: (await listStreams(node, request)).map(STREAM.json) }),
+    responses: { 200: ['The streams.', StreamsSchema] },
+    handle: async (request, { node }) => ok({ streams: (await listStreams(node, request)).map(STREAM_VIEW.json) }),
   }),
   route('GET /api/v1/streams/{name}', {
     id: 'describeStream',
     summary: 'Get the nodes and offsets of the partitions of a stream',
     permission: LIST_STREAMS,
-    responses: { 200: ['The stream.', StreamDescription], 404: 'There is no such stream.' },
+    responses: { 200: ['The stream.', StreamDescriptionSchema], 404: 'There is no such stream.' },
     async handle(request, { node, partitions }) {
       const found = await describeStream(node, partitions, request.params.name, request);
-      const positions = found.positions.map(CONSUMER_POSITION.json);
-      return ok({ ...STREAM.json(found.stream), partitions: found.partitions.map(PARTITION.json), positions });
+      const positions = found.positions.map(CONSUMER_POSITION_VIEW.json);
+      return ok({
+        ...STREAM_VIEW.json(found.stream),
+        partitions: found.partitions.map(PARTITION_VIEW.json),
+        positions,
+      });
     },
   }),
   route('DELETE /api/v1/streams/{name}', {
@@ -118,10 +122,10 @@ export const STREAM_ROUTES = [
     id: 'listConsumers',
     summary: "Get the positions of the named consumers of the ledger's log",
     permission: LIST_STREAMS,
-    responses: { 200: ['The positions.', Consumers] },
+    responses: { 200: ['The positions.', ConsumersSchema] },
     async handle(request, { node, partitions }) {
       const { positions } = await describeStream(node, partitions, '', request);
-      return ok({ positions: positions.map(CONSUMER_POSITION.json) });
+      return ok({ positions: positions.map(CONSUMER_POSITION_VIEW.json) });
     },
   }),
   ...consumerRoutes('/api/v1/consumers/{consumer}', 'Consumer'),
@@ -141,18 +145,20 @@ function consumerRoutes(
       summary: 'Move the positions of a named consumer that has no members',
       permission: CHANGE_STREAM,
       body: ResetRequest,
-      responses: { 200: ['The new positions.', ResetPositions], ...errors },
+      responses: { 200: ['The new positions.', ResetPositionsSchema], ...errors },
       async handle(request, { node, partitions }) {
         const { to, offset, partition } = request.body;
         const reset = { ...nameOf(request.params), to, offset, partition };
-        return ok({ positions: (await resetConsumer(node, partitions, reset, request)).map(CONSUMER_POSITION.json) });
+        return ok({
+          positions: (await resetConsumer(node, partitions, reset, request)).map(CONSUMER_POSITION_VIEW.json),
+        });
       },
     }),
     route(`DELETE ${path}`, {
       id: `delete${noun}`,
       summary: 'Delete a named consumer that has no members',
       permission: CHANGE_STREAM,
-      responses: { 200: ['The consumer was deleted.', DeletedConsumer], ...errors },
+      responses: { 200: ['The consumer was deleted.', DeletedConsumerSchema], ...errors },
       async handle(request, { node }) {
         await deleteConsumer(node, nameOf(request.params), request);
         return ok({ deleted: request.params.consumer });

@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
 import { resultName } from '../../../ledger/commands/result-codes';
 import { type FollowUp } from '../../../ledger/splits/split';
 import { type Transfer } from '../../../proto/ledger-v1';
-import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
+import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, refusalInfo } from '../../../service/errors';
 import { followUp } from '../../../service/flows/follow-up';
@@ -20,34 +20,34 @@ import { type TransferItem } from '../../../service/ledger/transfer-item';
 import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
 import { labelPairs, LabelsJson, parseConditions } from '../label-json';
-import { CONSISTENCY, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, type Route, route, type Services } from '../route';
-import { Integer, Microseconds, namedSchema, POSITION, Text } from '../schemas';
+import { Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../send-json';
 import {
   committedReply,
   dryRunReply,
   flowReply,
-  TOTALS,
+  TOTALS_VIEW,
   TRANSACTION_RESPONSES,
   type TransactionReply,
 } from '../transaction-json';
-import { ListedTransfer, parseTransfers, STORED_TRANSFER, TRANSFER_RESULT } from '../transfer-json';
+import { TransactionMemberBody, parseTransfers, STORED_TRANSFER_VIEW, TRANSFER_RESULT_VIEW } from '../transfer-json';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/flows/split-request';
 
 const FIELDS = {
   id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
-  transfers: field.listOf(ListedTransfer).optional().describe('Give either this or `send`.'),
+  transfers: field.listOf(TransactionMemberBody).optional().describe('Give either this or `send`.'),
   send: field.objectOf(SendBody, 'in send').optional(),
   kind: field.oneOf(['plain', 'pending']).default('plain').describe('With `send`: `pending` makes holds.'),
   timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
   ...FLOW_FIELDS,
 };
 
-const AnyTransaction = requestBody('TransactionRequest', FIELDS, {
+const AnyTransactionRequest = requestBody('TransactionRequest', FIELDS, {
   required: ['id'],
   errorOrder: ['dry_run'],
   example: {
@@ -59,22 +59,23 @@ const AnyTransaction = requestBody('TransactionRequest', FIELDS, {
   },
 });
 
-const TransferList = requestBody(
+const TransferListRequest = requestBody(
   undefined,
-  { ...FIELDS, transfers: field.listOf(ListedTransfer) },
+  { ...FIELDS, transfers: field.listOf(TransactionMemberBody) },
   { errorOrder: ['dry_run'] },
 );
 
 /** The body of a transaction request. It must have `transfers` unless it has `send`. */
-const TransactionRequest: typeof AnyTransaction = {
-  ...AnyTransaction,
-  parse: (value) => ((asObject(value)['send'] ?? null) === null ? TransferList : AnyTransaction).parse(value),
+const TransactionRequest: typeof AnyTransactionRequest = {
+  ...AnyTransactionRequest,
+  parse: (value) =>
+    ((asObject(value)['send'] ?? null) === null ? TransferListRequest : AnyTransactionRequest).parse(value),
 };
 
 /**
  * Top-level fields that only a send accepts. In a list of `transfers`, these fields belong to the individual transfers.
  */
-const SEND_ONLY = ['kind', 'timeout_ms', 'code', 'user_data', 'metadata', 'effective_time'];
+const SEND_ONLY_FIELDS = ['kind', 'timeout_ms', 'code', 'user_data', 'metadata', 'effective_time'];
 
 const FollowUpRequest = requestBody(
   'TransactionFollowUp',
@@ -93,7 +94,7 @@ const FollowUpRequest = requestBody(
   { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
 
-const StoredTransaction = namedSchema(
+const StoredTransactionSchema = namedSchema(
   'StoredTransaction',
   z.object({
     id: Text,
@@ -101,11 +102,11 @@ const StoredTransaction = namedSchema(
     labels: LabelsJson.describe('The labels that all of its transfers were sent with.'),
     offset: Integer,
     timestamp: Microseconds,
-    ...TOTALS.shape,
+    ...TOTALS_VIEW.shape,
     transfers: z
-      .array(z.object({ ...STORED_TRANSFER.shape, ...TOTALS.shape }))
+      .array(z.object({ ...STORED_TRANSFER_VIEW.shape, ...TOTALS_VIEW.shape }))
       .describe('Those that the caller may read.'),
-    as_of: z.object(POSITION),
+    as_of: z.object(POSITION_FIELDS),
   }),
 );
 
@@ -114,7 +115,7 @@ export const TRANSACTION_ROUTES = [
     id: 'createTransaction',
     summary:
       'Apply several transfers of any kind atomically, or send an amount from several accounts to several others',
-    permission: BOTH_ACCOUNTS,
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: TransactionRequest,
     idempotencyKey: 'id',
     responses: TRANSACTION_RESPONSES,
@@ -140,23 +141,23 @@ export const TRANSACTION_ROUTES = [
       }
       const items = membersOf(request);
       checkCount(items.length, services.limits, 'transfers');
-      return body.dry_run ? tryTransaction(services, items, request) : commitTransaction(services, items, request);
+      return body.dry_run ? dryRunTransaction(services, items, request) : commitTransaction(services, items, request);
     },
   }),
   route('GET /api/v1/transactions/{id}', {
     id: 'getTransaction',
     summary: 'Get the transfers of a transaction, and how much is on hold, posted and reversed',
     permission: READ_EITHER_ACCOUNT,
-    query: CONSISTENCY,
-    responses: { 200: ['The transaction.', StoredTransaction], 404: 'There is no such transaction.' },
+    query: CONSISTENCY_PARAMETERS,
+    responses: { 200: ['The transaction.', StoredTransactionSchema], 404: 'There is no such transaction.' },
     async handle({ params, query, budget, access }, { node }) {
       const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
         readableTransaction(reader, access, params.id),
       );
       const { id, result, labels = {}, offset, timestamp } = value;
       const transfers = value.transfers.map(({ transfer, totals }) => ({
-        ...STORED_TRANSFER.json(transfer),
-        ...TOTALS.json(totals),
+        ...STORED_TRANSFER_VIEW.json(transfer),
+        ...TOTALS_VIEW.json(totals),
       }));
       return ok({
         id,
@@ -164,7 +165,7 @@ export const TRANSACTION_ROUTES = [
         labels,
         offset,
         timestamp,
-        ...TOTALS.json(value.totals),
+        ...TOTALS_VIEW.json(value.totals),
         transfers,
         as_of: position,
       });
@@ -179,7 +180,7 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
   return route(`POST /api/v1/transactions/{id}/${action}`, {
     id: `${action}Transaction`,
     summary,
-    permission: BOTH_ACCOUNTS,
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: FollowUpRequest,
     idempotencyKey: 'request_id',
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
@@ -205,15 +206,18 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
  * they set themselves.
  */
 function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>>): Transfer[] {
-  const sendOnlyField = SEND_ONLY.find((name) => (json[name] ?? null) !== null);
+  const sendOnlyField = SEND_ONLY_FIELDS.find((name) => (json[name] ?? null) !== null);
   if (sendOnlyField !== undefined)
     throw invalidJson(`${sendOnlyField} belongs to a send, or into each of the transfers`);
-  const shared = labelPairs(body.labels);
+  const sharedLabels = labelPairs(body.labels);
   const conditions = parseConditions(body.if);
   return parseTransfers(body.transfers ?? []).map((transfer, i) => ({
     ...transfer,
     group: body.id,
-    labels: [...shared.filter(({ key }) => !transfer.labels.some((label) => label.key === key)), ...transfer.labels],
+    labels: [
+      ...sharedLabels.filter(({ key }) => !transfer.labels.some((label) => label.key === key)),
+      ...transfer.labels,
+    ],
     group_conditions: i === 0 ? conditions : [],
   }));
 }
@@ -233,13 +237,15 @@ async function commitTransaction(
   return committedReply(ledger, { ...resultOf(groups, outcomes), legs, position }, context);
 }
 
-async function tryTransaction(
+async function dryRunTransaction(
   { node, limits }: Services,
   transfers: readonly Transfer[],
   context: CallContext,
 ): Promise<TransactionReply> {
   const answer = await dryRun(node.ledger, limits, { accounts: [], transfers }, { level: 'LINEARIZABLE' }, context);
-  const results = answer.transfers.map((outcome, i) => TRANSFER_RESULT.json({ id: transfers[i]?.id ?? '', outcome }));
+  const results = answer.transfers.map((outcome, i) =>
+    TRANSFER_RESULT_VIEW.json({ id: transfers[i]?.id ?? '', outcome }),
+  );
   return dryRunReply(
     { ...resultOf(answer.groups, answer.transfers), balances: answer.balances, position: answer.position },
     results,

@@ -1,7 +1,7 @@
 /** `/api/v1/transfer-batches`: many transfers in one request, which succeed or fail one by one. */
 import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
-import { BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { TRANSFER_ON_BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { infoOf, ItemError } from '../../../service/ledger/item-error';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
@@ -10,31 +10,34 @@ import * as field from '../fields';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { Integer, type Json, namedSchema, POSITION } from '../schemas';
-import { ListedTransfer, parseTransfers, TRANSFER_RESULT } from '../transfer-json';
+import { Integer, type Json, namedSchema, POSITION_FIELDS } from '../schemas';
+import { TransactionMemberBody, parseTransfers, TRANSFER_RESULT_VIEW } from '../transfer-json';
 
 const BatchRequest = requestBody(
   'TransferBatchRequest',
-  { transfers: field.listOf(ListedTransfer) },
+  { transfers: field.listOf(TransactionMemberBody) },
   { example: { transfers: [{ request_id: 'wage-1', from: 'Shop', to: 'Alice', amount: '10', ledger: 'USD' }] } },
 );
 
-const BatchResult = z.object({
-  ...TRANSFER_RESULT.shape,
+const BatchResultSchema = z.object({
+  ...TRANSFER_RESULT_VIEW.shape,
   status: Integer.describe('The status that the transfer would get alone. After 503, send it again.'),
   replayed: z.boolean().describe('The result is that of an earlier request, so nothing changed this time.'),
 });
 
-const TransferBatch = namedSchema('TransferBatch', z.object({ results: z.array(BatchResult), ...POSITION }));
+const TransferBatchSchema = namedSchema(
+  'TransferBatch',
+  z.object({ results: z.array(BatchResultSchema), ...POSITION_FIELDS }),
+);
 
 export const TRANSFER_BATCH_ROUTES = [
   route('POST /api/v1/transfer-batches', {
     id: 'createTransferBatch',
     summary: 'Apply several transfers, of which each succeeds or fails by itself',
-    permission: BOTH_ACCOUNTS,
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: BatchRequest,
     responses: {
-      200: ['The result of each transfer, in the order of the request, even if all were refused.', TransferBatch],
+      200: ['The result of each transfer, in the order of the request, even if all were refused.', TransferBatchSchema],
       400: 'The batch is empty or too large, or a field is unknown or has the wrong type. Nothing was recorded.',
     },
     async handle(request, { node, limits, transfers }) {
@@ -48,8 +51,8 @@ export const TRANSFER_BATCH_ROUTES = [
   }),
 ];
 
-function resultJson(id: string, outcome: OutcomeRow | ItemError): Json<typeof BatchResult> {
+function resultJson(id: string, outcome: OutcomeRow | ItemError): Json<typeof BatchResultSchema> {
   const { name, http } = infoOf(outcome);
   const replayed = !(outcome instanceof ItemError) && outcome.replayed;
-  return Object.assign(TRANSFER_RESULT.json({ id, outcome }), { status: name === 'ok' ? 201 : http, replayed });
+  return Object.assign(TRANSFER_RESULT_VIEW.json({ id, outcome }), { status: name === 'ok' ? 201 : http, replayed });
 }

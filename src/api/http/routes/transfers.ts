@@ -13,7 +13,7 @@ import { hasTimestamp } from '../../../ledger/commands/id-time';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Transfer, TransferKind } from '../../../proto/ledger-v1';
-import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
+import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
 import { type Budget } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
@@ -25,15 +25,15 @@ import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
 import { type NamedTransfer, plainPayment } from '../plain-payment';
 import { type JsonObject } from '../body';
 import { type Backend } from '../../../service/backend';
-import { CONSISTENCY, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { errorReply, ok, replayHeaders, type Reply } from '../reply';
 import { type HttpRequest, type Route, route, type Services } from '../route';
-import { Decimal, type ErrorBody, EXAMPLE_ID, type Json, namedSchema, POSITION, Text } from '../schemas';
+import { Decimal, type ErrorBodySchema, EXAMPLE_ID, type Json, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 import {
-  COMPLETED_TRANSFER,
+  COMPLETED_TRANSFER_VIEW,
   FOLLOW_UP_FIELDS,
   hasExtendedFields,
-  STORED_TRANSFER,
+  STORED_TRANSFER_VIEW,
   transferBody,
   type TransferBody,
   transferOf,
@@ -46,13 +46,13 @@ const TransferRequest = transferBody('TransferRequest', {
   description: 'from, to and amount are required, except in a post, void or reversal.',
   example: { from: 'Alice', to: 'Bob', amount: '0.5', request_id: EXAMPLE_ID },
 });
-const followRequest = (name: string, extraFields: readonly string[] = [], example = {}): RequestBody<TransferBody> =>
+const followUpBody = (name: string, extraFields: readonly string[] = [], example = {}): RequestBody<TransferBody> =>
   transferBody(name, {
     only: [...FOLLOW_UP_FIELDS, ...extraFields],
     example: { request_id: 'order-7-end', ...example },
   });
-const FollowRequest = followRequest('FollowRequest', ['keep_rest']);
-const AdjustRequest = followRequest('AdjustRequest', ['timeout_ms'], { amount: '80.00' });
+const FollowUpRequest = followUpBody('FollowRequest', ['keep_rest']);
+const AdjustRequest = followUpBody('AdjustRequest', ['timeout_ms'], { amount: '80.00' });
 
 const TransferUpdate = requestBody(
   'TransferUpdate',
@@ -60,15 +60,18 @@ const TransferUpdate = requestBody(
   { required: ['labels'], example: { labels: { order: '1234', note: null } } },
 );
 
-const Payment = namedSchema('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
-const DoneTransfer = namedSchema('DoneTransfer', z.object({ ...COMPLETED_TRANSFER.shape, token: POSITION.token }));
-export const TransferView = namedSchema(
+const PaymentSchema = namedSchema('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
+const CompletedTransferSchema = namedSchema(
+  'DoneTransfer',
+  z.object({ ...COMPLETED_TRANSFER_VIEW.shape, token: POSITION_FIELDS.token }),
+);
+export const TransferViewSchema = namedSchema(
   'TransferView',
-  z.object({ ...STORED_TRANSFER.shape, as_of: z.object(POSITION) }),
+  z.object({ ...STORED_TRANSFER_VIEW.shape, as_of: z.object(POSITION_FIELDS) }),
 );
 
-const COMPLETED = 'Completed, by this request or by an identical earlier one.';
-const REFUSALS = {
+const COMPLETED_DESCRIPTION = 'Completed, by this request or by an identical earlier one.';
+const REFUSAL_RESPONSES = {
   400: 'The request is invalid; nothing was recorded.',
   409: 'The request_id belongs to another transfer.',
   422: 'Refused by the rules of the ledger.',
@@ -78,10 +81,13 @@ export const TRANSFER_ROUTES = [
   route('POST /api/v1/transfers', {
     id: 'createTransfer',
     summary: 'Move money from one account to another, once per request_id',
-    permission: BOTH_ACCOUNTS,
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: TransferRequest,
     idempotencyKey: 'request_id',
-    responses: { 201: [COMPLETED, namedSchema('Transfer', z.union([Payment, DoneTransfer]))], ...REFUSALS },
+    responses: {
+      201: [COMPLETED_DESCRIPTION, namedSchema('Transfer', z.union([PaymentSchema, CompletedTransferSchema]))],
+      ...REFUSAL_RESPONSES,
+    },
     handlePlain: createPlainPayment,
     handle: createTransfer,
   }),
@@ -89,34 +95,34 @@ export const TRANSFER_ROUTES = [
     id: 'getTransfer',
     summary: 'Get a transfer that was completed or permanently refused',
     permission: READ_EITHER_ACCOUNT,
-    query: CONSISTENCY,
-    responses: { 200: ['The transfer.', TransferView], 404: 'There is no such transfer.' },
+    query: CONSISTENCY_PARAMETERS,
+    responses: { 200: ['The transfer.', TransferViewSchema], 404: 'There is no such transfer.' },
     async handle(request, { node }) {
       const id = checkedId(request.params.request_id, 'request_id');
       const { value, position } = await readTransfer(node.ledger, id, consistencyOf(request.query), request);
-      return ok({ ...STORED_TRANSFER.json(value), as_of: position });
+      return ok({ ...STORED_TRANSFER_VIEW.json(value), as_of: position });
     },
   }),
   route('PATCH /api/v1/transfers/{request_id}', {
     id: 'labelTransfer',
     summary: 'Set and delete labels of a transfer',
-    permission: BOTH_ACCOUNTS,
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: TransferUpdate,
     responses: {
-      200: ['The transfer.', TransferView],
+      200: ['The transfer.', TransferViewSchema],
       404: 'There is no such transfer.',
       422: 'The transfer would have too many labels.',
     },
     async handle(request, { node, transfers }) {
       const change = { id: request.params.request_id, ...labelChangeFields(request.body.labels) };
       const { value, position } = await labelTransfer({ ledger: node.ledger, transfers }, change, request);
-      return ok({ ...STORED_TRANSFER.json(value), as_of: position });
+      return ok({ ...STORED_TRANSFER_VIEW.json(value), as_of: position });
     },
   }),
-  followUpRoute('post', 'Post a hold in full or in part', FollowRequest),
-  followUpRoute('void', 'Void a hold', FollowRequest),
+  followUpRoute('post', 'Post a hold in full or in part', FollowUpRequest),
+  followUpRoute('void', 'Void a hold', FollowUpRequest),
   followUpRoute('adjust', 'Change the amount or the timeout of a hold', AdjustRequest),
-  followUpRoute('reverse', 'Reverse a transfer in full or in part', FollowRequest),
+  followUpRoute('reverse', 'Reverse a transfer in full or in part', FollowUpRequest),
 ];
 
 /** Posts, voids, adjusts or reverses the transfer that the path names. */
@@ -128,10 +134,10 @@ function followUpRoute(
   return route(`POST /api/v1/transfers/{request_id}/${action}`, {
     id: `${action}Transfer`,
     summary,
-    permission: BOTH_ACCOUNTS,
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body,
     idempotencyKey: 'request_id',
-    responses: { 201: [COMPLETED, DoneTransfer], ...REFUSALS },
+    responses: { 201: [COMPLETED_DESCRIPTION, CompletedTransferSchema], ...REFUSAL_RESPONSES },
     handle(request, services) {
       const target = request.params.request_id;
       const reference = action === 'reverse' ? { reverses: target } : { kind: action, pending_id: target };
@@ -140,9 +146,9 @@ function followUpRoute(
   });
 }
 
-type DetailedReply = Reply<Json<typeof DoneTransfer | typeof ErrorBody>>;
+type DetailedReply = Reply<Json<typeof CompletedTransferSchema | typeof ErrorBodySchema>>;
 
-type PaymentReply = Reply<Json<typeof Payment>> | DetailedReply;
+type PaymentReply = Reply<Json<typeof PaymentSchema>> | DetailedReply;
 
 function createPlainPayment(
   json: JsonObject,
@@ -217,7 +223,7 @@ async function detailedReply(
   if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { value } = await readAt(node.ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
-    COMPLETED_TRANSFER.json({ command, outcome, reader }),
+    COMPLETED_TRANSFER_VIEW.json({ command, outcome, reader }),
   );
   return ok({ ...value, token: position.token }, 201, replayed);
 }

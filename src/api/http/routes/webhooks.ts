@@ -30,18 +30,25 @@ const permission = everything('admin');
  * way.
  */
 function filterList(type: 'string' | 'integer'): z.ZodOptional<z.ZodType<readonly (string | number)[]>> {
-  const isPlain = (item: unknown): boolean => typeof item === 'string' || typeof item === 'number';
+  const isScalar = (item: unknown): boolean => typeof item === 'string' || typeof item === 'number';
   const notAList = failWith((name) => invalidJson(`filter.${name} must be a list`));
   return z
-    .custom<readonly (string | number)[]>((value) => Array.isArray(value) && value.every(isPlain), notAList)
+    .custom<readonly (string | number)[]>((value) => Array.isArray(value) && value.every(isScalar), notAList)
     .meta({ type: 'array', items: { type } })
     .optional();
 }
 
-const texts = filterList('string');
+const stringListField = filterList('string');
 const Filter = requestBody(
   undefined,
-  { types: filterList('integer'), commands: texts, ledgers: texts, accounts: texts, handles: texts, results: texts },
+  {
+    types: filterList('integer'),
+    commands: stringListField,
+    ledgers: stringListField,
+    accounts: stringListField,
+    handles: stringListField,
+    results: stringListField,
+  },
   {
     description: 'A record must match one item of each list. If omitted, all records match.',
     errorOrder: [UNKNOWN_FIELDS],
@@ -75,7 +82,7 @@ const RotationRequest = requestBody(
   { mayBeEmpty: true, example: { overlap_ms: 3_600_000 } },
 );
 
-const WEBHOOK = view<WebhookView>()({
+const WEBHOOK_VIEW = view<WebhookView>()({
   name: [Text, ({ name }) => name],
   url: [Text, ({ url }) => url],
   state: [z.enum(['active', 'failing', 'paused']), ({ state }) => state],
@@ -92,13 +99,13 @@ const WEBHOOK = view<WebhookView>()({
   ],
 });
 
-export const Webhooks = namedSchema('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK.shape)) }));
-const NewWebhook = namedSchema(
+export const WebhooksSchema = namedSchema('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK_VIEW.shape)) }));
+const NewWebhookSchema = namedSchema(
   'NewWebhook',
   z.object({ name: Text, secret: Text.describe('The secret that signs deliveries. It is shown only once.') }),
 );
 
-const CHANGES = {
+const WEBHOOK_CHANGES = {
   deleted: { change: deleteWebhook, id: 'deleteWebhook', schema: 'DeletedWebhook' },
   paused: { change: pauseWebhook, id: 'pauseWebhook', schema: 'PausedWebhook' },
   resumed: { change: resumeWebhook, id: 'resumeWebhook', schema: 'ResumedWebhook' },
@@ -110,12 +117,12 @@ export const WEBHOOK_ROUTES = [
     summary: 'List the webhooks and their progress',
     permission,
     query: { full_urls: z.boolean().optional().describe('Also shows the parts of URLs that may be credentials.') },
-    responses: { 200: ['The webhooks.', Webhooks] },
+    responses: { 200: ['The webhooks.', WebhooksSchema] },
     async handle(request, { node }) {
-      const full = request.query.get('full_urls') ?? 'false';
-      if (full !== 'true' && full !== 'false')
+      const fullUrls = request.query.get('full_urls') ?? 'false';
+      if (fullUrls !== 'true' && fullUrls !== 'false')
         throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
-      return ok({ webhooks: (await listWebhooks(node, request, full === 'true')).map(WEBHOOK.json) });
+      return ok({ webhooks: (await listWebhooks(node, request, fullUrls === 'true')).map(WEBHOOK_VIEW.json) });
     },
   }),
   route('POST /api/v1/webhooks', {
@@ -124,7 +131,7 @@ export const WEBHOOK_ROUTES = [
     permission,
     body: WebhookRequest,
     responses: {
-      201: ['The webhook was created.', NewWebhook],
+      201: ['The webhook was created.', NewWebhookSchema],
       400: 'The request is invalid, or the URL is not allowed.',
       409: 'The name is taken.',
     },
@@ -142,7 +149,7 @@ export const WEBHOOK_ROUTES = [
     summary: 'Give a webhook a new secret',
     permission,
     body: RotationRequest,
-    responses: { 200: ['The new secret.', NewWebhook], 404: 'There is no such webhook.' },
+    responses: { 200: ['The new secret.', NewWebhookSchema], 404: 'There is no such webhook.' },
     async handle(request, { node }) {
       const { name } = request.params;
       const secret = await rotateWebhookSecret(node, { name, overlapMs: request.body.overlap_ms }, request);
@@ -154,20 +161,20 @@ export const WEBHOOK_ROUTES = [
 function changeRoute(
   call: `${'POST' | 'DELETE'} /api/v1/webhooks/{name}${'' | '/pause' | '/resume'}`,
   summary: string,
-  done: keyof typeof CHANGES,
+  action: keyof typeof WEBHOOK_CHANGES,
 ): Route {
-  const { change, id, schema } = CHANGES[done];
+  const { change, id, schema } = WEBHOOK_CHANGES[action];
   return route(call, {
     id,
     summary,
     permission,
     responses: {
-      200: [`The webhook was ${done}.`, namedSchema(schema, z.object({ [done]: Text }))],
+      200: [`The webhook was ${action}.`, namedSchema(schema, z.object({ [action]: Text }))],
       404: 'There is no such webhook.',
     },
     async handle(request, { node }) {
       await change(node, request.params.name, request);
-      return ok({ [done]: request.params.name });
+      return ok({ [action]: request.params.name });
     },
   });
 }

@@ -6,7 +6,7 @@ export const MAX_MEMBERS = 64;
 /** Maximum number of permanently removed servers that a configuration remembers. */
 export const MAX_REMOVED = 64;
 
-const NODE_ID = /^[0-9a-f]{16}$/;
+const NODE_ID_PATTERN = /^[0-9a-f]{16}$/;
 /** Maximum length of a name or address, so that a corrupt payload cannot exhaust memory. */
 const MAX_TEXT_LENGTH = 1024;
 
@@ -23,7 +23,7 @@ export class ConfigurationFormatError extends Error {
 }
 
 export function isNodeId(value: unknown): value is NodeId {
-  return typeof value === 'string' && NODE_ID.test(value);
+  return typeof value === 'string' && NODE_ID_PATTERN.test(value);
 }
 
 /** Whether the node is a voter. In a joint configuration, a voter in either half counts. */
@@ -126,8 +126,8 @@ export function configurationProblem(configuration: Configuration): string | und
   if (duplicateId !== undefined) return `Server ${duplicateId} is both a voter and a learner.`;
   const serverIds = new Set(servers.map((server) => server.id));
   const members = memberIds(configuration);
-  const nameless = members.find((id) => !serverIds.has(id));
-  if (nameless !== undefined) return `Server ${nameless} is a member but has no name and address.`;
+  const unlistedMember = members.find((id) => !serverIds.has(id));
+  if (unlistedMember !== undefined) return `Server ${unlistedMember} is a member but has no name and address.`;
   if (serverIds.size !== members.length) return 'The configuration names a server that is not a member.';
   const readmitted = configuration.removed?.find(({ id }) => serverIds.has(id));
   if (readmitted) return `Server ${readmitted.id} is both a member and removed.`;
