@@ -24,11 +24,11 @@ export interface ArchiveSettings {
   readonly keyFile: string | undefined;
 }
 
-const MAGIC = 0x52414e4c;
-const VERSION = 1;
+const MAGIC_NUMBER = 0x52414e4c;
+const FORMAT_VERSION = 1;
 const PREFACE_BYTES = 8;
 const CHECKSUM_BYTES = 4;
-const CLUSTER_ID = /^[0-9a-f]{32}$/;
+const CLUSTER_ID_PATTERN = /^[0-9a-f]{32}$/;
 const DEFAULT_REGION = 'us-east-1';
 
 /** Reads and writes the objects of an archive. All methods reject with ArchiveError. */
@@ -50,7 +50,7 @@ export class Archive {
   }
 
   async clusters(): Promise<readonly string[]> {
-    return (await this.store.folders('')).filter((name) => CLUSTER_ID.test(name));
+    return (await this.store.folders('')).filter((name) => CLUSTER_ID_PATTERN.test(name));
   }
 
   async groups(clusterId: string): Promise<readonly number[]> {
@@ -76,14 +76,14 @@ export class Archive {
    */
   async write(key: string, content: readonly Buffer[]): Promise<number> {
     const preface = Buffer.alloc(PREFACE_BYTES);
-    preface.writeUInt32LE(MAGIC, 0);
-    preface.writeUInt16LE(VERSION, 4);
+    preface.writeUInt32LE(MAGIC_NUMBER, 0);
+    preface.writeUInt16LE(FORMAT_VERSION, 4);
     preface.writeUInt16LE(this.keyring ? 1 : 0, 6);
-    const label = labelOf(preface, key);
+    const associatedData = associatedDataOf(preface, key);
     const nonce = randomBytes(NONCE_BYTES);
     const sealed = this.keyring
-      ? [nonce, this.keyring.encrypt(nonce, label, Buffer.concat(content))]
-      : [...content, checksumOf([label, ...content])];
+      ? [nonce, this.keyring.encrypt(nonce, associatedData, Buffer.concat(content))]
+      : [...content, checksumOf([associatedData, ...content])];
     await this.store.put(key, [preface, ...sealed]);
     return sealed.reduce((sum, { length }) => sum + length, PREFACE_BYTES);
   }
@@ -117,33 +117,38 @@ export class Archive {
   }
 
   private unseal(key: string, bytes: Buffer): Buffer {
-    if (bytes.length < PREFACE_BYTES + CHECKSUM_BYTES || bytes.readUInt32LE(0) !== MAGIC) {
+    if (bytes.length < PREFACE_BYTES + CHECKSUM_BYTES || bytes.readUInt32LE(0) !== MAGIC_NUMBER) {
       throw this.error(key, 'is truncated, or is not an object of an archive');
     }
     const version = bytes.readUInt16LE(4);
-    if (version !== VERSION) throw this.error(key, `has format ${version}; it is damaged, or needs a newer program`);
+    if (version !== FORMAT_VERSION)
+      throw this.error(key, `has format ${version}; it is damaged, or needs a newer program`);
     const isEncrypted = bytes.readUInt16LE(6) !== 0;
     if (isEncrypted && !this.keyring) {
       throw new MissingKeyError(`${this.url}${key} is encrypted; give its key with --archive-key-file.`);
     }
     // Refuse a plain object, or anyone who can write to the store could substitute one for an encrypted object.
     if (!isEncrypted && this.keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
-    const label = labelOf(bytes.subarray(0, PREFACE_BYTES), key);
+    const associatedData = associatedDataOf(bytes.subarray(0, PREFACE_BYTES), key);
     const sealed = bytes.subarray(PREFACE_BYTES);
     if (this.keyring) {
-      const decrypted = this.keyring.decrypt(sealed.subarray(0, NONCE_BYTES), label, sealed.subarray(NONCE_BYTES));
+      const decrypted = this.keyring.decrypt(
+        sealed.subarray(0, NONCE_BYTES),
+        associatedData,
+        sealed.subarray(NONCE_BYTES),
+      );
       if (!decrypted) throw this.error(key, 'is truncated or altered, or was encrypted with another key');
       return decrypted;
     }
     const content = sealed.subarray(0, -CHECKSUM_BYTES);
-    if (!checksumOf([label, content]).equals(sealed.subarray(-CHECKSUM_BYTES))) {
+    if (!checksumOf([associatedData, content]).equals(sealed.subarray(-CHECKSUM_BYTES))) {
       throw this.error(key, 'is truncated or altered: its checksum does not match');
     }
     return content;
   }
 }
 
-function labelOf(preface: Buffer, key: string): Buffer {
+function associatedDataOf(preface: Buffer, key: string): Buffer {
   return Buffer.concat([preface, Buffer.from(`${key}\n`)]);
 }
 

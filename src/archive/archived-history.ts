@@ -77,10 +77,10 @@ export class ArchivedHistory {
   async indexOfOffset(offset: number): Promise<number | undefined> {
     const span = await this.findSpan((first) => first.offset <= offset);
     if (!span) return undefined;
-    const isAfter = ({ baseOffset, count }: BatchHeader): boolean => baseOffset + count > offset;
-    const cached = this.cache.find(span.log, (first, last) => first.baseOffset <= offset && isAfter(last));
+    const endsAfterOffset = ({ baseOffset, count }: BatchHeader): boolean => baseOffset + count > offset;
+    const cached = this.cache.find(span.log, (first, last) => first.baseOffset <= offset && endsAfterOffset(last));
     const { entries } = cached ?? (await this.loadOffset(span, offset));
-    const header = entries.find((entry) => isAfter(entry.header))?.header;
+    const header = entries.find((entry) => endsAfterOffset(entry.header))?.header;
     if (!header || header.baseOffset > offset) throw span.log.missing(entries[0].header.index - 1, undefined);
     return header.index;
   }

@@ -6,50 +6,52 @@ import { type Archive } from './archive';
 import { type ArchiveError } from './archive-error';
 import {
   type ArchivedEntry,
-  COUNT,
+  COUNT_SCHEMA,
   decodeLogObject,
   formatLogObjectName,
   type LogObject,
   type LogObjectName,
   paddedIndex,
   parseLogObjectName,
-  SEEN_OFFSETS,
+  SEEN_OFFSETS_SCHEMA,
 } from './log-object';
 import { LIST_PAGE_SIZE } from './store/object-store';
 
-export const BOUNDARY = z.object({
-  index: COUNT,
-  term: COUNT,
-  nextOffset: COUNT,
-  time: COUNT,
+export const BOUNDARY_SCHEMA = z.object({
+  index: COUNT_SCHEMA,
+  term: COUNT_SCHEMA,
+  nextOffset: COUNT_SCHEMA,
+  time: COUNT_SCHEMA,
   hash: z.codec(z.string().regex(/^[0-9a-f]{64}$/), z.custom<Buffer>(), {
     decode: (text) => Buffer.from(text, 'hex'),
     encode: (bytes) => bytes.toString('hex'),
   }),
 });
 
-const HEAD = z.object({
+const HEAD_SCHEMA = z.object({
   clusterName: z.string(),
   /** The node that wrote this head. */
   nodeName: z.string(),
-  partitions: COUNT,
+  partitions: COUNT_SCHEMA,
   /** The first archived entry, with the hash of the entry before it. */
-  first: z.object({ index: COUNT, offset: COUNT, time: COUNT, previousHash: z.string() }),
-  last: BOUNDARY,
+  first: z.object({ index: COUNT_SCHEMA, offset: COUNT_SCHEMA, time: COUNT_SCHEMA, previousHash: z.string() }),
+  last: BOUNDARY_SCHEMA,
   /** Every write that was acknowledged before this time is in the archive. */
-  completeUntil: COUNT,
+  completeUntil: COUNT_SCHEMA,
   /** The offsets in other partitions that the archived entries depend on. */
-  needed: SEEN_OFFSETS,
+  needed: SEEN_OFFSETS_SCHEMA,
   /** The index of the newest archived snapshot. Together with `streams`, it lets a reader detect missing objects. */
-  snapshotIndex: COUNT.default(0),
+  snapshotIndex: COUNT_SCHEMA.default(0),
   /** The streams in the catalog, which only group 0 has. The groups of a stream have consecutive numbers. */
-  streams: z.array(z.object({ firstGroup: COUNT, partitions: COUNT, createdAt: COUNT })).default([]),
+  streams: z
+    .array(z.object({ firstGroup: COUNT_SCHEMA, partitions: COUNT_SCHEMA, createdAt: COUNT_SCHEMA }))
+    .default([]),
 });
 
 /**
  * The head records how far a group's log is archived. It is the only object that is ever replaced with other content.
  */
-export type Head = z.output<typeof HEAD>;
+export type Head = z.output<typeof HEAD_SCHEMA>;
 
 /** Returns the groups of the streams that a head lists, and that were created before a log time. */
 export function streamGroupsOf({ streams }: Head, before = Infinity): number[] {
@@ -79,11 +81,11 @@ export class ArchivedLog {
 
   async head(): Promise<Head | undefined> {
     const content = await this.archive.find(this.headKey);
-    return content && this.archive.parseJson(this.headKey, content, HEAD);
+    return content && this.archive.parseJson(this.headKey, content, HEAD_SCHEMA);
   }
 
   writeHead(head: Head): Promise<number> {
-    return this.archive.write(this.headKey, [Buffer.from(JSON.stringify(z.encode(HEAD, head)))]);
+    return this.archive.write(this.headKey, [Buffer.from(JSON.stringify(z.encode(HEAD_SCHEMA, head)))]);
   }
 
   keyOf(name: LogObjectName): string {
@@ -119,12 +121,12 @@ export class ArchivedLog {
   /** Finds the object that contains an entry. `lastIndex`, the last archived entry, is used only in the error. */
   async objectWith(index: number, lastIndex?: number): Promise<LogObjectName> {
     let next: LogObjectName | undefined;
-    let seen = 0;
+    let listedCount = 0;
     // Among overlapping objects, a later one may begin earlier.
     for await (const name of this.objects(index)) {
       if (name.firstIndex <= index) return name;
       next ??= name;
-      if (++seen === LIST_PAGE_SIZE) break;
+      if (++listedCount === LIST_PAGE_SIZE) break;
     }
     throw this.missing(index, next ? next.firstIndex - 1 : lastIndex);
   }

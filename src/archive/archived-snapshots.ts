@@ -1,20 +1,20 @@
 import { z } from 'zod';
 import { type Attachment } from '../raft/snapshot';
 import { ArchiveError } from './archive-error';
-import { type ArchivedLog, BOUNDARY } from './archived-log';
-import { COUNT, paddedIndex } from './log-object';
+import { type ArchivedLog, BOUNDARY_SCHEMA } from './archived-log';
+import { COUNT_SCHEMA, paddedIndex } from './log-object';
 
-const FILE = z.object({ name: z.string().regex(/^[0-9a-z][0-9a-z.-]{0,199}$/), bytes: COUNT });
-const MANIFEST = z.object({
-  last: BOUNDARY,
-  file: FILE,
-  attachments: z.array(FILE),
+const FILE_SCHEMA = z.object({ name: z.string().regex(/^[0-9a-z][0-9a-z.-]{0,199}$/), bytes: COUNT_SCHEMA });
+const MANIFEST_SCHEMA = z.object({
+  last: BOUNDARY_SCHEMA,
+  file: FILE_SCHEMA,
+  attachments: z.array(FILE_SCHEMA),
   /** The index of the snapshot that was archived before this one, so that the loss of its manifest is noticed. */
-  previous: COUNT.default(0),
+  previous: COUNT_SCHEMA.default(0),
 });
 
 /** Lists the files of a snapshot. It is written after them, so a snapshot with a manifest is complete. */
-export type SnapshotManifest = z.output<typeof MANIFEST>;
+export type SnapshotManifest = z.output<typeof MANIFEST_SCHEMA>;
 
 /** Reads `length` bytes of a file into the given buffer, and returns them. */
 export type ReadPart = (position: number, length: number, into: Buffer) => Promise<Buffer>;
@@ -73,11 +73,11 @@ export class ArchivedSnapshots {
   async manifest(index: number): Promise<SnapshotManifest> {
     const { archive } = this.log;
     const key = this.manifestKey(index);
-    return archive.parseJson(key, await archive.read(key), MANIFEST);
+    return archive.parseJson(key, await archive.read(key), MANIFEST_SCHEMA);
   }
 
   writeManifest(manifest: SnapshotManifest): Promise<number> {
-    const json = JSON.stringify(z.encode(MANIFEST, manifest));
+    const json = JSON.stringify(z.encode(MANIFEST_SCHEMA, manifest));
     return this.log.archive.write(this.manifestKey(manifest.last.index), [Buffer.from(json)]);
   }
 

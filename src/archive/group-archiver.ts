@@ -78,13 +78,13 @@ export class GroupArchiver {
     // The head of an idle ledger partition is renewed too, because a restore must know that nothing is missing from it.
     const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
-    const isLarge = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
+    const hasFullObject = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
     // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives them,
     // and the members that have them could leave the group.
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
     return [
-      ...(isIntervalOver || isLarge || isBeforeSnapshot ? (['log'] as const) : []),
+      ...(isIntervalOver || hasFullObject || isBeforeSnapshot ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
     ];
   }

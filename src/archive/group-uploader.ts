@@ -126,12 +126,14 @@ export class GroupUploader {
   private async assertSameHistory({ last }: Head, lastIndex: number): Promise<void> {
     // If there is a next entry, its link in the hash chain is checked when it is uploaded.
     if (last.index < lastIndex) return;
-    if (last.index > lastIndex) throw this.otherHistory(`it ends with entry ${last.index}, this log with ${lastIndex}`);
+    if (last.index > lastIndex)
+      throw this.historyMismatchError(`it ends with entry ${last.index}, this log with ${lastIndex}`);
     const [entry] = await this.source.read(lastIndex, 1);
-    if (!entry || !readHeader(entry.batch).hash.equals(last.hash)) throw this.otherHistory('its last entry differs');
+    if (!entry || !readHeader(entry.batch).hash.equals(last.hash))
+      throw this.historyMismatchError('its last entry differs');
   }
 
-  private otherHistory(problem: string): Error {
+  private historyMismatchError(problem: string): Error {
     const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
     return this.log.archive.error(this.log.headKey, `does not match this node's log: ${problem}. ${advice}`);
   }
@@ -146,10 +148,10 @@ export class GroupUploader {
       for (const entry of read.slice(0, lastIndex + 1 - next)) {
         const header = readHeader(entry.batch);
         const problem = last && continuityViolation(last, header, this.log.group);
-        if (problem) throw this.otherHistory(problem);
-        first ??= firstOf(header);
+        if (problem) throw this.historyMismatchError(problem);
+        first ??= logStartOf(header);
         last = boundaryAfter(header);
-        if (this.uploader.partitions > 1) needed = merged(needed, dependentEntry(entry.batch)?.seen ?? []);
+        if (this.uploader.partitions > 1) needed = mergeDependencies(needed, dependentEntry(entry.batch)?.seen ?? []);
         for (const part of encodeEntry(entry)) {
           parts.push(part);
           bytes += part.length;
@@ -173,16 +175,16 @@ export class GroupUploader {
   }
 }
 
-function firstOf({ index, baseOffset, time, previousHash }: BatchHeader): Head['first'] {
+function logStartOf({ index, baseOffset, time, previousHash }: BatchHeader): Head['first'] {
   return { index, offset: baseOffset, time, previousHash: previousHash.toString('hex') };
 }
 
 /** Merges two lists of offsets, keeping the highest offset for each partition. */
-function merged(needed: SeenOffset[], seen: readonly SeenOffset[]): SeenOffset[] {
+function mergeDependencies(needed: SeenOffset[], seen: readonly SeenOffset[]): SeenOffset[] {
   if (seen.length === 0) return needed;
-  const highest = new Map<number, number>();
+  const highestOffsets = new Map<number, number>();
   for (const { partition, nextOffset } of [...needed, ...seen]) {
-    highest.set(partition, Math.max(nextOffset, highest.get(partition) ?? 0));
+    highestOffsets.set(partition, Math.max(nextOffset, highestOffsets.get(partition) ?? 0));
   }
-  return Array.from(highest, ([partition, nextOffset]) => ({ partition, nextOffset }));
+  return Array.from(highestOffsets, ([partition, nextOffset]) => ({ partition, nextOffset }));
 }

@@ -36,8 +36,8 @@ export interface LogObject {
   readonly entries: readonly [ArchivedEntry, ...ArchivedEntry[]];
 }
 
-export const COUNT = z.number().int().min(0);
-export const SEEN_OFFSETS = z.array(z.object({ partition: COUNT, nextOffset: COUNT }));
+export const COUNT_SCHEMA = z.number().int().min(0);
+export const SEEN_OFFSETS_SCHEMA = z.array(z.object({ partition: COUNT_SCHEMA, nextOffset: COUNT_SCHEMA }));
 const INDEX_DIGITS = 16;
 
 /** Pads an index with zeros, so that names sort by it. */
@@ -58,36 +58,37 @@ export function parseLogObjectName(name: string): LogObjectName | undefined {
 export function encodeLogObjectStart(earlierDependencies: readonly SeenOffset[]): Buffer[] {
   const json = Buffer.from(JSON.stringify(earlierDependencies));
   const padded = Buffer.concat([json, Buffer.alloc(-json.length & 3, ' ')]);
-  return [words(padded.length), padded];
+  return [encodeUint32s(padded.length), padded];
 }
 
 export function encodeEntry({ batch, runs }: StoredEntry): Buffer[] {
   const { baseOffset } = readHeader(batch);
   // The rows are copied, because a view would keep all the outcomes of the batch in memory.
   const encoded = runs.map(({ offset, rows }) =>
-    Buffer.concat([words(offset - baseOffset, rows.length / OUTCOME_ROW_BYTES), rows]),
+    Buffer.concat([encodeUint32s(offset - baseOffset, rows.length / OUTCOME_ROW_BYTES), rows]),
   );
-  return [batch, words(runs.length), ...encoded];
+  return [batch, encodeUint32s(runs.length), ...encoded];
 }
 
 /** Verifies each batch, the hash chain, and that the content matches the name. Throws if anything is wrong. */
 export function decodeLogObject(content: Buffer, name: LogObjectName, group: number): LogObject {
   let at = 0;
-  const take = (length: number): Buffer => {
+  const readBytes = (length: number): Buffer => {
     if (at + length > content.length) throw new Error('it ends within an entry');
     return content.subarray(at, (at += length));
   };
-  const word = (): number => take(4).readUInt32LE(0);
-  const earlierDependencies = SEEN_OFFSETS.parse(JSON.parse(take(word()).toString('utf8')));
+  const readUint32 = (): number => readBytes(4).readUInt32LE(0);
+  const earlierDependencies = SEEN_OFFSETS_SCHEMA.parse(JSON.parse(readBytes(readUint32()).toString('utf8')));
   const entries: ArchivedEntry[] = [];
   while (at < content.length) {
-    const batch = take(readHeader(content, at).length);
+    const batch = readBytes(readHeader(content, at).length);
     const header = verifyBatch(batch);
     const previous = entries.at(-1);
     const problem = previous && continuityViolation(boundaryAfter(previous.header), header, group);
     if (problem) throw new Error(`entry ${header.index} does not continue the log: ${problem}`);
     const runs = new Map<number, Buffer>();
-    for (let left = word(); left > 0; left--) runs.set(word(), take(word() * OUTCOME_ROW_BYTES));
+    for (let remainingRuns = readUint32(); remainingRuns > 0; remainingRuns--)
+      runs.set(readUint32(), readBytes(readUint32() * OUTCOME_ROW_BYTES));
     entries.push({ header, batch, runs });
   }
   const [first, ...rest] = entries;
@@ -109,7 +110,7 @@ export async function withOutcomes({ header, batch, runs }: ArchivedEntry): Prom
   return { batch, outcomes: await readExpandedRows(baseOffset, count, [batch], read) };
 }
 
-function words(...values: number[]): Buffer {
+function encodeUint32s(...values: number[]): Buffer {
   const bytes = Buffer.alloc(4 * values.length);
   values.forEach((value, i) => bytes.writeUInt32LE(value, 4 * i));
   return bytes;

@@ -60,7 +60,7 @@ export class NodeArchiver {
   private readonly cache = new LogObjectCache();
   private readonly stopped = new AbortController();
   private stopTicking: (() => void) | undefined;
-  private ledAtStop: readonly ArchivedGroup[] = [];
+  private groupsLedAtStop: readonly ArchivedGroup[] = [];
   private storedBytes = 0;
   private failures = 0;
   private lastReadFailure = '';
@@ -110,15 +110,15 @@ export class NodeArchiver {
   async beginStop(): Promise<void> {
     this.stopTicking?.();
     this.stopTicking = undefined;
-    this.ledAtStop = [...this.groups.values()].filter(({ archiver }) => archiver.isLeader);
-    const partitions = this.ledAtStop.filter(({ archiver }) => archiver.group.id < FIRST_STREAM_GROUP);
+    this.groupsLedAtStop = [...this.groups.values()].filter(({ archiver }) => archiver.isLeader);
+    const partitions = this.groupsLedAtStop.filter(({ archiver }) => archiver.group.id < FIRST_STREAM_GROUP);
     await this.finishUploads(partitions, (archiver) => archiver.run('log'));
   }
 
   /** Tries for a short time to upload the rest of the log, since the whole cluster may be stopping. */
   async stop(): Promise<void> {
     this.stopTicking?.();
-    const laggingGroups = (): ArchivedGroup[] => this.ledAtStop.filter(({ archiver }) => archiver.isBehind);
+    const laggingGroups = (): ArchivedGroup[] => this.groupsLedAtStop.filter(({ archiver }) => archiver.isBehind);
     await this.finishUploads(laggingGroups(), (archiver) => archiver.flush());
     this.stopped.abort();
     this.options.archive.close();
@@ -132,15 +132,15 @@ export class NodeArchiver {
     groups: ArchivedGroup[],
     upload: (archiver: GroupArchiver) => Promise<void>,
   ): Promise<void> {
-    const work = async (): Promise<void> => {
+    const runWorker = async (): Promise<void> => {
       for (let next = groups.pop(); next && !this.stopped.signal.aborted; next = groups.pop()) {
         const { archiver, jobs } = next;
         const running = (jobs.log.running ?? Promise.resolve()).then(() => upload(archiver));
-        jobs.log.running = running.catch((error: unknown) => this.failed(archiver, jobs.log, error));
+        jobs.log.running = running.catch((error: unknown) => this.recordFailure(archiver, jobs.log, error));
         await jobs.log.running;
       }
     };
-    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING.log }, work)), STOP_TIMEOUT_MS);
+    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING.log }, runWorker)), STOP_TIMEOUT_MS);
   }
 
   private tick(): void {
@@ -173,7 +173,7 @@ export class NodeArchiver {
       if (job.failure !== undefined) this.options.events.info({ group: archiver.group.id }, 'archiving works again');
       job.failure = undefined;
     } catch (error) {
-      this.failed(archiver, job, error);
+      this.recordFailure(archiver, job, error);
     } finally {
       job.running = undefined;
       this.running[kind] -= 1;
@@ -182,7 +182,7 @@ export class NodeArchiver {
     if (wasAtLimit && kind !== 'snapshot' && this.stopTicking) this.startDueJobs();
   }
 
-  private failed({ group }: GroupArchiver, job: JobState, error: unknown): void {
+  private recordFailure({ group }: GroupArchiver, job: JobState, error: unknown): void {
     const { events, intervalMs, now } = this.options;
     if (this.stopped.signal.aborted) return;
     const reason = errorText(error);
@@ -195,9 +195,9 @@ export class NodeArchiver {
   private track(group: GroupRuntime): ArchivedGroup {
     const onStored = (bytes: number): void => void (this.storedBytes += bytes);
     const uploader = { ...this.options.owner, onStored, signal: this.stopped.signal };
-    const idle = (): JobState => ({ running: undefined, failure: undefined, retryAt: 0 });
+    const idleJobState = (): JobState => ({ running: undefined, failure: undefined, retryAt: 0 });
     const archiver = new GroupArchiver(group, this.logOf(group.id), { ...this.options, uploader });
-    return { archiver, jobs: { log: idle(), snapshot: idle(), head: idle() } };
+    return { archiver, jobs: { log: idleJobState(), snapshot: idleJobState(), head: idleJobState() } };
   }
 
   private logOf(group: number): ArchivedLog {

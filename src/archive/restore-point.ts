@@ -45,8 +45,8 @@ async function timeOfOffset(partitions: readonly ArchivedGroup[], partition: num
       `The archive of partition ${partition} has the offsets ${first.offset} to ${last.nextOffset - 1}, but not ${offset}.`,
     );
   }
-  const isAfter = ({ nextOffset }: { readonly nextOffset: number }): boolean => nextOffset > offset;
-  const header = await firstEntry(group, isAfter, ({ baseOffset, count }) => baseOffset + count > offset);
+  const endsAfterOffset = ({ nextOffset }: { readonly nextOffset: number }): boolean => nextOffset > offset;
+  const header = await firstEntry(group, endsAfterOffset, ({ baseOffset, count }) => baseOffset + count > offset);
   return header.time;
 }
 
@@ -109,8 +109,8 @@ async function lastDependents(
   const end = ends[partition] as PartitionEnd;
   if (end.lastIndex < head.first.index) return { ...end, dependents: [] };
   const { entries, earlierDependencies } = await log.load(await log.objectWith(end.lastIndex, head.last.index));
-  const isKept = (seen: SeenOffset): boolean => seen.nextOffset <= (ends[seen.partition]?.nextOffset ?? 0);
-  if (earlierDependencies.every(isKept))
+  const isWithinEnds = (seen: SeenOffset): boolean => seen.nextOffset <= (ends[seen.partition]?.nextOffset ?? 0);
+  if (earlierDependencies.every(isWithinEnds))
     return { ...end, dependents: entries.flatMap(({ batch }) => dependentEntry(batch) ?? []) };
   const { index, baseOffset } = entries[0].header;
   return { lastIndex: index - 1, nextOffset: baseOffset, dependents: [] };

@@ -32,10 +32,10 @@ export async function chooseCluster(archive: Archive, requestedId: string | unde
   const [only, ...others] = requestedId === undefined ? clusters : clusters.filter((id) => id === requestedId);
   if (only !== undefined && others.length === 0) return only;
   if (clusters.length === 0) throw new StartupError(`There is no archive in ${archive.url}`, 2);
-  const described: string[] = [];
-  for (const id of clusters) described.push(`${id} (${await describeCluster(new ArchivedLog(archive, id, 0))})`);
+  const descriptions: string[] = [];
+  for (const id of clusters) descriptions.push(`${id} (${await describeCluster(new ArchivedLog(archive, id, 0))})`);
   const problem = requestedId === undefined ? 'holds several clusters' : `does not hold cluster ${requestedId}`;
-  throw new ArchiveError(`${archive.url} ${problem}. Choose one with --cluster: ${described.join('; ')}`);
+  throw new ArchiveError(`${archive.url} ${problem}. Choose one with --cluster: ${descriptions.join('; ')}`);
 }
 
 async function describeCluster(log: ArchivedLog): Promise<string> {

@@ -22,8 +22,8 @@ export interface ArchivedGroupReport {
 }
 
 export interface ArchiveObserver {
-  readonly onDamage: (what: string) => void;
-  readonly onProgress: (done: number, total: number, what: string) => void;
+  readonly onDamage: (description: string) => void;
+  readonly onProgress: (done: number, total: number, description: string) => void;
 }
 
 export async function verifyArchive(
@@ -64,8 +64,8 @@ class GroupVerifier {
     await this.verifySnapshots();
     const objects = await this.verifyLog();
     const { first, last, completeUntil } = this.head ?? {};
-    const base = [...this.snapshotEnds.values()].find(({ index }) => index + 1 >= (first?.index ?? 0));
-    const from = first?.index === 1 ? first.time : base?.time;
+    const baseSnapshot = [...this.snapshotEnds.values()].find(({ index }) => index + 1 >= (first?.index ?? 0));
+    const from = first?.index === 1 ? first.time : baseSnapshot?.time;
     if (first && from === undefined) {
       this.report(
         log.archive.error(log.folder, `begins with entry ${first.index}, and has no snapshot to restore from`),
@@ -129,13 +129,13 @@ class GroupVerifier {
   private async verifyObject(name: LogObjectName): Promise<void> {
     const { log } = this;
     for (const { header } of (await log.load(name)).entries) {
-      const problem = this.contradiction(header);
+      const problem = this.findContradiction(header);
       if (header.index > (this.end?.index ?? 0)) this.end = boundaryAfter(header);
       if (problem) this.report(log.archive.error(log.keyOf(name), `has an entry ${header.index} that ${problem}`));
     }
   }
 
-  private contradiction(header: BatchHeader): string | undefined {
+  private findContradiction(header: BatchHeader): string | undefined {
     const { end, head } = this;
     const differs = (other: LogBoundary | undefined): boolean =>
       other?.index === header.index && !other.hash.equals(header.hash);

@@ -185,10 +185,10 @@ async function createNodes(
     if (i >= options.nodes - (options.nonVoters ?? 0)) flags.push('--non-voter');
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
     const others = addresses.filter((candidate) => candidate !== nodeAddresses).map((candidate) => candidate.gossip);
-    const join = ['--start-join-addrs', others.join(',')];
+    const joinAddressFlags = ['--start-join-addrs', others.join(',')];
     const first = i === 0 ? ['--bootstrap'] : ['--start-join-addrs', addresses[0]!.gossip];
-    const joining = { first, again: others.length > 0 ? join : [] };
-    return new NodeProcess(`node-${i + 1}`, nodeAddresses, folder, flags, joining, credentials);
+    const joinFlags = { first, again: others.length > 0 ? joinAddressFlags : [] };
+    return new NodeProcess(`node-${i + 1}`, nodeAddresses, folder, flags, joinFlags, credentials);
   });
 }
 

@@ -29,9 +29,9 @@ export async function freePorts(count: number): Promise<number[]> {
   if (!Number.isInteger(count) || count < 0 || count > MAX_PORTS) {
     throw new RangeError(`The number of ports must be from 0 to ${MAX_PORTS}, not ${count}.`);
   }
-  const [lowest, end] = range(Number(process.env['JEST_WORKER_ID'] ?? 0));
+  const [lowest, end] = portRangeOf(Number(process.env['JEST_WORKER_ID'] ?? 0));
   if (allocated.size > (end - lowest) / 4) allocated.clear();
-  const held: (Server | Socket)[] = [];
+  const boundSockets: (Server | Socket)[] = [];
   const ports: number[] = [];
   try {
     for (let attempt = 0; ports.length < count; attempt++) {
@@ -41,21 +41,21 @@ export async function freePorts(count: number): Promise<number[]> {
       if (allocated.has(port)) continue;
       const server = await unlessInUse(createServer().listen(port, '127.0.0.1'));
       if (server === undefined) continue;
-      held.push(server);
+      boundSockets.push(server);
       const socket = await unlessInUse(createSocket('udp4').bind(port, '127.0.0.1'));
       if (socket === undefined) continue;
-      held.push(socket);
+      boundSockets.push(socket);
       ports.push(port);
       allocated.add(port);
     }
   } finally {
-    await Promise.all(held.map((handle) => new Promise<void>((resolve) => handle.close(() => resolve()))));
+    await Promise.all(boundSockets.map((handle) => new Promise<void>((resolve) => handle.close(() => resolve()))));
   }
   return ports;
 }
 
 /** Returns this process's port range, with an exclusive end. `worker` is 0 outside Jest. */
-function range(worker: number): [lowest: number, end: number] {
+function portRangeOf(worker: number): [lowest: number, end: number] {
   if (worker === 0) return [MIN_PORT, MAX_PORT + 1];
   const size = Math.floor((MAX_PORT + 1 - MIN_PORT) / WORKER_SLICES);
   const lowest = MIN_PORT + (worker % WORKER_SLICES) * size;

@@ -5,7 +5,7 @@ import { type CredentialOptions } from '../client';
 import { httpGet } from './http-get';
 
 /** The path of the `ledger-node` program. It resolves correctly from both src/bench and dist/bench. */
-const PROGRAM = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
+const PROGRAM_PATH = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 /** Interval between two checks of a condition. */
 const POLL_INTERVAL_MS = 25;
 /**
@@ -50,7 +50,7 @@ export class NodeProcess {
     folder: string,
     private readonly flags: readonly string[],
     /** The flags with which the node finds its cluster, on its first start and on later starts. */
-    private readonly joining: { readonly first: readonly string[]; readonly again: readonly string[] },
+    private readonly joinFlags: { readonly first: readonly string[]; readonly again: readonly string[] },
     /** Client credentials for calling a node that uses TLS. */
     private readonly credentials?: CredentialOptions,
   ) {
@@ -70,9 +70,9 @@ export class NodeProcess {
   /** Starts the process without waiting for it; see `untilReady`. */
   start(): void {
     if (this.child) throw new Error(`${this.name} is already running: stop it before you start it again.`);
-    if (!existsSync(PROGRAM)) throw new Error(`${PROGRAM} is missing: run "npm run build" first.`);
+    if (!existsSync(PROGRAM_PATH)) throw new Error(`${PROGRAM_PATH} is missing: run "npm run build" first.`);
     const output = openSync(this.logFile, 'a');
-    const child = spawn(process.execPath, [PROGRAM, ...this.commandLine()], {
+    const child = spawn(process.execPath, [PROGRAM_PATH, ...this.commandLine()], {
       env: withoutNodeSettings(process.env),
       stdio: ['ignore', output, output],
     });
@@ -103,7 +103,7 @@ export class NodeProcess {
       gossip,
       '--http-addr',
       http,
-      ...(this.startedBefore ? this.joining.again : this.joining.first),
+      ...(this.startedBefore ? this.joinFlags.again : this.joinFlags.first),
       ...this.flags,
     ];
   }

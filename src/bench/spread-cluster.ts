@@ -22,8 +22,15 @@ export async function waitForPlacement(
       !moving &&
       holders.length === Math.min(REPLICAS, nodes) &&
       holders.every((name) => first?.nodes.includes(name));
-    const loads = (first?.nodes ?? []).map((name) => others.filter((other) => other.nodes.includes(name)).length);
-    if (loads.length === nodes && others.every(isPlaced) && Math.max(...loads) - Math.min(...loads) <= 1) return others;
+    const partitionCounts = (first?.nodes ?? []).map(
+      (name) => others.filter((other) => other.nodes.includes(name)).length,
+    );
+    if (
+      partitionCounts.length === nodes &&
+      others.every(isPlaced) &&
+      Math.max(...partitionCounts) - Math.min(...partitionCounts) <= 1
+    )
+      return others;
     if (performance.now() > deadline)
       throw new Error(
         `The partitions were not spread over ${nodes} nodes in ${timeoutMs} ms: ${JSON.stringify(others)}`,

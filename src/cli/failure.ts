@@ -44,8 +44,8 @@ export function failureOf(error: unknown): Failure {
  * option may be a secret.
  */
 export function redactUsage(message: string): string {
-  const unknownWithValue = /(unknown option '[^'=]*=)(?!(?:true|false|yes|no|on|off)').*'/;
-  return redactSecrets(message.replace(unknownWithValue, `$1${REDACTED}'`));
+  const unknownOptionPattern = /(unknown option '[^'=]*=)(?!(?:true|false|yes|no|on|off)').*'/;
+  return redactSecrets(message.replace(unknownOptionPattern, `$1${REDACTED}'`));
 }
 
 function describe(error: unknown): Failure {

@@ -29,9 +29,9 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void
 const HELP_ARGUMENTS: ReadonlySet<string> = new Set(['help', '--help', '-h']);
 
 async function addCommands(program: Command, words: readonly string[]): Promise<void> {
-  const needsAll = words.some((word) => HELP_ARGUMENTS.has(word));
+  const needsAllCommands = words.some((word) => HELP_ARGUMENTS.has(word));
   for (const [name, load] of Object.entries(COMMANDS)) {
-    if (needsAll || words.includes(name)) (await load())(program);
+    if (needsAllCommands || words.includes(name)) (await load())(program);
   }
 }
 
@@ -52,8 +52,8 @@ function buildProgram(): Command {
   for (const option of OPTIONS) {
     const flags = option.kind === 'switch' ? `--${option.name}` : `--${option.name} <${option.placeholder ?? 'VALUE'}>`;
     const defaultNote = option.default === undefined ? '' : ` (default: ${option.default})`;
-    const state = option.notImplemented === undefined ? '' : ' [not built yet: refused]';
-    program.option(flags, `${option.help}${defaultNote}${state}`);
+    const notImplementedNote = option.notImplemented === undefined ? '' : ' [not built yet: refused]';
+    program.option(flags, `${option.help}${defaultNote}${notImplementedNote}`);
   }
   program.addHelpText(
     'after',

@@ -2,11 +2,11 @@ import { isUtf8 } from 'node:buffer';
 import { decodeLedgerRecord } from '../client/streams/ledger-record';
 
 /** Record type of ledger records. */
-export const LEDGER_RECORD = 1;
+export const LEDGER_RECORD_TYPE = 1;
 
 /** Returns the JSON form of a record's value, which is the same in all commands. */
 export function recordJson(type: number, value: Buffer, key?: Buffer): object {
-  if (type === LEDGER_RECORD) return { record: decodeLedgerRecord(value) };
+  if (type === LEDGER_RECORD_TYPE) return { record: decodeLedgerRecord(value) };
   return { ...(key && key.length > 0 && bytesJson('key', key)), ...bytesJson('value', value) };
 }
 

@@ -81,13 +81,13 @@ function App() {
     scrollTo(0, 0);
   }, [path]);
   // The URL fragment is used for routing, so the browser cannot jump to `#main` itself.
-  const skip = (event: Event): void => {
+  const skipToContent = (event: Event): void => {
     event.preventDefault();
     main.current?.focus();
   };
   return (
     <AccessContext.Provider value={access.value}>
-      <a class="skip" href="#main" onClick={skip}>
+      <a class="skip" href="#main" onClick={skipToContent}>
         Skip to the content
       </a>
       <Sidebar page={segments[0] ?? ''} />

@@ -30,7 +30,7 @@ export interface EmbeddedOptions {
 
 const NODE_NAME = 'embedded';
 /** Short timeouts, because a single node has no peers to wait for and no heartbeats to miss. */
-const TIMING = { 'election-timeout': '20ms-40ms', 'heartbeat-interval': '10ms' };
+const TIMING_OPTIONS = { 'election-timeout': '20ms-40ms', 'heartbeat-interval': '10ms' };
 const KNOWN_OPTIONS: readonly (keyof EmbeddedOptions)[] = [
   'dataDir',
   'port',
@@ -56,7 +56,7 @@ export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeCon
     'http-addr': httpPort === undefined ? 'off' : `127.0.0.1:${httpPort}`,
     ...(databaseUrl !== 'embedded' && { 'database-url': databaseUrl }),
     bootstrap: true,
-    ...TIMING,
+    ...TIMING_OPTIONS,
   };
   return { ...nodeConfig(mergeSources(raw, {}, undefined), false), dev };
 }

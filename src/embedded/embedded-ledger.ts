@@ -30,7 +30,7 @@ const MEMORY_BYTES = 1024 * 1024 * 1024;
 const SQL_START_TIMEOUT_MS = 180_000;
 const SQL_POLL_MS = 50;
 
-const SILENT: EventLog = { debug: noop, info: noop, warn: noop, error: noop };
+const SILENT_LOG: EventLog = { debug: noop, info: noop, warn: noop, error: noop };
 
 function noop(): void {
   // Without the `log` option, messages are discarded.
@@ -62,7 +62,7 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
   const fatal = (error: unknown): void => {
     void closeNode().then(() => reportFailure(error, options.onFailure));
   };
-  const node = new LedgerNode(config, options.log ?? SILENT, fatal, parts);
+  const node = new LedgerNode(config, options.log ?? SILENT_LOG, fatal, parts);
   let client: LedgerClient | undefined;
   try {
     await node.start();

@@ -21,6 +21,6 @@ export type Reasons = Readonly<
   Record<string, readonly [grpc: ErrorCode | 'CANCELLED' | undefined, meaning: string, advice: string]>
 >;
 
-export const RETRY = 'Retry shortly. The client retries automatically until its deadline.';
+export const RETRY_ADVICE = 'Retry shortly. The client retries automatically until its deadline.';
 export const TRY_ANOTHER_NODE = 'Use another node. The client does this automatically.';
 export const CORRECT_REQUEST = 'Correct the request.';

@@ -20,37 +20,37 @@ interface Requirement {
   readonly isSystemRecord: boolean;
 }
 
-const system = (since: number): Requirement => ({ since, isSystemRecord: true });
-const regular = (since: number): Requirement => ({ since, isSystemRecord: false });
+const systemSince = (since: number): Requirement => ({ since, isSystemRecord: true });
+const regularSince = (since: number): Requirement => ({ since, isSystemRecord: false });
 
 const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
-  set_dedup_age: system(1),
-  create_access_key: system(ACCESS_CONTROL_VERSION),
-  revoke_access_key: system(ACCESS_CONTROL_VERSION),
-  set_access_policy: system(ACCESS_CONTROL_VERSION),
-  create_stream: system(STREAMS_VERSION),
-  delete_stream: system(STREAMS_VERSION),
-  place_group: system(STREAMS_VERSION),
-  commit_positions: system(STREAMS_VERSION),
-  delete_consumer: system(CONSUMER_ADMIN_VERSION),
-  create_webhook: system(WEBHOOKS_VERSION),
-  delete_webhook: system(WEBHOOKS_VERSION),
-  report_webhook: system(WEBHOOKS_VERSION),
-  rotate_webhook_secret: system(SECRET_ROTATION_VERSION),
-  claim_id: system(PARTITION_GUARANTEES_VERSION),
-  set_replication: system(PARTITION_GUARANTEES_VERSION),
-  use_placement_keys: system(PARTITION_GUARANTEES_VERSION),
+  set_dedup_age: systemSince(1),
+  create_access_key: systemSince(ACCESS_CONTROL_VERSION),
+  revoke_access_key: systemSince(ACCESS_CONTROL_VERSION),
+  set_access_policy: systemSince(ACCESS_CONTROL_VERSION),
+  create_stream: systemSince(STREAMS_VERSION),
+  delete_stream: systemSince(STREAMS_VERSION),
+  place_group: systemSince(STREAMS_VERSION),
+  commit_positions: systemSince(STREAMS_VERSION),
+  delete_consumer: systemSince(CONSUMER_ADMIN_VERSION),
+  create_webhook: systemSince(WEBHOOKS_VERSION),
+  delete_webhook: systemSince(WEBHOOKS_VERSION),
+  report_webhook: systemSince(WEBHOOKS_VERSION),
+  rotate_webhook_secret: systemSince(SECRET_ROTATION_VERSION),
+  claim_id: systemSince(PARTITION_GUARANTEES_VERSION),
+  set_replication: systemSince(PARTITION_GUARANTEES_VERSION),
+  use_placement_keys: systemSince(PARTITION_GUARANTEES_VERSION),
   // A cross-partition transfer is identified by the offset of its start, and consumers need its steps to compute balances.
-  start_crossing: regular(CROSS_TRANSFERS_VERSION),
-  reserve_crossing: regular(CROSS_TRANSFERS_VERSION),
-  decide_crossing: regular(CROSS_TRANSFERS_VERSION),
-  settle_crossing: regular(CROSS_TRANSFERS_VERSION),
-  resolve_crossing: regular(CROSS_TRANSFERS_VERSION),
-  finish_crossings: regular(CROSS_TRANSFERS_VERSION),
+  start_crossing: regularSince(CROSS_TRANSFERS_VERSION),
+  reserve_crossing: regularSince(CROSS_TRANSFERS_VERSION),
+  decide_crossing: regularSince(CROSS_TRANSFERS_VERSION),
+  settle_crossing: regularSince(CROSS_TRANSFERS_VERSION),
+  resolve_crossing: regularSince(CROSS_TRANSFERS_VERSION),
+  finish_crossings: regularSince(CROSS_TRANSFERS_VERSION),
   // The accounting commands are regular records, because the projection needs their outcomes.
-  set_chart: regular(ACCOUNTING_VERSION),
-  close_period: regular(ACCOUNTING_VERSION),
-  seal_period: regular(ACCOUNTING_VERSION),
+  set_chart: regularSince(ACCOUNTING_VERSION),
+  close_period: regularSince(ACCOUNTING_VERSION),
+  seal_period: regularSince(ACCOUNTING_VERSION),
 };
 
 /**

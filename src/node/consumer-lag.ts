@@ -31,11 +31,11 @@ export function consumerLags(
   for (const [stream, groups] of groupsOf(catalog, ledgerPartitions)) {
     const consumers = catalog.consumers(stream);
     if (consumers.length === 0) continue;
-    const led = groups.map(groupOf).map((partition) => (partition?.isLed === true ? partition : undefined));
-    if (led.every((partition) => partition === undefined)) continue;
+    const ledPartitions = groups.map(groupOf).map((partition) => (partition?.isLed === true ? partition : undefined));
+    if (ledPartitions.every((partition) => partition === undefined)) continue;
     for (const { consumer, offsets } of consumers) {
       let records = 0;
-      for (const [i, partition] of led.entries()) {
+      for (const [i, partition] of ledPartitions.entries()) {
         if (!partition) continue;
         records += Math.max(0, partition.nextOffset - Math.max(offsets[i] ?? 0, partition.firstOffset));
       }

@@ -83,7 +83,7 @@ export class LedgerNode {
   private key: NodeKey | undefined;
   private certificates: NodeCertificates | undefined;
   private gossip: Gossip | undefined;
-  private entry: ClusterEntry | undefined;
+  private clusterEntry: ClusterEntry | undefined;
   /** Members of other clusters that connected to this node before it had a cluster, one per cluster. */
   private readonly callers = new Map<string, Identity>();
   private member: MemberParts | undefined;
@@ -102,9 +102,9 @@ export class LedgerNode {
   private stopping = false;
   private readonly stopRequest = new AbortController();
   private starting: Promise<void> | undefined;
-  private removed: () => void = () => undefined;
+  private notifyRemoved: () => void = () => undefined;
   /** Resolves when the cluster tells this node that it was removed. */
-  readonly untilRemoved = new Promise<void>((resolve) => (this.removed = resolve));
+  readonly untilRemoved = new Promise<void>((resolve) => (this.notifyRemoved = resolve));
 
   constructor(
     private readonly config: NodeConfig,
@@ -125,7 +125,7 @@ export class LedgerNode {
       certificateExpiries: () => this.certificates?.ends() ?? [],
       callsRefused: () => this.apiServers.refused(),
       writeTimes: () => this.backend.ledger.writeTimes,
-      webhookPosts: () => this.webhooks?.posts ?? new Map(),
+      webhookPosts: () => this.webhooks?.attemptCounts ?? new Map(),
       cluster: () => (this.data?.clusterId ? { id: this.data.clusterId, name: config.clusterName } : undefined),
     });
     this.metrics = new NodeMetrics(source);
@@ -336,10 +336,10 @@ export class LedgerNode {
         pageUrl: this.pageUrl,
       }),
       save: (adoption) => data.joinCluster(adoption),
-      onRemoved: () => this.removed(),
+      onRemoved: () => this.notifyRemoved(),
       introductionDetails: (requester) =>
         data.clusterId === ''
-          ? { begins: this.entry?.begins }
+          ? { begins: this.clusterEntry?.begins }
           : memberDetails(requester, configuration(), data.founding),
     }).serve(rpc.transport);
   }
@@ -379,7 +379,7 @@ export class LedgerNode {
     gossip: Gossip,
   ): Promise<void> {
     if (data.clusterId !== '') return;
-    this.entry = new ClusterEntry({
+    this.clusterEntry = new ClusterEntry({
       config: this.config,
       alone: this.config.dev || this.parts.alone === true,
       data,
@@ -394,7 +394,7 @@ export class LedgerNode {
       random: systemRandom,
       now: () => systemClock.monotonicMs(),
     });
-    await Promise.race([this.entry.enter(), this.untilStopped()]);
+    await Promise.race([this.clusterEntry.enter(), this.untilStopped()]);
   }
 
   private async openGroup(
@@ -403,12 +403,12 @@ export class LedgerNode {
     gossip: Gossip,
     addresses: PeerAddresses,
   ): Promise<GroupRuntime> {
-    const pages = this.watchPages(data, rpc, gossip);
+    const pageUrls = this.watchPageUrls(data, rpc, gossip);
     const cluster = new ClusterView({
       configuration: () => group.replica.status().configuration,
       gossip: () => gossip.members(),
       leaderId: () => group.replica.leaderId,
-      pageUrl: (id) => pages.of(id),
+      pageUrl: (id) => pageUrls.of(id),
     });
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (number: number): GroupOptions => ({
@@ -469,8 +469,8 @@ export class LedgerNode {
   }
 
   /** Collects the console URLs of the other nodes, so that this node's console can fail over to them. */
-  private watchPages(data: DataDirectory, rpc: RpcPort, gossip: Gossip): PageUrls {
-    const pages = new PageUrls({
+  private watchPageUrls(data: DataDirectory, rpc: RpcPort, gossip: Gossip): PageUrls {
+    const pageUrls = new PageUrls({
       self: data.nodeId,
       ownUrl: this.pageUrl,
       clusterId: data.clusterId,
@@ -481,9 +481,9 @@ export class LedgerNode {
     });
     this.lifecycle.started(
       'addresses of pages',
-      maintenanceTimers.every(PAGE_URL_INTERVAL_MS, () => pages.step()),
+      maintenanceTimers.every(PAGE_URL_INTERVAL_MS, () => pageUrls.step()),
     );
-    return pages;
+    return pageUrls;
   }
 
   private ledgerGroups(count: number): LedgerGroups {
@@ -506,11 +506,11 @@ export class LedgerNode {
   ): Promise<void> {
     const pointer = data.stable.snapshot(FIRST_GROUP);
     if (!needsFirstLedger(group, pointer?.index === 0 ? pointer.configuration : undefined)) return;
-    const follow = (): void =>
-      addresses.follow(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
+    const refreshAddresses = (): void =>
+      addresses.refresh(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
     // Creating the ledger needs the other bootstrap members, whose addresses may have changed.
-    const stopFollowing = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, follow);
-    const created = createFirstLedger(group, this.config, this.events).finally(stopFollowing);
+    const stopAddressRefresh = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, refreshAddresses);
+    const created = createFirstLedger(group, this.config, this.events).finally(stopAddressRefresh);
     const { configuration, lastIndex } = group.replica.status();
     if (configuration.voters.length === 1 || lastIndex === 0) return created;
     // On later starts, don't wait: the node can serve stale reads while the others are down.

@@ -3,7 +3,7 @@ import { addEventLoopLag, NEVER_MS } from './event-loop-lag';
 import type { ArchiveStatus } from '../archive/node-archiver';
 import type { ConsumerLag } from './consumer-lag';
 import type { WriteTimes } from '../group/write-times';
-import type { PostCounts } from '../webhooks/webhook-dispatcher';
+import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
 
 /** The source of the metrics. It is read only during a scrape, so that counting stays cheap. */
@@ -22,7 +22,7 @@ export interface MetricsSource {
   /** Consumer lag in the partitions that this node leads. */
   consumerLags(): readonly ConsumerLag[];
   /** Number of webhook requests since the node started, by webhook name. */
-  webhookPosts(): ReadonlyMap<string, PostCounts>;
+  webhookPosts(): ReadonlyMap<string, AttemptCounts>;
   /** The expiry time of the certificates in each file. */
   certificateExpiries(): readonly CertificateExpiry[];
   /** Number of calls refused because of the caller's identity, permissions or quotas, by reason. */

@@ -14,7 +14,7 @@ import type { GroupRuntime } from '../group/group-runtime';
 import type { RemotePartition } from '../group/peers/remote-partition';
 import { type Reason } from '../errors/catalogue';
 
-const REFUSALS: Record<HistoryRefusalReason, Reason> = {
+const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
   BEHIND: 'PROJECTION_BEHIND',
   PAUSED: 'PROJECTION_PAUSED',
   FAILED: 'PROJECTION_FAILED',
@@ -24,7 +24,7 @@ const RETRY_AFTER_MS = 250;
 
 function toNodeError(error: unknown): unknown {
   if (!(error instanceof HistoryRefusal)) return error;
-  return new NodeError(REFUSALS[error.reason], error.message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
+  return new NodeError(HISTORY_ERRORS[error.reason], error.message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
 }
 
 /** Returns a warning if the log may not reach back far enough to rebuild the projection. */
@@ -87,7 +87,7 @@ export class NodeProjection {
   private readonly processes: readonly ProjectionProcess[];
   private readonly partitions: readonly number[];
   /** By partition, the group whose log is being retained for the projection. */
-  private readonly followed = new Map<number, ProjectedGroup>();
+  private readonly retainedGroups = new Map<number, ProjectedGroup>();
   private readonly lastLogged = new Map<number, string>();
 
   constructor(private readonly parts: ProjectionParts) {
@@ -108,7 +108,7 @@ export class NodeProjection {
   }
 
   start(): void {
-    for (const partition of this.partitions) if (this.parts.group(partition)) this.follow(partition);
+    for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
     for (const process of this.processes) process.start();
   }
 
@@ -124,7 +124,7 @@ export class NodeProjection {
   }
 
   /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
-  async reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
+  async waitForPositions(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
     await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
   }
 
@@ -139,7 +139,7 @@ export class NodeProjection {
    * Runs a history query. Rejects with a NodeError.
    * @param partition the ledger partition to query
    */
-  async ask<Q extends HistoryQuery>(
+  async queryHistory<Q extends HistoryQuery>(
     query: Q,
     needs: AsOf,
     deadlineMs: number,
@@ -175,20 +175,20 @@ export class NodeProjection {
   }
 
   private fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
-    return (this.parts.remotePartition?.(partition) ?? this.follow(partition).projectionFeed).fetch(
+    return (this.parts.remotePartition?.(partition) ?? this.retainLog(partition).projectionFeed).fetch(
       fromIndex,
       maxBytes,
     );
   }
 
   /** Returns the partition's group, and makes it retain the entries that have not been projected yet. */
-  private follow(partition: number): ProjectedGroup {
+  private retainLog(partition: number): ProjectedGroup {
     const group = this.parts.group(partition);
     if (!group) throw new Error(`Partition ${partition} of the ledger is not open on this node yet.`);
-    if (group !== this.followed.get(partition)) {
+    if (group !== this.retainedGroups.get(partition)) {
       group.unread.setReader('projection', () => this.statusOf(partition).checkpointIndex + 1);
     }
-    this.followed.set(partition, group);
+    this.retainedGroups.set(partition, group);
     return group;
   }
 
@@ -198,8 +198,8 @@ export class NodeProjection {
 
   private onStatus(status: ProjectionStatus, partition: number): void {
     // A projection on standby never fetches, but it must still release the log of a partition that has moved here.
-    if (this.parts.group(partition)) this.follow(partition);
-    else this.followed.delete(partition);
+    if (this.parts.group(partition)) this.retainLog(partition);
+    else this.retainedGroups.delete(partition);
     const line = `${status.state} ${status.why}`;
     if (line === this.lastLogged.get(partition)) return;
     this.lastLogged.set(partition, line);
@@ -233,7 +233,7 @@ export async function readProjection(
   }
   const deadline = performance.now() + deadlineMs;
   try {
-    await projection.reached(positions, deadlineMs);
+    await projection.waitForPositions(positions, deadlineMs);
     const timeoutMs = Math.max(1, deadline - performance.now());
     return await projection.read({ sql, parameters, maxRows, timeoutMs }, signal);
   } catch (error) {

@@ -24,7 +24,7 @@ import { auditStable, firstConfiguration, type StableRecords } from './stable-au
 
 const PART_BYTES = 1024 * 1024;
 
-type GroupPlace = readonly [group: number, dataDir: string];
+type GroupLocation = readonly [group: number, dataDir: string];
 
 interface LogSummary {
   readonly before: LogBoundary;
@@ -69,7 +69,7 @@ export class DirectorySource implements BackupSource {
   /** Opens the first group in the list. */
   private static async openGroup(
     files: FileSystem,
-    [[group, dataDir], next, ...rest]: readonly [GroupPlace, ...GroupPlace[]],
+    [[group, dataDir], next, ...rest]: readonly [GroupLocation, ...GroupLocation[]],
     ends: readonly number[],
     report: OnFinding,
   ): Promise<DirectorySource> {

@@ -52,7 +52,7 @@ export async function findConsistentEnds(
 async function readPartitionLog(files: FileSystem, dataDir: string, group: number): Promise<TrackedLog> {
   const { segments } = await listSegments(files, join(groupFolder(dataDir, group), 'log'));
   let [lastIndex, nextOffset] = [0, 0];
-  const following: DependentEntry[] = [];
+  const trackedEntries: DependentEntry[] = [];
   const needed = new Map<number, number>();
   const markAsRequired = (entries: readonly DependentEntry[]): void => {
     for (const { partition, nextOffset } of entries.flatMap(({ seen }) => seen)) {
@@ -67,13 +67,13 @@ async function readPartitionLog(files: FileSystem, dataDir: string, group: numbe
     lastIndex = item.header.index;
     nextOffset = item.header.baseOffset + item.header.count;
     const entry = dependentEntry(item.bytes);
-    if (entry) following.push(entry);
-    if (following.length >= 2 * MAX_TRACKED_ENTRIES) markAsRequired(following.splice(0, MAX_TRACKED_ENTRIES));
+    if (entry) trackedEntries.push(entry);
+    if (trackedEntries.length >= 2 * MAX_TRACKED_ENTRIES) markAsRequired(trackedEntries.splice(0, MAX_TRACKED_ENTRIES));
   }
   return {
     lastIndex,
     nextOffset,
-    dependents: following,
+    dependents: trackedEntries,
     needed: Array.from(needed, ([partition, to]) => ({ partition, nextOffset: to })),
   };
 }

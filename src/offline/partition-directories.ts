@@ -44,8 +44,8 @@ export async function groupDirectories(
 /** Returns the partitions of the ledger that have no log in this directory. */
 export async function partitionsElsewhere(files: FileSystem, dataDir: string, partitions: number): Promise<number[]> {
   const all = Array.from({ length: partitions }, (_, group) => group);
-  const held = await groupsWithLog(files, dataDir, all);
-  return all.filter((group) => group !== FIRST_GROUP && !held.includes(group));
+  const localPartitions = await groupsWithLog(files, dataDir, all);
+  return all.filter((group) => group !== FIRST_GROUP && !localPartitions.includes(group));
 }
 
 /** Whether the log in `directory` is more up to date than the one in `other`, as Raft compares logs in an election. */

@@ -95,7 +95,7 @@ interface ComparedPartition extends ProjectionOptions {
 }
 
 /** Signals that the replay stopped at a gap in the log before it reached the projection's checkpoint. */
-const GAP = Symbol('gap');
+const LOG_GAP = Symbol('gap');
 
 /**
  * Compares the projection with a replay of the log, in the partitions that the node holds.
@@ -117,7 +117,7 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
       const inSchema = new NamedSchema(database, schemaOf(group, partitions));
       const report = await comparePartition(inSchema, { ...options, clusterId, group, partitions });
       if (!report && group === 0) return undefined;
-      reports.push(report ?? reportOf('The tables are missing.', 0));
+      reports.push(report ?? singleDifferenceReport('The tables are missing.', 0));
     }
     return partitions === 1 ? reports[0] : totalOf(reports);
   } finally {
@@ -139,7 +139,7 @@ function totalOf(reports: readonly ProjectionReport[]): ProjectionReport {
 }
 
 /** Returns the report for a difference that makes any further comparison pointless. */
-function reportOf(difference: string, index: number): ProjectionReport {
+function singleDifferenceReport(difference: string, index: number): ProjectionReport {
   return { index, comparedFrom: 0, accounts: 0, transfers: 0, differences: [difference], found: 1 };
 }
 
@@ -149,7 +149,7 @@ async function comparePartition(
 ): Promise<ProjectionReport | undefined> {
   for (const start of ['oldest', 'newest'] as const) {
     const report = await database.transaction((queries) => compareFrom(start, queries, partition));
-    if (report !== GAP) return report;
+    if (report !== LOG_GAP) return report;
   }
   throw new Error('The replay from the newest snapshot ended before the entry that the rows reflect.');
 }
@@ -162,7 +162,7 @@ async function compareFrom(
   start: ReplayStart,
   queries: Queries,
   partition: ComparedPartition,
-): Promise<ProjectionReport | typeof GAP | undefined> {
+): Promise<ProjectionReport | typeof LOG_GAP | undefined> {
   const { clusterId, group } = partition;
   await queries.script(COMPARISON_SETUP_SQL);
   const [holdsTable] = (await queries.query(`SELECT to_regclass('ledger.holds')::text AS there`)).rows;
@@ -173,7 +173,8 @@ async function compareFrom(
   );
   const index = Number(rows[0]?.['raft_index'] ?? 0);
   const owner = rows[0]?.['cluster_id'] ?? clusterId;
-  if (owner !== clusterId) return reportOf(`The rows belong to cluster ${owner}, not to ${clusterId}.`, index);
+  if (owner !== clusterId)
+    return singleDifferenceReport(`The rows belong to cluster ${owner}, not to ${clusterId}.`, index);
   const replay = await ProjectionReplay.open(partition, index, start);
   try {
     return await compareWithLog(queries, partition, replay, index, start);
@@ -188,7 +189,7 @@ async function compareWithLog(
   replay: ProjectionReplay,
   index: number,
   start: ReplayStart,
-): Promise<ProjectionReport | typeof GAP> {
+): Promise<ProjectionReport | typeof LOG_GAP> {
   const differences = new Differences();
   const comparedFrom = replay.machine.nextOffset;
   if (comparedFrom > 0) {
@@ -201,7 +202,7 @@ async function compareWithLog(
     await log.after(pending, await apply(), replay.machine.reader);
   });
   if (replay.appliedIndex < index) {
-    if (start === 'oldest') return GAP;
+    if (start === 'oldest') return LOG_GAP;
     throw new StartupError(
       `the rows reflect entry ${index}, but the log can only be replayed up to entry ${replay.appliedIndex}, so they cannot be compared`,
       1,

@@ -58,9 +58,9 @@ export async function recover(options: RecoverOptions): Promise<Recovered | unde
       directory + TEMPORARY_SUFFIX,
     );
     // With retention, the embedded Postgres may hold the only copy of old rows. The new cluster adopts them.
-    const rows = join(directory, PROJECTION_FOLDER);
-    if (await files.exists(rows))
-      await cp(rows, join(directory + TEMPORARY_SUFFIX, PROJECTION_FOLDER), { recursive: true });
+    const projectionFolder = join(directory, PROJECTION_FOLDER);
+    if (await files.exists(projectionFolder))
+      await cp(projectionFolder, join(directory + TEMPORARY_SUFFIX, PROJECTION_FOLDER), { recursive: true });
     await rename(directory, keptAs);
     await rename(directory + TEMPORARY_SUFFIX, directory);
     await files.syncDirectory(dirname(directory));

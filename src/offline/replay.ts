@@ -109,9 +109,9 @@ export class Replay {
 
   /** At the start and after a gap, restores the first snapshot at or after `index`, if there is one. */
   private async ensureStateAt(index: number): Promise<void> {
-    const gap = this.started && index > this.previousIndex;
-    if (this.started && !gap) return;
-    if (gap && this.machine && this.at >= index) return;
+    const hasGap = this.started && index > this.previousIndex;
+    if (this.started && !hasGap) return;
+    if (hasGap && this.machine && this.at >= index) return;
     const hadState = this.started && this.machine !== undefined;
     if (this.started) {
       await this.machine?.close();
@@ -160,13 +160,13 @@ export class Replay {
     const { outcomes, snapshots } = this.options;
     const stored = await outcomes.read(bytes);
     if (!stored || stored.equals(derived)) return;
-    const durable = header.index <= (snapshots.at(-1)?.meta.index ?? 0);
+    const isDurable = header.index <= (snapshots.at(-1)?.meta.index ?? 0);
     for (let row = 0; row < header.count; row++) {
       const at = row * OUTCOME_ROW_BYTES;
       const end = at + OUTCOME_ROW_BYTES;
       if (stored.compare(derived, at, end, at, end) === 0) continue;
       // After a crash, outcomes after the newest snapshot can be missing until the next start restores them.
-      if (!durable && isAllZero(stored, at, end)) continue;
+      if (!isDurable && isAllZero(stored, at, end)) continue;
       const offset = header.baseOffset + row;
       const missing = countMissingRows(stored, derived, at);
       const laterRowsNote = missing > 1 ? `, like those of the next ${missing - 1}` : '';

@@ -35,12 +35,12 @@ export class SealAudit {
           if (partitionCount === 1 || !isReservedName(name)) balances.set(name, (balances.get(name) ?? 0n) + change);
         }
         if (!period.seal || isSameSeal(sealOf(period, balances), period.seal)) continue;
-        const seal = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
+        const sealDescription = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
         // The seal may have reached this node before the last transfers of another partition did.
         const mayBeBehind = parts.includes(undefined) || partitions.some((partition) => partition?.isSettling);
         const description = mayBeBehind
-          ? `${seal} was not confirmed, because this node lacks a partition or has unfinished transfers between partitions.`
-          : `${seal} does not match the closing balances that follow from the log.`;
+          ? `${sealDescription} was not confirmed, because this node lacks a partition or has unfinished transfers between partitions.`
+          : `${sealDescription} does not match the closing balances that follow from the log.`;
         report({ kind: mayBeBehind ? 'note' : 'damage', file, position: 0, what: description });
       }
     }

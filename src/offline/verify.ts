@@ -225,8 +225,8 @@ class GroupVerifier {
 
   private bytesBefore(segments: readonly SegmentFileInfo[], path: string): number {
     const place = segments.findIndex((segment) => segment.path === path);
-    const left = segments.slice(place).reduce((sum, { bytes }) => sum + bytes, 0);
-    return this.totalBytes - left;
+    const remainingBytes = segments.slice(place).reduce((sum, { bytes }) => sum + bytes, 0);
+    return this.totalBytes - remainingBytes;
   }
 
   private count({ index, count }: { readonly index: number; readonly count: number }): void {

@@ -10,8 +10,8 @@ const MAX_WAIT_MS = 60_000;
  */
 export class BatchFeed {
   private inFlight = false;
-  private arrived: FetchResult | undefined;
-  private failed: Error | undefined;
+  private fetchResult: FetchResult | undefined;
+  private failure: Error | undefined;
   private readonly settled = new ChangeSignal();
 
   /** @param maxBytes approximate limit on the total size of the batches in one response */
@@ -24,7 +24,7 @@ export class BatchFeed {
    * Requests the batches starting at `fromIndex`. Does nothing if a request is in flight or its result is still unread.
    */
   request(fromIndex: number): void {
-    if (this.inFlight || this.arrived || this.failed) return;
+    if (this.inFlight || this.fetchResult || this.failure) return;
     this.inFlight = true;
     const settle = () => {
       this.inFlight = false;
@@ -32,11 +32,11 @@ export class BatchFeed {
     };
     this.source.fetch(fromIndex, this.maxBytes).then(
       (fetched) => {
-        this.arrived = fetched;
+        this.fetchResult = fetched;
         settle();
       },
       (error: unknown) => {
-        this.failed = asError(error);
+        this.failure = asError(error);
         settle();
       },
     );
@@ -48,10 +48,10 @@ export class BatchFeed {
    */
   async take(signal: AbortSignal, waitMs = MAX_WAIT_MS): Promise<FetchResult | undefined> {
     if (this.inFlight) await this.settled.next(waitMs, signal);
-    const { arrived, failed } = this;
-    this.arrived = undefined;
-    this.failed = undefined;
-    if (failed) throw failed;
-    return arrived;
+    const { fetchResult, failure } = this;
+    this.fetchResult = undefined;
+    this.failure = undefined;
+    if (failure) throw failure;
+    return fetchResult;
   }
 }

@@ -51,15 +51,15 @@ export class BoundedRows {
   table(): BoundedTable {
     if (this.isTooLarge && this.rows.length === 0) {
       const message = `A row of the answer, or an error message, has more than ${MAX_CHARACTERS} characters.`;
-      throw new StatementError(PROGRAM_LIMIT_EXCEEDED, message);
+      throw new StatementError(PROGRAM_LIMIT_EXCEEDED_CODE, message);
     }
     return { columns: this.columns, rows: this.rows, isTruncated: this.isTooLarge || this.hasMoreRows };
   }
 }
 
 /** SQLSTATE codes. */
-export const QUERY_CANCELED = '57014';
-const PROGRAM_LIMIT_EXCEEDED = '54000';
+export const QUERY_CANCELED_CODE = '57014';
+const PROGRAM_LIMIT_EXCEEDED_CODE = '54000';
 
 /** Thrown if a statement exceeds one of this program's limits. Like a Postgres error, it carries an SQLSTATE code. */
 export class StatementError extends Error {

@@ -9,7 +9,8 @@ const STATE_POSITION = 16;
 const STATE_SHUT_DOWN = 1;
 
 /** Global variables of Postgres (miscadmin.h). The module exports the address of each. */
-type Variable = 'InterruptPending' | 'QueryCancelPending' | 'InterruptHoldoffCount' | 'CritSectionCount' | 'MyLatch';
+type PostgresVariable =
+  'InterruptPending' | 'QueryCancelPending' | 'InterruptHoldoffCount' | 'CritSectionCount' | 'MyLatch';
 
 interface GrowableMemory {
   readonly buffer: ArrayBuffer;
@@ -72,13 +73,13 @@ export class EmbeddedBackend {
     return readFileSync(join(this.dataDir, 'global', 'pg_control')).readInt32LE(STATE_POSITION) === STATE_SHUT_DOWN;
   }
 
-  private addressOf(variable: Variable): number {
+  private addressOf(variable: PostgresVariable): number {
     const address: unknown = Reflect.get(this.pglite.Module, `_${variable}`);
     if (typeof address !== 'number') throw new Error(`This version of PGlite does not export ${variable}.`);
     return address;
   }
 
-  private read(variable: Variable): number {
+  private read(variable: PostgresVariable): number {
     return this.memory().getInt32(this.addressOf(variable), true);
   }
 

@@ -38,14 +38,14 @@ const EMPTY_DATABASE_ARCHIVE = join(__dirname, '..', '..', 'dist', 'projection',
 
 /** Object identifiers (pg_type.dat) of the types in the schema. Their values are passed as text in both directions. */
 const TEXT_TYPE_OIDS = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
-const asText = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
+const textParsers = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
 
 /** A {@link Database} that runs in this process (Postgres compiled to WebAssembly) and has its own directory. */
 export class EmbeddedDatabase implements Database {
   readonly persistence = 'UNLOGGED';
   readonly isPooled = false;
   private broken: Error | undefined;
-  private allTypeParsers: typeof asText | undefined;
+  private allTypeParsers: typeof textParsers | undefined;
   readonly query: Queries['query'] = (sql, parameters) => this.statementsOn(this.pglite).query(sql, parameters);
   readonly table: Queries['table'] = (sql, parameters) => this.statementsOn(this.pglite).table(sql, parameters);
   readonly script: Queries['script'] = (sql) => this.statementsOn(this.pglite).script(sql);
@@ -80,7 +80,9 @@ export class EmbeddedDatabase implements Database {
    * Returns query options that deliver each row as an array of texts. They cover every type, because a statement may
    * return types that the schema does not use.
    */
-  private async arrayRowOptions(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
+  private async arrayRowOptions(
+    queries: Pick<PGlite, 'query'>,
+  ): Promise<{ rowMode: 'array'; parsers: typeof textParsers }> {
     if (!this.allTypeParsers) {
       const { rows } = await this.runStatement(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
       this.allTypeParsers = Object.fromEntries(rows.map(({ oid }) => [oid, (value: string) => value]));
@@ -156,8 +158,8 @@ async function start(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
     dataDir,
     startParams: [...PGlite.defaultStartParams, ...settings],
     extensions: { memory: memory.extension },
-    parsers: asText,
-    serializers: asText,
+    parsers: textParsers,
+    serializers: textParsers,
     ...(isNew &&
       existsSync(EMPTY_DATABASE_ARCHIVE) && { loadDataDir: new Blob([await readFile(EMPTY_DATABASE_ARCHIVE)]) }),
   });

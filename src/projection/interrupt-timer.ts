@@ -9,7 +9,7 @@ export interface InterruptTimerData {
 }
 
 export const INTERRUPT_INTERVAL_MS = 50;
-const HANDLER = 'ledger-node.interrupt';
+const HANDLER_KEY = 'ledger-node.interrupt';
 
 /**
  * A timer that fires while the main thread is busy in synchronous code, like a signal. WebAssembly has no signals, and
@@ -20,13 +20,13 @@ export class InterruptTimer {
   private handler: (() => void) | undefined;
 
   private constructor(private readonly thread: Worker) {
-    Object.assign(globalThis, { [Symbol.for(HANDLER)]: () => this.handler?.() });
+    Object.assign(globalThis, { [Symbol.for(HANDLER_KEY)]: () => this.handler?.() });
   }
 
   /** Starts the timer thread. A process may have at most one timer. */
   static async start(): Promise<InterruptTimer> {
     const workerData: InterruptTimerData = {
-      expression: `globalThis[Symbol.for('${HANDLER}')]()`,
+      expression: `globalThis[Symbol.for('${HANDLER_KEY}')]()`,
       intervalMs: INTERRUPT_INTERVAL_MS,
     };
     const thread = new Worker(join(__dirname, 'interrupt-timer-main.js'), {

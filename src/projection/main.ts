@@ -155,10 +155,10 @@ function unionViewSteps(connect: Connect, partitions: number): MigrationSteps {
  * priority, and V8 has already started some threads.
  */
 function lowerPriority(): void {
-  const low = constants.priority.PRIORITY_BELOW_NORMAL;
-  setPriority(low);
+  const lowPriority = constants.priority.PRIORITY_BELOW_NORMAL;
+  setPriority(lowPriority);
   if (process.platform !== 'linux') return;
-  for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), low);
+  for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), lowPriority);
 }
 
 main().catch((error: unknown) => {

@@ -31,7 +31,7 @@ export interface PostgresConnection {
 /** Idle time before TCP keep-alive probes start, so that a connection dropped by a firewall is detected. */
 const KEEP_ALIVE_DELAY_MS = 15_000;
 /** A type parser that leaves every value as the text that Postgres sends. */
-const asText = () => (value: string) => value;
+const getTextParser = () => (value: string) => value;
 
 /**
  * Connects to the first host that accepts writes. If none does, it returns the first reachable standby, which is enough
@@ -129,7 +129,7 @@ function clientFor(
     application_name: name,
     keepAlive: true,
     keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
-    types: { getTypeParser: asText as never },
+    types: { getTypeParser: getTextParser as never },
   });
   // Ignore errors on an idle connection: the next query on it reports the failure.
   client.on('error', () => undefined);
@@ -168,12 +168,12 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
  * server that has not proved that it owns the certificate.
  */
 function requireChannelBinding({ connection }: Client, abort: (reason: string) => unknown): void {
-  let isOffered = false;
+  let isBindingOffered = false;
   const check = (): void => {
-    if (!isOffered) abort('the server does not offer channel_binding=require');
+    if (!isBindingOffered) abort('the server does not offer channel_binding=require');
   };
   connection.on('authenticationSASL', ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
-    isOffered = mechanisms.includes('SCRAM-SHA-256-PLUS');
+    isBindingOffered = mechanisms.includes('SCRAM-SHA-256-PLUS');
     check();
   });
   for (const other of ['authenticationCleartextPassword', 'authenticationMD5Password', 'authenticationOk']) {

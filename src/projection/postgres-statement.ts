@@ -1,7 +1,7 @@
 /** Runs a user's statement on a Postgres server, and cancels it there when its result is no longer wanted. */
 import { connect, type NetConnectOpts } from 'node:net';
 import { type Client, type Connection, DatabaseError, type Submittable } from 'pg';
-import { BoundedRows, QUERY_CANCELED, StatementError } from './bounded-rows';
+import { BoundedRows, QUERY_CANCELED_CODE, StatementError } from './bounded-rows';
 import { type BoundedStatement, type BoundedTable } from './database';
 import { sleep } from '../platform/waiting';
 
@@ -11,7 +11,7 @@ const CANCEL_INTERVAL_MS = 200;
 const CANCEL_TIMEOUT_MS = 2_000;
 /** The first field of a CancelRequest (PostgreSQL manual, "Message Formats"). */
 const CANCEL_REQUEST_CODE = 80_877_102;
-const UNDEFINED_PARAMETER = '42P02';
+const UNDEFINED_PARAMETER_CODE = '42P02';
 
 /** A client with the fields that a cancel request needs. The driver sets them, but its types do not declare them. */
 type KeyedClient = Client & { readonly processID: number; readonly secretKey: number };
@@ -30,14 +30,14 @@ export async function runOnServer(
   const rows = new BoundedRows(statement.maxRows);
   const wake = new AbortController();
   const stop = (): void => wake.abort();
-  const count = (bytes: Buffer): void => {
+  const countBytes = (bytes: Buffer): void => {
     rows.countReceived(bytes.length);
     if (!rows.isTooLarge) return;
     stream.pause();
     stop();
   };
   const query = new StreamedQuery(statement, rows, stop);
-  stream.on('data', count);
+  stream.on('data', countBytes);
   statement.signal.addEventListener('abort', stop);
   client.query(query);
   await sleep(statement.deadline - performance.now(), wake.signal);
@@ -50,10 +50,10 @@ export async function runOnServer(
     if (rows.isTooLarge) break;
     await sleep(CANCEL_INTERVAL_MS, query.ended);
   }
-  stream.off('data', count);
+  stream.off('data', countBytes);
   if (wasRunning || rows.isTooLarge) disconnect();
   if (rows.isTooLarge) return rows.table();
-  if (wasRunning) throw new StatementError(QUERY_CANCELED, 'The statement was cancelled.');
+  if (wasRunning) throw new StatementError(QUERY_CANCELED_CODE, 'The statement was cancelled.');
   if (query.error) throw query.error;
   return rows.table();
 }
@@ -95,7 +95,7 @@ class StreamedQuery implements Submittable {
   handleError(error: Error): void {
     // Postgres reports a wrong number of parameters as a protocol violation, but the connection stays usable.
     const isAboutParameters = error instanceof DatabaseError && error.routine === 'exec_bind_message';
-    this.error = isAboutParameters ? new StatementError(UNDEFINED_PARAMETER, error.message) : error;
+    this.error = isAboutParameters ? new StatementError(UNDEFINED_PARAMETER_CODE, error.message) : error;
     this.ending.abort();
   }
 

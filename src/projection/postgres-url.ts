@@ -42,7 +42,7 @@ export class PostgresUrlError extends Error {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const SCHEME = /^postgres(ql)?:\/\//;
+const SCHEME_PATTERN = /^postgres(ql)?:\/\//;
 const DEFAULT_PORT = '5432';
 /** Maximum number of characters of an invalid value that an error message quotes. */
 const MAX_QUOTED_LENGTH = 40;
@@ -144,8 +144,8 @@ interface UrlParts {
  * `?`, `:`, `@` and a lone `%` unescaped. Only `/` must be written as `%2F`.
  */
 function split(url: string): UrlParts {
-  if (!SCHEME.test(url)) throw new PostgresUrlError('it does not begin with postgres://');
-  const rest = url.replace(SCHEME, '');
+  if (!SCHEME_PATTERN.test(url)) throw new PostgresUrlError('it does not begin with postgres://');
+  const rest = url.replace(SCHEME_PATTERN, '');
   const slash = rest.indexOf('/');
   const at = (slash < 0 ? rest : rest.slice(0, slash)).lastIndexOf('@');
   const credentials = rest.slice(0, Math.max(at, 0));

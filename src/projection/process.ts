@@ -18,7 +18,7 @@ import {
   type ToChild,
 } from './protocol';
 import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows';
-import { type FetchResult, type PartitionLogs, type ProjectionStatus, STANDING_BY } from './source';
+import { type FetchResult, type PartitionLogs, type ProjectionStatus, STANDBY_REASON } from './source';
 
 interface ProjectionProcessOptions {
   /** The target database, and what to project into it: see {@link projectedPartitions}. */
@@ -133,7 +133,7 @@ export class ProjectionProcess {
     while (this.status(partition).checkpointIndex < index) {
       const remainingMs = deadline - performance.now();
       if (remainingMs <= 0) throw this.behindError(index, timeoutMs, partition);
-      const isStandingBy = this.status(partition).why === STANDING_BY;
+      const isStandingBy = this.status(partition).why === STANDBY_REASON;
       if (isStandingBy && (await this.indexInDatabase(remainingMs)) >= index) return;
       await this.statusChanged.next(isStandingBy ? STANDBY_POLL_MS : remainingMs);
     }
@@ -199,10 +199,10 @@ export class ProjectionProcess {
 
   private behindError(index: number, timeoutMs: number, partition: number): ReadRefusedError {
     const { checkpointIndex, state, why } = this.status(partition);
-    const paused = state === 'paused' ? ` It is paused: ${why}` : '';
+    const pauseNote = state === 'paused' ? ` It is paused: ${why}` : '';
     return new ReadRefusedError(
       'unavailable',
-      `The projection is at Raft index ${checkpointIndex} and did not reach ${index} within ${Math.round(timeoutMs)} ms.${paused}`,
+      `The projection is at Raft index ${checkpointIndex} and did not reach ${index} within ${Math.round(timeoutMs)} ms.${pauseNote}`,
     );
   }
 
@@ -250,16 +250,16 @@ export class ProjectionProcess {
     );
     if (!this.isPlannedRestart || !this.shouldRun) this.historyQueries.refuseAll(`its process ended (${exitReason})`);
     if (!this.shouldRun) return;
-    const wait = this.isPlannedRestart ? 0 : Math.ceil(this.backoff.next());
+    const delayMs = this.isPlannedRestart ? 0 : Math.ceil(this.backoff.next());
     const stderrTail = this.stderrTail.trim();
     if (this.isPlannedRestart) this.setStateOfAll('starting', 'its process is being started');
     else {
       if (stderrTail) this.options.onCrash?.(stderrTail);
       const detail = stderrTail ? `: ${extractCrashMessage(stderrTail)}` : '';
-      const explanation = `its process ended (${exitReason}) and is started again in ${wait} ms${detail}`;
+      const explanation = `its process ended (${exitReason}) and is started again in ${delayMs} ms${detail}`;
       this.setStateOfAll('paused', explanation);
     }
-    this.restartTimer = setTimeout(() => this.spawn(), wait);
+    this.restartTimer = setTimeout(() => this.spawn(), delayMs);
   }
 
   private receive(child: ChildProcess, message: FromChild): void {

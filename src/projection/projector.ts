@@ -4,7 +4,7 @@ import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { sleep } from '../platform/waiting';
 import { type ChangeSetSupplier, ProjectionSession, type SessionOptions } from './session';
-import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
+import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDBY_REASON } from './source';
 import { type ChangeSet } from './rows/change-set';
 import { messageOf } from '../platform/error-text';
 
@@ -73,7 +73,7 @@ export class Projector {
     const session = await ProjectionSession.open(database, identity, signal, standby, options);
     if (!session) return;
     try {
-      await this.follow(session, signal);
+      await this.projectLog(session, signal);
     } finally {
       await session.close();
     }
@@ -87,10 +87,10 @@ export class Projector {
       return this.pause(`a node of cluster ${checkpoint.clusterId} projects into this database`);
     }
     const position = checkpoint && { checkpointIndex: checkpoint.index, checkpointOffset: checkpoint.offset };
-    this.updateStatus({ state: 'paused', why: STANDING_BY, rowsPerSecond: 0, ...position });
+    this.updateStatus({ state: 'paused', why: STANDBY_REASON, rowsPerSecond: 0, ...position });
   }
 
-  private async follow(session: ProjectionSession, signal: AbortSignal): Promise<void> {
+  private async projectLog(session: ProjectionSession, signal: AbortSignal): Promise<void> {
     const feed = new BatchFeed(this.options.source, FETCH_BYTES);
     let behindSince: number | undefined;
     this.updateStatus({ checkpointIndex: session.checkpoint.index, checkpointOffset: session.checkpoint.offset });
@@ -119,12 +119,12 @@ export class Projector {
     first: FetchResult,
     signal: AbortSignal,
   ): Promise<void> {
-    let ahead = 0;
+    let backlogRecords = 0;
     const buildChangeSet = async (from: FetchResult): Promise<ChangeSet> => {
       const changeSet = session.begin();
       for (let fetched: FetchResult | undefined = from; fetched;) {
         await session.add(changeSet, fetched.batches);
-        ahead = fetched.nextOffset - 1 - changeSet.lastOffset;
+        backlogRecords = fetched.nextOffset - 1 - changeSet.lastOffset;
         // Request the next batches now, so that the node responds while the database is writing.
         feed.request(changeSet.lastIndex + 1);
         const hasMore: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
@@ -133,10 +133,10 @@ export class Projector {
       return changeSet;
     };
     const supplier: ChangeSetSupplier = {
-      backlog: () => ahead,
+      backlog: () => backlogRecords,
       next: async () => {
         if (signal.aborted) return undefined;
-        const fetched = await feed.take(signal, ahead > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
+        const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
         return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
       },
       committed: (records) => this.committed(session, records),

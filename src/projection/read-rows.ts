@@ -1,5 +1,5 @@
 /** Runs a single read-only user statement, with limits on rows, size and time. */
-import { QUERY_CANCELED } from './bounded-rows';
+import { QUERY_CANCELED_CODE } from './bounded-rows';
 import { type BoundedTable, type Database, DatabaseBrokenError, type Transaction } from './database';
 
 export interface ReadRequest {
@@ -46,7 +46,7 @@ export class ReadRefusedError extends Error {
 const MAX_MESSAGE_LENGTH = 1_000;
 /** Statements that cannot run through a cursor. Any other statement must be a query, or DECLARE rejects it. */
 const NON_CURSOR_STATEMENT = /^\s*(explain|show)\b/i;
-const CURSOR = 'asked';
+const CURSOR_NAME = 'asked';
 
 export function readTimeoutError(timeoutMs: number): ReadRefusedError {
   const message = `The statement did not finish within ${Math.round(timeoutMs)} ms and was cancelled.`;
@@ -79,7 +79,7 @@ export async function readRows(database: Database, request: ReadRequest, limits:
     if (error instanceof RollbackWithResult) return error.rows;
     if (error instanceof ReadRefusedError || error instanceof DatabaseBrokenError) throw error;
     if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') throw error;
-    if (error.code === QUERY_CANCELED)
+    if (error.code === QUERY_CANCELED_CODE)
       throw limits.signal.aborted ? readCancelledError() : readTimeoutError(request.timeoutMs);
     throw new ReadRefusedError('refused', error.message.slice(0, MAX_MESSAGE_LENGTH), { cause: error });
   }
@@ -106,7 +106,7 @@ async function executeRead(
   const checkpoint = await readCheckpoints(transaction);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);
-  const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR;
+  const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR_NAME;
   const text = cursor === undefined ? sql : `DECLARE ${cursor} NO SCROLL CURSOR FOR ${sql}`;
   return {
     ...(await transaction.queryBounded({ sql: text, parameters, cursor, maxRows, deadline, signal })),

@@ -41,9 +41,9 @@ const POOLER_MESSAGE =
   'There is a connection pooler in front of this Postgres, which cannot hold a lock for the duration of a rebuild: ' +
   'give --database-url the address of the server itself.';
 /** Suffix of a schema in which the new tables are built while the live ones stay in use. */
-const SHADOW = '_rebuild';
+const SHADOW_SUFFIX = '_rebuild';
 /** Suffix of an old schema between the swap and its removal. */
-const REPLACED = '_replaced';
+const REPLACED_SUFFIX = '_replaced';
 const FETCH_BYTES = 1024 * 1024;
 
 /**
@@ -74,15 +74,17 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
     }
     for (const schema of allSchemas) await assertOwnRows(live, schema, options.identity.clusterId);
     await assertNoDependentViews(live, allSchemas);
-    for (const schema of allSchemas) for (const suffix of [SHADOW, REPLACED]) await dropSchema(live, schema + suffix);
+    for (const schema of allSchemas)
+      for (const suffix of [SHADOW_SUFFIX, REPLACED_SUFFIX]) await dropSchema(live, schema + suffix);
     await live.script('SET check_function_bodies = off');
     const results: RebuildResult[] = [];
     for (const [group, schema] of schemas.entries()) {
-      const inShadow = (database: Database): Database => new NamedSchema(database, schema + SHADOW, schema);
-      results.push(await fill(inShadow(live), group, options, async () => inShadow(await connect())));
+      const inShadowSchema = (database: Database): Database =>
+        new NamedSchema(database, schema + SHADOW_SUFFIX, schema);
+      results.push(await fill(inShadowSchema(live), group, options, async () => inShadowSchema(await connect())));
     }
     await live.transaction((transaction) => swapSchemas(transaction, schemas));
-    for (const schema of allSchemas) await dropSchema(live, schema + REPLACED);
+    for (const schema of allSchemas) await dropSchema(live, schema + REPLACED_SUFFIX);
     return totalOf(results);
   } finally {
     await live.close();
@@ -95,16 +97,16 @@ async function swapSchemas(transaction: Transaction, schemas: readonly string[])
     await transaction.script(`
       DO $switch$ BEGIN
         IF to_regclass('${schema}.checkpoint') IS NOT NULL THEN
-          UPDATE ${schema}${SHADOW}.checkpoint SET epoch = epoch + (SELECT coalesce(max(epoch), 0) FROM ${schema}.checkpoint);
-          ALTER SCHEMA ${schema} RENAME TO ${schema}${REPLACED};
+          UPDATE ${schema}${SHADOW_SUFFIX}.checkpoint SET epoch = epoch + (SELECT coalesce(max(epoch), 0) FROM ${schema}.checkpoint);
+          ALTER SCHEMA ${schema} RENAME TO ${schema}${REPLACED_SUFFIX};
         END IF;
       END $switch$;
-      ALTER SCHEMA ${schema}${SHADOW} RENAME TO ${schema};`);
+      ALTER SCHEMA ${schema}${SHADOW_SUFFIX} RENAME TO ${schema};`);
   }
   if (schemas.length === 1) return;
   await transaction.script(`
     DO $switch$ BEGIN
-      IF to_regnamespace('ledger') IS NOT NULL THEN ALTER SCHEMA ledger RENAME TO ledger${REPLACED}; END IF;
+      IF to_regnamespace('ledger') IS NOT NULL THEN ALTER SCHEMA ledger RENAME TO ledger${REPLACED_SUFFIX}; END IF;
     END $switch$;`);
   await createUnionViewsIn(transaction, schemas.length);
 }
@@ -172,9 +174,9 @@ async function fill(
     }
     return changeSet.bytes > 0 ? changeSet : undefined;
   };
-  const committed = (count: number): void => onProgress((records += count));
+  const onCommitted = (count: number): void => onProgress((records += count));
   const first = await next();
-  if (first) await session.write(first, { backlog: () => Infinity, next, committed });
+  if (first) await session.write(first, { backlog: () => Infinity, next, committed: onCommitted });
   for (const table of ['accounts', 'balances', 'transfers']) {
     await database.script(`ANALYZE ledger.${table}`, FULL_SCAN_TIMEOUT_MS);
   }

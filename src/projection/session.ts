@@ -87,7 +87,7 @@ export class ProjectionSession {
   /** The last committed checkpoint. */
   checkpoint: Checkpoint;
   private readonly epoch: string;
-  private transactions = 0;
+  private transactionsSinceMaintenance = 0;
   private balances = 0;
   private renewedAt = 0;
   /** The checkpoint that the current transaction has written. */
@@ -197,7 +197,9 @@ export class ProjectionSession {
     for (let changeSet: ChangeSet | undefined = first; changeSet;) {
       const isFarBehind: boolean =
         this.needsPart(changeSet) && supplier.backlog() >= this.parts.size * BULK_LOAD_BACKLOG_FRACTION;
-      changeSet = isFarBehind ? await this.bulkLoadPart(changeSet, supplier) : await this.writeOne(changeSet, supplier);
+      changeSet = isFarBehind
+        ? await this.bulkLoadPart(changeSet, supplier)
+        : await this.writeInTransaction(changeSet, supplier);
     }
     await this.indexer?.waitUntilIdle();
   }
@@ -209,7 +211,7 @@ export class ProjectionSession {
     this.renewedAt = performance.now();
   }
 
-  private async writeOne(changeSet: ChangeSet, supplier: ChangeSetSupplier): Promise<ChangeSet | undefined> {
+  private async writeInTransaction(changeSet: ChangeSet, supplier: ChangeSetSupplier): Promise<ChangeSet | undefined> {
     const to = this.end(changeSet);
     const parts = this.needsPart(changeSet)
       ? [...this.parts.allocate(changeSet.firstOffset, changeSet.lastOffset)]
@@ -292,10 +294,11 @@ export class ProjectionSession {
   private async committed(records: number, supplier: ChangeSetSupplier): Promise<void> {
     this.checkpoint = this.written;
     supplier.committed(records);
-    this.transactions++;
-    if (this.transactions < MAINTAIN_AFTER_TRANSACTIONS && this.balances < MAINTAIN_AFTER_BALANCES) return;
+    this.transactionsSinceMaintenance++;
+    if (this.transactionsSinceMaintenance < MAINTAIN_AFTER_TRANSACTIONS && this.balances < MAINTAIN_AFTER_BALANCES)
+      return;
     await this.database.maintain();
-    this.transactions = 0;
+    this.transactionsSinceMaintenance = 0;
     this.balances = 0;
   }
 

@@ -12,10 +12,10 @@ export class SlotQueue {
 
   constructor(private readonly options: SlotQueueOptions) {}
 
-  /** @param giveUp is only called if the query has to wait, and returns a signal that makes it leave the queue */
-  async run<T>(giveUp: () => AbortSignal, query: () => Promise<T>): Promise<T> {
+  /** @param createAbortSignal is only called if the query has to wait, and returns a signal that makes it leave the queue */
+  async run<T>(createAbortSignal: () => AbortSignal, query: () => Promise<T>): Promise<T> {
     if (this.running < this.options.maxRunning) this.running++;
-    else await this.wait(giveUp());
+    else await this.wait(createAbortSignal());
     try {
       return await query();
     } finally {
@@ -30,14 +30,14 @@ export class SlotQueue {
     const { maxWaiting, queueFull, abandoned } = this.options;
     if (this.waiting.size >= maxWaiting) throw queueFull();
     return new Promise((resolve, reject) => {
-      const leave = (): void => {
-        this.waiting.delete(leave);
-        signal.removeEventListener('abort', leave);
+      const leaveQueue = (): void => {
+        this.waiting.delete(leaveQueue);
+        signal.removeEventListener('abort', leaveQueue);
         if (signal.aborted) reject(abandoned());
         else resolve();
       };
-      this.waiting.add(leave);
-      signal.addEventListener('abort', leave);
+      this.waiting.add(leaveQueue);
+      signal.addEventListener('abort', leaveQueue);
     });
   }
 }

@@ -48,4 +48,4 @@ export interface ProjectionStatus {
 }
 
 /** The pause reason of a standby projector. The projection still advances, because another node writes it. */
-export const STANDING_BY = 'another node projects into this database';
+export const STANDBY_REASON = 'another node projects into this database';

@@ -88,10 +88,13 @@ export class FileCheck {
     if (!bytes.includes(LINE_FEED)) return;
     const { separator = ',' } = this.options.table?.layout ?? {};
     const [first = '', ...laterLines] = bytes.toString('utf8').split('\n');
-    const width = (text: string): number => text.split(separator).length;
-    const isOneRow = rowError === undefined && width(first) + width(laterLines.at(-1) ?? '') - 1 === columns;
+    const countColumns = (text: string): number => text.split(separator).length;
+    const isOneRow =
+      rowError === undefined && countColumns(first) + countColumns(laterLines.at(-1) ?? '') - 1 === columns;
     if (isOneRow) return;
-    const looksJoined = laterLines.every((text) => width(text) > 1 && width(text) === width(first));
+    const looksJoined = laterLines.every(
+      (text) => countColumns(text) > 1 && countColumns(text) === countColumns(first),
+    );
     const isBroken = rowError !== undefined && typeof csvFields(bytes.toString('utf8'), separator) === 'string';
     if (!looksJoined && !isBroken) return;
     const problem = `a quote in line ${line} spans ${laterLines.length} more lines`;
@@ -135,9 +138,9 @@ export class FileCheck {
   private keepChecksum(line: number, checksum: number | undefined): undefined {
     if (checksum === undefined || line >= MAX_CHECKSUMS) return;
     if (line >= this.checksums.length) {
-      const larger = new Uint32Array(Math.min(line * 2, MAX_CHECKSUMS));
-      larger.set(this.checksums);
-      this.checksums = larger;
+      const grownChecksums = new Uint32Array(Math.min(line * 2, MAX_CHECKSUMS));
+      grownChecksums.set(this.checksums);
+      this.checksums = grownChecksums;
     }
     this.checksums[line] = checksum;
   }

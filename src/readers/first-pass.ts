@@ -62,8 +62,8 @@ async function decideFormats(context: ScanContext, { amounts, dates, layout }: T
   // Only infer the decimal mark for comma-separated files. A file with semicolons or tabs may come from a country where
   // the point separates thousands.
   const owners = layout.separator === ',' ? amounts.ambiguousOwners : [];
-  const isPoint = owners.length > 0 && (await context.haveThreeDecimals(owners));
-  amounts.decide(isPoint ? 'point' : undefined);
+  const usesDecimalPoint = owners.length > 0 && (await context.haveThreeDecimals(owners));
+  amounts.decide(usesDecimalPoint ? 'point' : undefined);
   dates.decide();
 }
 

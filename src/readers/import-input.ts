@@ -65,10 +65,10 @@ export async function detectFileFormat(
   const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
   if (bankFormat !== undefined) return bankFile(bankFormat, open, overrides, form);
-  const exported = exportColumnsOf(text);
+  const exportColumns = exportColumnsOf(text);
   // If any parsing options are given, an export is treated like any other table.
-  if (exported && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
-    return exportFile(exported, open, form);
+  if (exportColumns && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
+    return exportFile(exportColumns, open, form);
   const format = formatOf(head, form.format);
   if (format === 'ndjson') rejectTableOptions(profile);
   if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };

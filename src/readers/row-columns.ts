@@ -1,6 +1,6 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
 import { readTime } from '../text/time-text';
-import { type Columns, RowError, text, type ValueReader, trimmedText } from './row-values';
+import { type Columns, RowError, readText, type ValueReader, readTrimmedText } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../ledger/commands/transfer-attributes';
 import { areWithinLimits, type Labels } from '../ledger/labels/labels';
@@ -11,67 +11,67 @@ const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust']
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 const MAX_U64 = 2n ** 64n - 1n;
 
-function money(value: unknown): string {
+function readAmount(value: unknown): string {
   if (typeof value === 'number') throw new RowError('must be a string, such as "0.50"');
-  return text(value);
+  return readText(value);
 }
 
 /**
  * Matches a whole number. It also accepts `17.0`, because data frame libraries write integers that way if any cell in
  * the column is empty.
  */
-const WHOLE_NUMBER = /^ *(\d{1,20})(?:\.0+)? *$/;
+const WHOLE_NUMBER_PATTERN = /^ *(\d{1,20})(?:\.0+)? *$/;
 
-function integer(value: unknown): number {
-  const digits = typeof value === 'string' ? WHOLE_NUMBER.exec(value)?.[1] : undefined;
+function readInteger(value: unknown): number {
+  const digits = typeof value === 'string' ? WHOLE_NUMBER_PATTERN.exec(value)?.[1] : undefined;
   const number = digits === undefined ? value : Number(digits);
   if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
   throw new RowError('must be a whole number');
 }
 
-function code(value: unknown): number {
-  const number = integer(value);
+function readCode(value: unknown): number {
+  const number = readInteger(value);
   if (number < 2 ** 32) return number;
   throw new RowError('must be below 2^32');
 }
 
-function uint64(value: unknown): bigint {
-  const digits = typeof value === 'string' ? WHOLE_NUMBER.exec(value)?.[1] : undefined;
-  const number = BigInt(digits ?? integer(value));
+function readUint64(value: unknown): bigint {
+  const digits = typeof value === 'string' ? WHOLE_NUMBER_PATTERN.exec(value)?.[1] : undefined;
+  const number = BigInt(digits ?? readInteger(value));
   if (number <= MAX_U64) return number;
   throw new RowError('must be below 2^64');
 }
 
-function base64(value: unknown): Buffer {
+function readBase64(value: unknown): Buffer {
   if (typeof value === 'string' && BASE64.test(value)) return Buffer.from(value, 'base64');
   throw new RowError('must be base64');
 }
 
-function flag(value: unknown): boolean {
+function readBoolean(value: unknown): boolean {
   const text = typeof value === 'string' ? value.trim().toLowerCase() : value;
   if (text === true || text === 'true') return true;
   if (text === false || text === 'false') return false;
   throw new RowError('must be true or false');
 }
 
-function time(value: unknown): number {
-  const micros = readTime(typeof value === 'number' ? String(integer(value)) : text(value));
+function readTimeValue(value: unknown): number {
+  const micros = readTime(typeof value === 'number' ? String(readInteger(value)) : readText(value));
   if (typeof micros === 'number') return micros;
   throw new RowError(`says ${micros}`);
 }
 
-function kind(value: unknown): string {
+function readKind(value: unknown): string {
   if (KINDS.includes(value)) return value as string;
   throw new RowError(`must be ${KINDS.join(', ')}`);
 }
 
-function limit(value: unknown): string | null {
-  const cellText = text(value).trim();
+function readLimit(value: unknown): string | null {
+  const cellText = readText(value).trim();
   return cellText.toLowerCase() === 'none' ? null : cellText;
 }
 
 /** Parses labels, given as an object or as the JSON text of an object. */
-function labels(value: unknown): unknown {
+function readLabels(value: unknown): unknown {
   const rule = 'must be a JSON object of at most 32 texts and 2 KiB';
   let object = value;
   try {
@@ -86,39 +86,39 @@ function labels(value: unknown): unknown {
 }
 
 const SHARED_COLUMNS = [
-  ['user_data', ['userData', uint64]],
-  ['metadata', ['metadata', base64]],
-  ['metadata_text', ['metadata', (value: unknown) => Buffer.from(text(value), 'utf8')]],
+  ['user_data', ['userData', readUint64]],
+  ['metadata', ['metadata', readBase64]],
+  ['metadata_text', ['metadata', (value: unknown) => Buffer.from(readText(value), 'utf8')]],
 ] as const;
 
 export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
-  ['id', ['id', trimmedText]],
-  ['request_id', ['id', trimmedText]],
-  ['from', ['debitAccount', text]],
-  ['to', ['creditAccount', text]],
+  ['id', ['id', readTrimmedText]],
+  ['request_id', ['id', readTrimmedText]],
+  ['from', ['debitAccount', readText]],
+  ['to', ['creditAccount', readText]],
   // JSON numbers are floating-point, so amounts must be strings.
-  ['amount', ['amount', money]],
-  ['ledger', ['ledger', trimmedText]],
-  ['kind', ['kind', kind]],
-  ['pending_id', ['pendingId', trimmedText]],
-  ['timeout_ms', ['timeoutMs', integer]],
-  ['balancing', ['balancing', flag]],
-  ['keep_rest', ['keepRest', flag]],
-  ['reverses', ['reverses', trimmedText]],
-  ['transaction', ['transaction', trimmedText]],
-  ['code', ['code', code]],
+  ['amount', ['amount', readAmount]],
+  ['ledger', ['ledger', readTrimmedText]],
+  ['kind', ['kind', readKind]],
+  ['pending_id', ['pendingId', readTrimmedText]],
+  ['timeout_ms', ['timeoutMs', readInteger]],
+  ['balancing', ['balancing', readBoolean]],
+  ['keep_rest', ['keepRest', readBoolean]],
+  ['reverses', ['reverses', readTrimmedText]],
+  ['transaction', ['transaction', readTrimmedText]],
+  ['code', ['code', readCode]],
   ...SHARED_COLUMNS,
-  ...TRANSFER_ATTRIBUTES.map(({ name, key }) => [name, [key, time]] as const),
+  ...TRANSFER_ATTRIBUTES.map(({ name, key }) => [name, [key, readTimeValue]] as const),
 ]);
 
 export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
-  ['name', ['name', text]],
-  ['ledger', ['ledger', trimmedText]],
-  ['min_balance', ['minBalance', limit]],
+  ['name', ['name', readText]],
+  ['ledger', ['ledger', readTrimmedText]],
+  ['min_balance', ['minBalance', readLimit]],
   // An empty value already means that there is no upper limit, so `none` needs no special handling.
-  ['max_balance', ['maxBalance', text]],
+  ['max_balance', ['maxBalance', readText]],
   ...SHARED_COLUMNS,
-  ['imported_time', ['importedTime', time]],
+  ['imported_time', ['importedTime', readTimeValue]],
 ]);
 
 /**
@@ -126,8 +126,8 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
  * `labels` for other content.
  */
 export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
-  accounts: new Map([...ACCOUNT_COLUMNS, ['labels', ['labels', labels]]]),
-  transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', labels]]]),
+  accounts: new Map([...ACCOUNT_COLUMNS, ['labels', ['labels', readLabels]]]),
+  transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', readLabels]]]),
 };
 
 /**
@@ -146,13 +146,13 @@ export function readValues(
     if (table && typeof value === 'string' && value.trim() === '') continue;
     const column = columns.get(name);
     if (!column) throw new RowError(`${JSON.stringify(name)} is not a known column`);
-    if (table && typeof value === 'string' && CELL_ERROR.test(value)) {
+    if (table && typeof value === 'string' && CELL_ERROR_PATTERN.test(value)) {
       throw new RowError(`${name} is ${value}, a spreadsheet error`);
     }
     const [field, read] = column;
     if (field in input) throw new RowError(`${name}: another column already sets this field`);
     try {
-      if (table && typeof value === 'string' && (read === time || MONEY_COLUMNS.has(name))) {
+      if (table && typeof value === 'string' && (read === readTimeValue || MONEY_COLUMNS.has(name))) {
         readFormatted(input, field, value, line, table);
       } else input[field] = read(value);
     } catch (error) {
@@ -163,7 +163,7 @@ export function readValues(
 }
 
 /** Matches the error values that a spreadsheet displays and saves when a formula fails. */
-const CELL_ERROR = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
+const CELL_ERROR_PATTERN = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
 const MONEY_COLUMNS = new Set(['amount', 'min_balance', 'max_balance']);
 
 function readFormatted(
@@ -182,7 +182,7 @@ function readFormatted(
     return;
   }
   const isLimit = field.endsWith('Balance');
-  if (field === 'minBalance' && limit(value) === null) {
+  if (field === 'minBalance' && readLimit(value) === null) {
     input[field] = null;
     return;
   }

@@ -16,13 +16,13 @@ export type Columns = ReadonlyMap<string, readonly [field: string, read: ValueRe
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-export function text(value: unknown): string {
+export function readText(value: unknown): string {
   // JSON can contain lone surrogates, which UTF-8 cannot encode, so the text would change when it is sent.
   if (typeof value === 'string' && !LONE_SURROGATE.test(value)) return value;
   throw new RowError('must be a string');
 }
 
 /** Parses a name or an id. Surrounding whitespace is removed, as the ledger does for names. */
-export function trimmedText(value: unknown): string {
-  return text(value).trim();
+export function readTrimmedText(value: unknown): string {
+  return readText(value).trim();
 }

@@ -1,7 +1,7 @@
 import { Refused } from '../errors/command-errors';
 
-const MAX_KEPT = 1000;
-const MAX_SHOWN = 20;
+const MAX_KEPT_ERRORS = 1000;
+const MAX_SHOWN_ERRORS = 20;
 
 /** Collects the errors found in a file before anything is sent. */
 export class ValidationErrors {
@@ -11,7 +11,7 @@ export class ValidationErrors {
   firstMismatch: string | undefined;
 
   add(line: number, message: string): void {
-    if (this.count++ < MAX_KEPT) this.kept.push({ line, message });
+    if (this.count++ < MAX_KEPT_ERRORS) this.kept.push({ line, message });
   }
 
   addMismatch(line: number, message: string): void {
@@ -34,6 +34,9 @@ export class ValidationErrors {
       this.firstMismatch === undefined
         ? '--row-by-row imports the other rows anyway'
         : 'The file does not add up; --ignore-balances imports it anyway';
-    throw new Refused('file_has_mistakes', `${this.list(MAX_SHOWN)}\nNothing was done and no id was used. ${advice}`);
+    throw new Refused(
+      'file_has_mistakes',
+      `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}`,
+    );
   }
 }

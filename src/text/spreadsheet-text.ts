@@ -4,22 +4,22 @@
  * Matches text that a spreadsheet would evaluate as a formula. Leading single quotes match too, so that escaping can be
  * reversed unambiguously.
  */
-const FORMULA = /^'*[=+\-@\t\r]/;
+const FORMULA_PATTERN = /^'*[=+\-@\t\r]/;
 
 /** Matches numbers such as `-12.50` and `+1.234,56`, which are harmless and need no escaping. */
-const NUMBER = /^[+-]?\d[\d.,]*$/;
+const NUMBER_PATTERN = /^[+-]?\d[\d.,]*$/;
 
 /** Puts a quote before text that would be a formula; spreadsheets and `ledger import` read it back as the text. */
 export function escapeFormula(text: string): string {
-  return FORMULA.test(text) ? `'${text}` : text;
+  return FORMULA_PATTERN.test(text) ? `'${text}` : text;
 }
 
 /** Like `escapeFormula`, but leaves numbers unchanged. */
 export function escapeUnlessNumber(cell: string): string {
-  return NUMBER.test(cell) ? cell : escapeFormula(cell);
+  return NUMBER_PATTERN.test(cell) ? cell : escapeFormula(cell);
 }
 
 /** Reverses `escapeFormula` and `escapeUnlessNumber`. */
 export function unescapeFormula(text: string): string {
-  return text.startsWith("'") && FORMULA.test(text) ? text.slice(1) : text;
+  return text.startsWith("'") && FORMULA_PATTERN.test(text) ? text.slice(1) : text;
 }

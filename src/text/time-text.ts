@@ -8,17 +8,18 @@
  */
 import { EARLIEST_TIME, isPlausibleMicros } from '../ledger/commands/time-numbers';
 
-const EXTENDED = /^(\d{4})([-/])(\d{1,2})\2(\d{1,2})(?:(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
-const BASIC = /^(\d{4})()(\d\d)(\d\d)T(\d\d)(\d\d)(?:(\d\d)(?:[.,](\d+))?)?(.*)$/i;
+const EXTENDED_ISO_PATTERN =
+  /^(\d{4})([-/])(\d{1,2})\2(\d{1,2})(?:(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
+const BASIC_ISO_PATTERN = /^(\d{4})()(\d\d)(\d\d)T(\d\d)(\d\d)(?:(\d\d)(?:[.,](\d+))?)?(.*)$/i;
 /** A time zone. Seconds are allowed, because Postgres prints them in historical UTC offsets. */
-const ZONE = /^ *(?:(Z|UTC|GMT)|([+-])(\d\d)(?::?(\d\d)(?::?(\d\d))?)?)$/i;
-const DIGITS = /^\d+$/;
+const ZONE_PATTERN = /^ *(?:(Z|UTC|GMT)|([+-])(\d\d)(?::?(\d\d)(?::?(\d\d))?)?)$/i;
+const DIGITS_PATTERN = /^\d+$/;
 const MICROS_PER_MS = 1000;
 const MS_PER_DAY = 86_400_000;
 /** The latest time that can be stored: 2^53 - 1 microseconds, which is in the year 2255. */
 const LATEST_TIME = Number.MAX_SAFE_INTEGER;
 /** Matches a log offset, which has at most 15 digits. Longer numbers are times in microseconds. */
-const OFFSET = /^\d{1,15}$/;
+const OFFSET_PATTERN = /^\d{1,15}$/;
 
 /**
  * Converts a day or time to microseconds since the Unix epoch (negative before 1970), truncating finer fractions.
@@ -28,7 +29,7 @@ const OFFSET = /^\d{1,15}$/;
  */
 export function calendarMicros(text: string, defaultOffset: (clockMs: number) => number = () => 0): number | undefined {
   const [, year, , month = '', day = '', hour = '0', minute = '0', second = '0', fraction = '', zone = ''] =
-    EXTENDED.exec(text) ?? BASIC.exec(text) ?? [];
+    EXTENDED_ISO_PATTERN.exec(text) ?? BASIC_ISO_PATTERN.exec(text) ?? [];
   if (year === undefined) return undefined;
   const date = `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`;
   const midnight = Date.parse(`${date}T00:00:00Z`);
@@ -48,7 +49,7 @@ function clockMs(hour: number, minute: number, second: number): number | undefin
 }
 
 function zoneOffsetMs(text: string): number | undefined {
-  const [whole, utc, sign, hours = '0', minutes = '0', seconds = '0'] = ZONE.exec(text) ?? [];
+  const [whole, utc, sign, hours = '0', minutes = '0', seconds = '0'] = ZONE_PATTERN.exec(text) ?? [];
   if (whole === undefined) return undefined;
   if (utc !== undefined) return 0;
   const ms = clockMs(Number(hours), Number(minutes), Number(seconds));
@@ -58,7 +59,7 @@ function zoneOffsetMs(text: string): number | undefined {
 /** Parses the time of a transfer or account. Returns microseconds since the Unix epoch, or the error message. */
 export function readTime(text: string): number | string {
   const trimmed = text.trim();
-  if (DIGITS.test(trimmed)) return readMicros(trimmed);
+  if (DIGITS_PATTERN.test(trimmed)) return readMicros(trimmed);
   const micros = calendarMicros(trimmed);
   if (micros === undefined) {
     return `${JSON.stringify(text)} is not a valid time: write 2024-05-31, 2024-05-31T12:00:00Z, or microseconds since 1970`;
@@ -133,8 +134,8 @@ export type Point = { readonly offset: number } | { readonly time: number };
  */
 export function readPoint(text: string, end: 'from' | 'to'): Point | string {
   const trimmed = text.trim();
-  if (OFFSET.test(trimmed)) return { offset: Number(trimmed) };
-  if (DIGITS.test(trimmed)) {
+  if (OFFSET_PATTERN.test(trimmed)) return { offset: Number(trimmed) };
+  if (DIGITS_PATTERN.test(trimmed)) {
     const time = readMicros(trimmed);
     return typeof time === 'string' ? time : { time };
   }
@@ -168,7 +169,7 @@ export function timeInsteadOfOffset(
 ): string | undefined {
   if (!point || !('offset' in point) || point.offset <= last + 1) return undefined;
   const digits = String(point.offset);
-  if (NO_LIMIT_NUMBER.test(digits)) return undefined;
+  if (NO_LIMIT_PATTERN.test(digits)) return undefined;
   // `--to 2000` is a reasonable way to ask for the first 2000 records.
   const guess = end === 'from' ? guessTimeFromDigits(digits) : guessTimeFromLongDigits(digits);
   const isPast = guess !== undefined && (calendarMicros(guess) ?? 0) <= nowMs * MICROS_PER_MS;
@@ -176,7 +177,7 @@ export function timeInsteadOfOffset(
 }
 
 /** Numbers that people commonly use to mean "no limit". */
-const NO_LIMIT_NUMBER = /^(?:9+|\d+0{6})$/;
+const NO_LIMIT_PATTERN = /^(?:9+|\d+0{6})$/;
 
 /** Returns the date in UTC, as in `2026-12-31`. */
 export function dateText(micros: number): string {

@@ -9,24 +9,24 @@ import { asError, errorText } from '../platform/error-text';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
 import { eventOf, type WebhookEvent } from './webhook-event';
-import { type Post, type PostResponse } from './webhook-post';
+import { type WebhookRequest, type WebhookResponse } from './webhook-post';
 import { type Backend } from '../service/backend';
 
 /** How long to wait for the receiver's response. The Standard Webhooks specification recommends 15 to 30 seconds. */
 const RESPONSE_TIMEOUT_MS = 15_000;
-const BUDGET: Budget = { workMs: 5_000, timeoutMs: 6_000 };
+const CALL_BUDGET: Budget = { workMs: 5_000, timeoutMs: 6_000 };
 /**
  * Number of consecutive failures before the webhook is reported as failing. A single failure is not worth a log record.
  */
-const FAILURES_TO_REPORT = 3;
+const MIN_FAILURES_TO_REPORT = 3;
 /** A `Retry-After` longer than this is reported at once, so that operators see why nothing is sent. */
 const RETRY_AFTER_TO_REPORT_MS = 5_000;
 /** HTTP 410 Gone: the receiver does not want any more deliveries. */
-const GONE = 410;
+const HTTP_GONE = 410;
 
 export interface DeliveryOptions {
   readonly node: Backend;
-  readonly post: (post: Post) => Promise<PostResponse>;
+  readonly post: (post: WebhookRequest) => Promise<WebhookResponse>;
   /** Creates a record filter. Each partition needs its own instance. */
   readonly filter: () => RecordFilter | undefined;
   /** How long a receiver may keep failing before its webhook is paused, in milliseconds. */
@@ -37,7 +37,7 @@ export interface DeliveryOptions {
   readonly current: () => Webhook | undefined;
   /** Writes the webhook's state to the log, so that all nodes see it. */
   readonly report: (state: WebhookState, reason: string) => Promise<void>;
-  readonly onPost: (isDone: boolean) => void;
+  readonly onAttempt: (succeeded: boolean) => void;
 }
 
 interface Feed {
@@ -72,14 +72,14 @@ export class WebhookDelivery {
     const member = await this.options.node.streams.joinConsumer(
       consumerOfWebhook(this.webhook.name),
       '',
-      BUDGET.workMs,
+      CALL_BUDGET.workMs,
     );
     const end = (): void => this.stopAll.abort();
     signal.addEventListener('abort', end, { once: true });
     if (signal.aborted) end();
     const feeds = new Map<AssignedPartition, Feed>();
     try {
-      await this.followAssignments(member, feeds);
+      await this.runAssignedFeeds(member, feeds);
     } catch (error) {
       signal.throwIfAborted();
       if (!this.stopAll.signal.aborted) throw error;
@@ -93,7 +93,7 @@ export class WebhookDelivery {
   }
 
   /** Runs one feed for each partition that is assigned to the member, until the delivery is stopped. */
-  private async followAssignments(member: ConsumerMembership, feeds: Map<AssignedPartition, Feed>): Promise<never> {
+  private async runAssignedFeeds(member: ConsumerMembership, feeds: Map<AssignedPartition, Feed>): Promise<never> {
     let assigned: readonly AssignedPartition[] | undefined;
     for (;;) {
       assigned = await member.assigned(assigned, this.stopAll.signal);
@@ -129,13 +129,13 @@ export class WebhookDelivery {
     signal: AbortSignal,
   ): Promise<void> {
     const log = this.options.node.streams.group(partition);
-    const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, BUDGET.workMs);
+    const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, CALL_BUDGET.workMs);
     const filter = this.options.filter();
     const from = Math.max(nextOffset, firstOffset);
     for await (const { record, nextOffset: next } of recordFeed(from, {
       port: log,
       filter,
-      budget: () => BUDGET,
+      budget: () => CALL_BUDGET,
       signal,
     })) {
       const event = record && (await eventOf(this.options.node.ledger, partition, record));
@@ -148,7 +148,7 @@ export class WebhookDelivery {
     for (let failures = 1; ; failures++) {
       while (this.retryAfterLeftMs() > 0) await pause(this.retryAfterLeftMs(), undefined, { signal });
       const problem = await this.attempt(event, signal);
-      this.options.onPost(problem === undefined);
+      this.options.onAttempt(problem === undefined);
       if (problem === undefined) {
         this.failingPartitions.delete(partition);
         const isFailing = this.options.current()?.state === WebhookState.FAILING;
@@ -157,8 +157,8 @@ export class WebhookDelivery {
       }
       this.failingPartitions.add(partition);
       if (problem === 'gone') return this.pause('The receiver answered 410: it does not want further deliveries.');
-      const isReported = failures >= FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
-      if (isReported && (await this.handleFailure(problem)) === 'paused') return 'paused';
+      const shouldReport = failures >= MIN_FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
+      if (shouldReport && (await this.handleFailure(problem)) === 'paused') return 'paused';
       await pause(this.retryAfterLeftMs() + backoffMs(failures, Math.random()), undefined, { signal });
     }
   }
@@ -190,7 +190,7 @@ export class WebhookDelivery {
       });
       if (status >= 200 && status < 300) return undefined;
       this.notBefore = Math.max(this.notBefore, performance.now() + retryAfterMs(retryAfter, Date.now()));
-      return status === GONE ? 'gone' : `The receiver answered ${status}.`;
+      return status === HTTP_GONE ? 'gone' : `The receiver answered ${status}.`;
     } catch (error) {
       signal.throwIfAborted();
       return `The receiver could not be reached: ${errorText(error)}`;

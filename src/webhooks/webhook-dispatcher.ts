@@ -18,7 +18,7 @@ const RECONCILE_INTERVAL_MS = 250;
 /** Delay before a delivery that failed with an error is restarted. */
 const RESTART_DELAY_MS = 1_000;
 const GIVE_UP_MS = 3 * 24 * 3_600_000;
-const BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
+const CALL_BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
 
 export interface WebhookDispatcherOptions {
   readonly node: Backend;
@@ -39,7 +39,7 @@ interface RunningDelivery {
 }
 
 /** Numbers of successful and failed requests since this node started. */
-export interface PostCounts {
+export interface AttemptCounts {
   done: number;
   failed: number;
 }
@@ -50,7 +50,7 @@ export class WebhookDispatcher {
   private readonly deliveries = new Map<string, RunningDelivery>();
   private stopTimer: (() => void) | undefined;
   /** Request counts, keyed by webhook name. */
-  readonly posts = new Map<string, PostCounts>();
+  readonly attemptCounts = new Map<string, AttemptCounts>();
 
   constructor(private readonly options: WebhookDispatcherOptions) {
     this.poster = new WebhookPoster(new AllowedTargets(options.targets));
@@ -80,7 +80,7 @@ export class WebhookDispatcher {
     for (const [name, webhook] of activeByName) {
       if (!this.deliveries.has(name)) this.deliveries.set(name, this.startDelivery(webhook));
     }
-    for (const name of this.posts.keys()) if (!catalog.webhook(name)) this.posts.delete(name);
+    for (const name of this.attemptCounts.keys()) if (!catalog.webhook(name)) this.attemptCounts.delete(name);
   }
 
   private startDelivery(webhook: Webhook): RunningDelivery {
@@ -95,8 +95,8 @@ export class WebhookDispatcher {
   private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
     const { node, events, now, giveUpMs = GIVE_UP_MS } = this.options;
     const { name } = webhook;
-    const counts = this.posts.get(name) ?? { done: 0, failed: 0 };
-    this.posts.set(name, counts);
+    const counts = this.attemptCounts.get(name) ?? { done: 0, failed: 0 };
+    this.attemptCounts.set(name, counts);
     const delivery = new WebhookDelivery(webhook, {
       node,
       post: (post) => this.poster.post(post),
@@ -105,7 +105,7 @@ export class WebhookDispatcher {
       now,
       current: () => node.ledger.reader.catalog.webhook(name),
       report: (state, reason) => this.report(name, state, reason),
-      onPost: (isDone) => void (isDone ? (counts.done += 1) : (counts.failed += 1)),
+      onAttempt: (succeeded) => void (succeeded ? (counts.done += 1) : (counts.failed += 1)),
     });
     try {
       await delivery.run(signal);
@@ -120,7 +120,7 @@ export class WebhookDispatcher {
 
   private async report(name: string, state: WebhookState, reason: string): Promise<void> {
     const command = { kind: 'report_webhook', name, state, reason: truncateReason(reason) } as const;
-    await changeSystem(this.options.node, command, { caller: ANONYMOUS, budget: BUDGET });
+    await changeSystem(this.options.node, command, { caller: ANONYMOUS, budget: CALL_BUDGET });
   }
 }
 

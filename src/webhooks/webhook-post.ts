@@ -8,7 +8,7 @@ import { type AllowedTargets } from '../security/allowed-targets';
 const MAX_RESPONSE_BYTES = 64 << 10;
 const IDLE_TIMEOUT_MS = 30_000;
 
-export interface Post {
+export interface WebhookRequest {
   readonly url: URL;
   readonly body: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ export interface Post {
   readonly signal: AbortSignal;
 }
 
-export interface PostResponse {
+export interface WebhookResponse {
   readonly status: number;
   /** The `Retry-After` header. */
   readonly retryAfter: string | undefined;
@@ -38,17 +38,17 @@ export class WebhookPoster {
       lookup(host, { ...options, all: true }, (error, addresses) => {
         const allowed = error ? [] : addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
         const [first] = allowed;
-        if (first === undefined) return callback(error ?? notAllowed(host), '', 0);
+        if (first === undefined) return callback(error ?? notAllowedError(host), '', 0);
         if (options.all === true) callback(null, allowed);
         else callback(null, first.address, first.family);
       });
   }
 
   /** Sends a POST request. Rejects if there is no response within the timeout. */
-  post({ url, body, headers, timeoutMs, signal }: Post): Promise<PostResponse> {
+  post({ url, body, headers, timeoutMs, signal }: WebhookRequest): Promise<WebhookResponse> {
     const host = hostOf(url);
     // An IP address bypasses the lookup function, so it has to be checked here.
-    if (isIP(host) !== 0 && !this.targets.allows(host, host)) return Promise.reject(notAllowed(host));
+    if (isIP(host) !== 0 && !this.targets.allows(host, host)) return Promise.reject(notAllowedError(host));
     const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
     const options: ClientRequestArgs = {
       method: 'POST',
@@ -94,6 +94,6 @@ export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }
 
-function notAllowed(host: string): Error {
+function notAllowedError(host: string): Error {
   return new Error(`--webhook-allow of this node does not allow requests to the address of ${host}`);
 }

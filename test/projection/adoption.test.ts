@@ -1,7 +1,7 @@
 import { type Database } from '../../src/projection/database';
 import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from '../../src/projection/schema/migrate';
 import { schemaSteps } from '../../src/projection/schema/schema';
-import { STANDING_BY } from '../../src/projection/source';
+import { STANDBY_REASON } from '../../src/projection/source';
 import { dumpRows } from '../support/projected-rows';
 import { makeTestDatabase, type TestDatabase } from './databases';
 import { History } from './history';
@@ -148,7 +148,7 @@ test(
       history.grow(3);
       const isCurrent = (): boolean => standby.status?.checkpointIndex === history.lastIndex;
       await until('the standby is current', isCurrent, () => JSON.stringify(standby.status));
-      expect(standby.status).toMatchObject({ why: STANDING_BY, checkpointOffset: history.state.nextOffset - 1 });
+      expect(standby.status).toMatchObject({ why: STANDBY_REASON, checkpointOffset: history.state.nextOffset - 1 });
       await stranger.waitForReport(`a node of cluster ${CLUSTER} projects into this database`);
       expect(stranger.status?.checkpointIndex).toBe(0);
     } finally {

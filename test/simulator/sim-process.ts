@@ -229,7 +229,7 @@ export class SimProcess {
       scheduler: life.scheduler,
       events: this.eventsReporting((error) => machine.unforeseen(error)),
       time: life.timers,
-      silenceMillis: SILENCE_MS,
+      responseTimeoutMs: SILENCE_MS,
     });
   }
 

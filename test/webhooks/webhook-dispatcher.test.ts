@@ -120,7 +120,7 @@ test('records from the creation on arrive in order, signed', async () => {
   expect(Math.abs(Number(headers['webhook-timestamp']) - Date.now() / 1000)).toBeLessThan(60);
   expect(new Set(arrived.map((one) => one.headers['webhook-id'])).size).toBe(3);
   await until('the position', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
-  expect(dispatcher.posts.get('shop')).toEqual({ done: 3, failed: 0 });
+  expect(dispatcher.attemptCounts.get('shop')).toEqual({ done: 3, failed: 0 });
 });
 
 test('a refused record is resent with the same id, before any other', async () => {
@@ -134,15 +134,15 @@ test('a refused record is resent with the same id, before any other', async () =
   expect(valuesOf(arrived)).toEqual(['a', 'b', 'b', 'b', 'b', 'b', 'c']);
   expect(new Set(arrived.slice(1, 6).map(({ headers }) => headers['webhook-id'])).size).toBe(1);
   await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'active');
-  await until('three posts', () => dispatcher.posts.get('shop')?.done === 3);
-  expect(dispatcher.posts.get('shop')).toEqual({ done: 3, failed: 4 });
+  await until('three posts', () => dispatcher.attemptCounts.get('shop')?.done === 3);
+  expect(dispatcher.attemptCounts.get('shop')).toEqual({ done: 3, failed: 4 });
 });
 
 test('a paused webhook resumes at its position', async () => {
   await create();
   await produce('a');
   // A request that is in flight when the webhook is paused is sent again after it resumes.
-  await until('a record to be taken', () => dispatcher.posts.get('shop')?.done === 1);
+  await until('a record to be taken', () => dispatcher.attemptCounts.get('shop')?.done === 1);
   await pauseWebhook(port.backend, 'shop', CONTEXT);
   await until('it to be done', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
   await produce('b');

@@ -19,8 +19,8 @@ export interface BucketLocation {
 export type ArchiveLocation = FolderLocation | BucketLocation;
 
 const USAGE_HINT = 'write a folder, or s3://bucket/prefix with an optional ?endpoint=URL&region=NAME';
-const BUCKET = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
-const PREFIX = /^([\w-][\w.-]*\/)*$/;
+const BUCKET_PATTERN = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+const PREFIX_PATTERN = /^([\w-][\w.-]*\/)*$/;
 
 /** Whether the text begins with a URL scheme, unlike a path. */
 export function hasScheme(text: string): boolean {
@@ -46,12 +46,12 @@ function parseBucketUrl(url: URL): BucketLocation | string {
   if (url.username !== '' || url.password !== '') {
     return 'credentials do not belong in the URL: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
   }
-  if (!BUCKET.test(url.host) || url.hash !== '') return `it does not name a bucket: ${USAGE_HINT}`;
+  if (!BUCKET_PATTERN.test(url.host) || url.hash !== '') return `it does not name a bucket: ${USAGE_HINT}`;
   const path = url.pathname.replace(/^\/|\/$/g, '');
   const prefix = path === '' ? '' : `${path}/`;
-  if (!PREFIX.test(prefix)) return 'the prefix may have letters, digits, "_", "-", "." and "/"';
-  const unknown = [...url.searchParams.keys()].find((name) => name !== 'endpoint' && name !== 'region');
-  if (unknown !== undefined) return `the parameter "${unknown}" is unknown: ${USAGE_HINT}`;
+  if (!PREFIX_PATTERN.test(prefix)) return 'the prefix may have letters, digits, "_", "-", "." and "/"';
+  const unknownParameter = [...url.searchParams.keys()].find((name) => name !== 'endpoint' && name !== 'region');
+  if (unknownParameter !== undefined) return `the parameter "${unknownParameter}" is unknown: ${USAGE_HINT}`;
   const endpoint = url.searchParams.get('endpoint') ?? undefined;
   if (endpoint !== undefined && !(/^https?:\/\/[^@]+$/.test(endpoint) && URL.canParse(endpoint))) {
     return 'the endpoint must be a URL such as https://s3.example.com';

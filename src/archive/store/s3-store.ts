@@ -51,13 +51,13 @@ export class S3Store implements ObjectStore {
     return this.request(key, 'written', async (abortSignal) => {
       const bytes = parts.reduce((sum, { length }) => sum + length, 0);
       const { min, max } = REUSED_BODY_BYTES;
-      const isReused = bytes >= min && bytes <= max;
-      const buffer = isReused ? (this.freeBuffers.pop() ?? Buffer.allocUnsafe(max)) : Buffer.allocUnsafe(bytes);
+      const usesPooledBuffer = bytes >= min && bytes <= max;
+      const buffer = usesPooledBuffer ? (this.freeBuffers.pop() ?? Buffer.allocUnsafe(max)) : Buffer.allocUnsafe(bytes);
       parts.reduce((at, part) => at + copyInto(buffer, at, part), 0);
       const command = new PutObjectCommand({ ...this.objectAt(key), Body: buffer.subarray(0, bytes) });
       await this.client.send(command, { abortSignal });
       // The buffer is reused only after a success, because after a failure a socket may still be sending from it.
-      if (isReused) this.freeBuffers.push(buffer);
+      if (usesPooledBuffer) this.freeBuffers.push(buffer);
     });
   }
 

@@ -29,17 +29,17 @@ export async function runClosedLoop(loop: ClosedLoop): Promise<LoadResult> {
   const start = performance.now();
   const end = start + loop.seconds * 1000;
   let failed = false;
-  const caller = async (): Promise<void> => {
+  const runCaller = async (): Promise<void> => {
     for (let now = performance.now(); now < end && !failed && !loop.signal.aborted;) {
-      const done = await loop.call(next++);
-      items += done;
+      const completedItems = await loop.call(next++);
+      items += completedItems;
       const after = performance.now();
       latencies.record(after - now);
       now = after;
     }
   };
   const callOrFail = (): Promise<void> =>
-    caller().catch((error: unknown) => {
+    runCaller().catch((error: unknown) => {
       failed = true;
       throw error;
     });

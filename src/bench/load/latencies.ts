@@ -4,10 +4,10 @@
  */
 const SUB_BUCKETS = 64;
 /** Covers latencies up to about 19 hours. Longer ones are counted in the last bucket. */
-const EXPONENTS = 36;
+const EXPONENT_COUNT = 36;
 
 export class Latencies {
-  private readonly counts = new Float64Array(SUB_BUCKETS * EXPONENTS);
+  private readonly counts = new Float64Array(SUB_BUCKETS * EXPONENT_COUNT);
   private total = 0;
 
   record(milliseconds: number): void {
@@ -37,12 +37,12 @@ function bucketOf(microseconds: number): number {
   const rounded = Math.max(0, Math.round(microseconds));
   if (rounded < SUB_BUCKETS) return rounded;
   const exponent = Math.floor(Math.log2(rounded)) - Math.log2(SUB_BUCKETS) + 1;
-  const sub = Math.floor(rounded / 2 ** exponent);
-  return Math.min(SUB_BUCKETS * EXPONENTS - 1, exponent * SUB_BUCKETS + sub);
+  const subBucket = Math.floor(rounded / 2 ** exponent);
+  return Math.min(SUB_BUCKETS * EXPONENT_COUNT - 1, exponent * SUB_BUCKETS + subBucket);
 }
 
 function middleOf(bucket: number): number {
   const exponent = Math.floor(bucket / SUB_BUCKETS);
-  const sub = bucket % SUB_BUCKETS;
-  return exponent === 0 ? sub : (sub + 0.5) * 2 ** exponent;
+  const subBucket = bucket % SUB_BUCKETS;
+  return exponent === 0 ? subBucket : (subBucket + 0.5) * 2 ** exponent;
 }

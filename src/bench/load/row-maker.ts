@@ -58,12 +58,14 @@ export class RowMaker {
   /** Writes version 7 UUIDs. Each consists of the time, the run's random bits and the row number. */
   private writeTimedIds(words: Uint32Array, first: number): void {
     const timeMs = this.nowMs();
-    const start = bigEndian(Math.floor(timeMs / 0x1_0000));
-    const next = bigEndian(((timeMs % 0x1_0000) << 16) | 0x7000 | (this.runBits[0] & 0xfff));
+    const firstWord = bigEndian(Math.floor(timeMs / 0x1_0000));
+    const secondWord = bigEndian(((timeMs % 0x1_0000) << 16) | 0x7000 | (this.runBits[0] & 0xfff));
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
-      words[at] = start;
-      words[at + 1] = next;
-      words[at + 2] = bigEndian(VARIANT | ((this.runBits[1] + Math.floor(n / 2 ** 32)) & VARIANT_REST));
+      words[at] = firstWord;
+      words[at + 1] = secondWord;
+      words[at + 2] = bigEndian(
+        UUID_VARIANT_BITS | ((this.runBits[1] + Math.floor(n / 2 ** 32)) & UUID_NON_VARIANT_MASK),
+      );
       words[at + 3] = bigEndian(n);
     }
   }
@@ -77,15 +79,15 @@ export class RowMaker {
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
       words[at] = mixed(n ^ a);
       words[at + 1] = bigEndian((mixed(n ^ b) & 0xffff_0fff) | 0x4000);
-      words[at + 2] = bigEndian(VARIANT | (mixed(n + a) & VARIANT_REST));
+      words[at + 2] = bigEndian(UUID_VARIANT_BITS | (mixed(n + a) & UUID_NON_VARIANT_MASK));
       words[at + 3] = mixed(n + b);
     }
   }
 }
 
 /** The UUID variant, in the upper two bits of the third word. */
-const VARIANT = 0x8000_0000;
-const VARIANT_REST = 0x3fff_ffff;
+const UUID_VARIANT_BITS = 0x8000_0000;
+const UUID_NON_VARIANT_MASK = 0x3fff_ffff;
 
 /** A bijective hash: every step is reversible, so different inputs give different outputs. */
 function mixed(value: number): number {

@@ -42,14 +42,19 @@ interface Step {
   readonly run: (workload: Workload, seconds: number) => Promise<LoadResult>;
 }
 
-const single = (inFlight: number): Step => ({
+const singleTransferStep = (inFlight: number): Step => ({
   name: `transfers-${inFlight}`,
   unit: 'transfers',
   inFlight,
   run: (workload, seconds) => workload.singleTransfers(inFlight, seconds),
 });
 
-const packed = (name: string, streams: number, inFlight: number, kind: { hot?: true; ids?: IdKind } = {}): Step => ({
+const packedRowsStep = (
+  name: string,
+  streams: number,
+  inFlight: number,
+  kind: { hot?: true; ids?: IdKind } = {},
+): Step => ({
   name: `${name}-${inFlight}`,
   unit: 'transfers',
   inFlight,
@@ -57,7 +62,7 @@ const packed = (name: string, streams: number, inFlight: number, kind: { hot?: t
     workload.packedRows({ rowsPerBatch: ROWS_PER_BATCH, streams, inFlight, seconds, ...kind }),
 });
 
-const produce = (inFlight: number): Step => ({
+const produceStep = (inFlight: number): Step => ({
   name: `produce-${inFlight}`,
   unit: 'records',
   inFlight,
@@ -65,14 +70,14 @@ const produce = (inFlight: number): Step => ({
 });
 
 const STEPS: readonly Step[] = [
-  single(1),
-  single(16),
-  single(256),
-  packed('packed', 1, 1),
-  packed('packed', 2, 8),
-  packed('hot', 2, 8, { hot: true }),
-  packed('random-ids', 2, 8, { ids: 'random' }),
-  produce(256),
+  singleTransferStep(1),
+  singleTransferStep(16),
+  singleTransferStep(256),
+  packedRowsStep('packed', 1, 1),
+  packedRowsStep('packed', 2, 8),
+  packedRowsStep('hot', 2, 8, { hot: true }),
+  packedRowsStep('random-ids', 2, 8, { ids: 'random' }),
+  produceStep(256),
 ];
 
 export const STEP_NAMES: readonly string[] = STEPS.map((step) => step.name);
@@ -93,7 +98,7 @@ export function runStep(workload: Workload, name: string, seconds: number): Prom
 export async function runSuite(options: SuiteOptions): Promise<SuiteStep[]> {
   const { seconds, signal } = options;
   const workload = await Workload.prepare(options);
-  const done: SuiteStep[] = [];
+  const completedSteps: SuiteStep[] = [];
   try {
     await workload.singleTransfers(WARM_UP_IN_FLIGHT, seconds / 2);
     for (const { name, unit, inFlight, run } of STEPS) {
@@ -106,10 +111,10 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteStep[]> {
       const { user, system } = process.cpuUsage(cpu);
       const after = await options.readCounters?.();
       options.onResult?.(name, result);
-      const counted = before && after && { counters: difference(before, after) };
-      done.push({ name, unit, inFlight, result, clientCpuSeconds: (user + system) / 1e6, ...counted });
+      const counterFields = before && after && { counters: difference(before, after) };
+      completedSteps.push({ name, unit, inFlight, result, clientCpuSeconds: (user + system) / 1e6, ...counterFields });
     }
-    return done;
+    return completedSteps;
   } finally {
     await workload.close();
   }

@@ -4,7 +4,7 @@ import { type LedgerClient } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
 
 const LEDGER = 'EUR';
-const BANK = 'bank:eur';
+const BANK_ACCOUNT = 'bank:eur';
 const DAYS = 91;
 const DAY_MS = 86_400_000;
 const MAX_WRITE_MS = 120_000;
@@ -16,7 +16,7 @@ const CUSTOMERS =
 const SELLERS = ['bikes', 'books', 'ceramics', 'coffee', 'plants', 'prints', 'records', 'toys'];
 
 const CHART = [
-  { pattern: BANK, type: 'asset', minBalance: null },
+  { pattern: BANK_ACCOUNT, type: 'asset', minBalance: null },
   { pattern: 'customers:*:cash', type: 'liability' },
   { pattern: 'customers:*:bonus', type: 'liability' },
   { pattern: 'sellers:*:payable', type: 'liability' },
@@ -25,11 +25,11 @@ const CHART = [
   { pattern: 'expenses:bonuses', type: 'expense', minBalance: null },
 ] as const;
 
-const micros = (ms: number): number => ms * 1_000;
-const euros = (cents: number): string => formatMinor(BigInt(cents), 2);
-const cashOf = (customer: string): string => `customers:${customer}:cash`;
-const bonusOf = (customer: string): string => `customers:${customer}:bonus`;
-const payableOf = (seller: string): string => `sellers:${seller}:payable`;
+const toMicros = (ms: number): number => ms * 1_000;
+const formatEuros = (cents: number): string => formatMinor(BigInt(cents), 2);
+const cashAccountOf = (customer: string): string => `customers:${customer}:cash`;
+const bonusAccountOf = (customer: string): string => `customers:${customer}:bonus`;
+const payableAccountOf = (seller: string): string => `sellers:${seller}:payable`;
 
 interface Outcome {
   readonly result: string;
@@ -37,17 +37,17 @@ interface Outcome {
 }
 
 /** Retries a write for as long as it is in progress between partitions. The write has an id, so retrying is safe. */
-async function complete(write: () => Promise<Outcome>): Promise<void> {
+async function retryUntilComplete(write: () => Promise<Outcome>): Promise<void> {
   const deadline = performance.now() + MAX_WRITE_MS;
   let outcome = await write();
   while (['transfer_under_way', 'partition_unavailable'].includes(outcome.result) && performance.now() < deadline) {
     await pause(RETRY_MS);
     outcome = await write();
   }
-  check(outcome);
+  assertSucceeded(outcome);
 }
 
-function check(outcome: Outcome): void {
+function assertSucceeded(outcome: Outcome): void {
   if (outcome.result !== 'ok') throw new Error(`The demo data was refused with ${outcome.result}: ${outcome.message}`);
 }
 
@@ -61,19 +61,21 @@ class Marketplace {
   constructor(private readonly client: LedgerClient) {}
 
   async open(startMs: number): Promise<void> {
-    (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(check);
+    (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(assertSucceeded);
     await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
-    const houseAccounts = [BANK, 'tax:payable', 'income:fees', 'expenses:bonuses'];
+    const houseAccounts = [BANK_ACCOUNT, 'tax:payable', 'income:fees', 'expenses:bonuses'];
     const names = [
       ...houseAccounts,
-      ...SELLERS.map(payableOf),
-      ...CUSTOMERS.flatMap((name) => [cashOf(name), bonusOf(name)]),
+      ...SELLERS.map(payableAccountOf),
+      ...CUSTOMERS.flatMap((name) => [cashAccountOf(name), bonusAccountOf(name)]),
     ];
     (
-      await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER, importedTime: micros(startMs) })))
-    ).forEach(check);
+      await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER, importedTime: toMicros(startMs) })))
+    ).forEach(assertSucceeded);
     await Promise.all(
-      CUSTOMERS.map((name) => this.pay('bonus', 'expenses:bonuses', bonusOf(name), euros(BONUS_CENTS), startMs)),
+      CUSTOMERS.map((name) =>
+        this.pay('bonus', 'expenses:bonuses', bonusAccountOf(name), formatEuros(BONUS_CENTS), startMs),
+      ),
     );
   }
 
@@ -95,13 +97,20 @@ class Marketplace {
     if (day % 4 === 3) {
       const refund = {
         id: `refund-${first}`,
-        effectiveTime: micros(startMs + DAY_MS - 600_000),
+        effectiveTime: toMicros(startMs + DAY_MS - 600_000),
         ...(day % 8 === 3 && { amount: '3.00' }),
       };
-      await complete(() => this.client.reverseTransaction(`order-${first}`, refund));
+      await retryUntilComplete(() => this.client.reverseTransaction(`order-${first}`, refund));
     }
     const redeemer = CUSTOMERS[day / 6];
-    if (redeemer) await this.pay('redemption', bonusOf(redeemer), cashOf(redeemer), euros(BONUS_CENTS), startMs);
+    if (redeemer)
+      await this.pay(
+        'redemption',
+        bonusAccountOf(redeemer),
+        cashAccountOf(redeemer),
+        formatEuros(BONUS_CENTS),
+        startMs,
+      );
     if (day % 5 === 0) await this.overdraw(startMs + DAY_MS / 2);
   }
 
@@ -109,11 +118,11 @@ class Marketplace {
   async finish(): Promise<void> {
     const { client } = this;
     await this.overdraw(Date.now());
-    (await client.updateAccounts([{ account: bonusOf('yusuf'), closed: true }])).forEach(check);
+    (await client.updateAccounts([{ account: bonusAccountOf('yusuf'), closed: true }])).forEach(assertSucceeded);
     await client.transfer({
       id: 'bonus-yusuf',
       debitAccount: 'expenses:bonuses',
-      creditAccount: bonusOf('yusuf'),
+      creditAccount: bonusAccountOf('yusuf'),
       amount: '5.00',
     });
     const first = this.nextOrder;
@@ -126,43 +135,43 @@ class Marketplace {
       await this.topUp(customer, cents, Date.now());
       await this.order(customer, cents, undefined);
     }
-    await complete(() => client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
-    await complete(() => client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
+    await retryUntilComplete(() => client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
+    await retryUntilComplete(() => client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
   }
 
   /** Places an order. If `ms` is undefined, the order has not been shipped yet, so its money is only put on hold. */
   private order(customer: string, cents: number, ms: number | undefined): Promise<void> {
     const order = String(this.nextOrder++);
     const seller = this.pick(SELLERS);
-    return complete(() =>
+    return retryUntilComplete(() =>
       this.client.send({
         id: `order-${order}`,
-        amount: euros(cents),
-        from: [{ account: cashOf(customer) }],
+        amount: formatEuros(cents),
+        from: [{ account: cashAccountOf(customer) }],
         to: [
-          { account: payableOf(seller), share: '85%' },
+          { account: payableAccountOf(seller), share: '85%' },
           { account: 'income:fees', share: '12%' },
           { account: 'tax:payable', share: '3%' },
         ],
         labels: { order, seller },
-        ...(ms === undefined ? { pending: true, timeoutMs: 7 * DAY_MS } : { effectiveTime: micros(ms) }),
+        ...(ms === undefined ? { pending: true, timeoutMs: 7 * DAY_MS } : { effectiveTime: toMicros(ms) }),
       }),
     );
   }
 
   /** Deducts an order's price from the customer's tracked funds, and makes a deposit first if they are too low. */
   private async topUp(customer: string, cents: number, ms: number): Promise<void> {
-    const left = (this.funds.get(customer) ?? 0) - cents;
-    const deposit = left < 0 ? 25_000 + 5_000 * this.random(4) : 0;
-    this.funds.set(customer, left + deposit);
-    if (deposit > 0) await this.pay('deposit', BANK, cashOf(customer), euros(deposit), ms);
+    const remainingCents = (this.funds.get(customer) ?? 0) - cents;
+    const deposit = remainingCents < 0 ? 25_000 + 5_000 * this.random(4) : 0;
+    this.funds.set(customer, remainingCents + deposit);
+    if (deposit > 0) await this.pay('deposit', BANK_ACCOUNT, cashAccountOf(customer), formatEuros(deposit), ms);
   }
 
   private async payOut(seller: string, ms: number): Promise<void> {
-    const { posted } = await this.client.balance(payableOf(seller));
+    const { posted } = await this.client.balance(payableAccountOf(seller));
     // Pay out only part of the balance, so that a reserve for refunds stays in the account.
     const cents = Math.floor(Number(posted.replace('.', '')) / 10_000) * 7_500;
-    if (cents > 0) await this.pay('payout', payableOf(seller), BANK, euros(cents), ms);
+    if (cents > 0) await this.pay('payout', payableAccountOf(seller), BANK_ACCOUNT, formatEuros(cents), ms);
   }
 
   /** Makes a customer try to withdraw more than any customer has, which the ledger refuses. */
@@ -170,10 +179,10 @@ class Marketplace {
     const id = `withdrawal-${this.nextPayment++}`;
     await this.client.transfer({
       id,
-      debitAccount: cashOf(this.pick(CUSTOMERS)),
-      creditAccount: BANK,
+      debitAccount: cashAccountOf(this.pick(CUSTOMERS)),
+      creditAccount: BANK_ACCOUNT,
       amount: '950.00',
-      effectiveTime: micros(ms),
+      effectiveTime: toMicros(ms),
     });
   }
 
@@ -185,7 +194,9 @@ class Marketplace {
     ms: number,
   ): Promise<void> {
     const id = `${purpose}-${this.nextPayment++}`;
-    await complete(() => this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: micros(ms) }));
+    await retryUntilComplete(() =>
+      this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: toMicros(ms) }),
+    );
   }
 
   private pick(names: readonly string[]): string {

@@ -6,7 +6,7 @@ import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text
 import { addLabel } from './label-options';
 import { UsageError } from './terminal';
 
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /**
  * Parses a duration such as `500ms`, `2s`, `1.5m` or `7d`. A number without a unit is in milliseconds.
@@ -19,12 +19,12 @@ export function durationMs(name: string, value: string, minWithoutUnit = 1): num
     throw new UsageError(`${name}: ${number} has no unit: write ${number}s, ${number}m or ${number}ms`);
   }
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(value.trim());
-  const ms = Math.round(Number(match?.[1]) * (UNITS[match?.[2] ?? 'ms'] ?? Number.NaN));
+  const ms = Math.round(Number(match?.[1]) * (MS_PER_UNIT[match?.[2] ?? 'ms'] ?? Number.NaN));
   if (Number.isSafeInteger(ms) && ms > 0) return ms;
   throw new UsageError(`${name}: "${value}" is not a duration above zero: write 500ms, 2s or 1m`);
 }
 
-export function wholeNumber(name: string, low: number, high: number): (value: string) => number {
+export function wholeNumberParser(name: string, low: number, high: number): (value: string) => number {
   return (value) => {
     const number = /^\d{1,16}$/.test(value) ? Number(value) : Number.NaN;
     if (number >= low && number <= high) return number;
@@ -33,7 +33,7 @@ export function wholeNumber(name: string, low: number, high: number): (value: st
 }
 
 /** Returns a parser for unsigned 64-bit integers. */
-export function uint64(name: string): (value: string) => bigint {
+export function uint64Parser(name: string): (value: string) => bigint {
   return (value) => {
     const number = /^\d{1,20}$/.test(value) ? BigInt(value) : -1n;
     if (number >= 0n && number < 2n ** 64n) return number;
@@ -52,7 +52,7 @@ export function limitOrNone(value: string | undefined): string | null | undefine
 }
 
 /** Returns a parser for a log offset or a time. */
-export function point(name: string, end: 'from' | 'to' = 'to'): (value: string) => Point {
+export function pointParser(name: string, end: 'from' | 'to' = 'to'): (value: string) => Point {
   return (value) => {
     const found = readPoint(value, end);
     if (typeof found === 'string') throw new UsageError(`${name}: ${found}`);
@@ -61,8 +61,8 @@ export function point(name: string, end: 'from' | 'to' = 'to'): (value: string) 
 }
 
 /** Returns a parser for `--from` or `--to`. An empty value leaves that end of the range open. */
-export function rangeEnd(end: 'from' | 'to'): (value: string) => Point | undefined {
-  const read = point(`--${end}`, end);
+export function rangeEndParser(end: 'from' | 'to'): (value: string) => Point | undefined {
+  const read = pointParser(`--${end}`, end);
   return (value) => (value === '' ? undefined : read(value));
 }
 
@@ -81,7 +81,7 @@ export function rejectTimesParsedAsOffsets(
 }
 
 /** Returns a parser that converts a time to microseconds since the Unix epoch. */
-export function timeMicros(name: string): (value: string) => number {
+export function timeParser(name: string): (value: string) => number {
   return (value) => {
     const micros = readTime(value);
     if (typeof micros === 'string') throw new UsageError(`${name}: ${micros}`);
@@ -103,7 +103,7 @@ export interface UserDataOptions {
 
 export function addUserDataOptions(command: Command): Command {
   return command
-    .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
+    .option('--user-data <number>', 'any 64-bit number', uint64Parser('--user-data'))
     .option('--metadata <text>', 'any text of at most 1,024 bytes')
     .option('--label <key=value>', 'a label to search by; may be repeated', addLabel);
 }

@@ -8,20 +8,20 @@ import { definedFields } from '../../platform/values';
 import { UsageError } from './terminal';
 
 const NO_LIMIT = 'none';
-const lowerCase = z.string().trim().toLowerCase();
-const flag = lowerCase.pipe(z.stringbool({ truthy: ['true', 'yes'], falsy: ['false', 'no'] }));
-const limit = lowerCase.transform((text) => (text === NO_LIMIT ? null : text));
+const lowerCaseSchema = z.string().trim().toLowerCase();
+const booleanSchema = lowerCaseSchema.pipe(z.stringbool({ truthy: ['true', 'yes'], falsy: ['false', 'no'] }));
+const limitSchema = lowerCaseSchema.transform((text) => (text === NO_LIMIT ? null : text));
 
-const CHART = z.strictObject({
+const CHART_SCHEMA = z.strictObject({
   ledger: z.string().optional(),
-  strict: flag.optional(),
+  strict: booleanSchema.optional(),
   accounts: z.array(
     z.strictObject({
       pattern: z.string(),
-      type: lowerCase.pipe(z.enum(ACCOUNT_TYPES)),
-      auto_open: flag.optional(),
-      min_balance: limit.optional(),
-      max_balance: limit.optional(),
+      type: lowerCaseSchema.pipe(z.enum(ACCOUNT_TYPES)),
+      auto_open: booleanSchema.optional(),
+      min_balance: limitSchema.optional(),
+      max_balance: limitSchema.optional(),
     }),
   ),
 });
@@ -35,7 +35,7 @@ export function parseChart(
   text: string,
 ): { readonly ledger: string | undefined; readonly chart: ChartInput } {
   if (text.trim() === '') throw new UsageError(`${file}: the file is empty`);
-  const parsed = CHART.safeParse(parseYaml(file, text));
+  const parsed = CHART_SCHEMA.safeParse(parseYaml(file, text));
   if (!parsed.success) {
     const problems = parsed.error.issues.map(
       ({ path, message }) => `${z.core.toDotPath(path) || 'the chart'}: ${message}`,
@@ -62,8 +62,12 @@ function parseYaml(file: string, text: string): unknown {
   } catch (error) {
     const isAlias = error instanceof ReferenceError;
     const reason = error instanceof YAMLError || isAlias ? error.message.split(/:?\n/)[0] : reasonOf(error);
-    const spaces = text.includes('\u00a0') ? '; replace the no-break spaces in the file with ordinary ones' : '';
-    throw new UsageError(`${file}: ${reason}${isAlias ? '; put a pattern that begins with * in quotes' : spaces}`);
+    const noBreakSpaceHint = text.includes('\u00a0')
+      ? '; replace the no-break spaces in the file with ordinary ones'
+      : '';
+    throw new UsageError(
+      `${file}: ${reason}${isAlias ? '; put a pattern that begins with * in quotes' : noBreakSpaceHint}`,
+    );
   }
 }
 

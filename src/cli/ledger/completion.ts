@@ -5,21 +5,21 @@ import { type Command, type Option } from 'commander';
  * @param words the words after the program name. The last one is the partly typed word, and may be empty.
  */
 export function completionsOf(program: Command, words: readonly string[]): string[] {
-  const typed = words.at(-1) ?? '';
+  const currentWord = words.at(-1) ?? '';
   let command = program;
   let option: Option | undefined;
   for (const word of words.slice(0, -1)) {
-    const wasValue: boolean = option !== undefined;
-    option = wasValue ? undefined : optionWithValue([command, program], word);
-    if (!wasValue && !word.startsWith('-'))
+    const isOptionValue: boolean = option !== undefined;
+    option = isOptionValue ? undefined : optionWithValue([command, program], word);
+    if (!isOptionValue && !word.startsWith('-'))
       command = command.commands.find((subcommand) => subcommand.name() === word) ?? command;
   }
   const found = option
     ? valuesOf(option)
-    : typed.startsWith('-')
+    : currentWord.startsWith('-')
       ? [...command.options, ...program.options].flatMap(({ long }) => long ?? [])
       : command.commands.map((subcommand) => subcommand.name()).filter((name) => name !== COMPLETE_COMMAND);
-  return [...new Set(found)].filter((word) => word.startsWith(typed)).sort();
+  return [...new Set(found)].filter((word) => word.startsWith(currentWord)).sort();
 }
 
 /** Name of the hidden command that the completion scripts call. */

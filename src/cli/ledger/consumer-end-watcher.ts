@@ -7,7 +7,7 @@ const POLL_INTERVAL_MS = 1_000;
 export class ConsumerEndWatcher {
   /** Next offset to read in each partition assigned to this member. */
   private readonly positions = new Map<number, number>();
-  private readonly reached = new AbortController();
+  private readonly endReached = new AbortController();
 
   private constructor(
     private readonly ends: readonly number[],
@@ -24,7 +24,7 @@ export class ConsumerEndWatcher {
 
   /** Signal that is aborted once the end offsets are reached. */
   get signal(): AbortSignal {
-    return this.reached.signal;
+    return this.endReached.signal;
   }
 
   onAssigned(partitions: readonly AssignedPartition[]): void {
@@ -40,7 +40,7 @@ export class ConsumerEndWatcher {
 
   /** Call this when the member has stopped reading. */
   stop(): void {
-    this.reached.abort();
+    this.endReached.abort();
   }
 
   /**
@@ -51,20 +51,20 @@ export class ConsumerEndWatcher {
     for (;;) {
       await sleep(POLL_INTERVAL_MS, signal);
       if (signal.aborted) return;
-      if (this.positions.size === 0 && (await this.isDoneByOthers())) this.reached.abort();
+      if (this.positions.size === 0 && (await this.isDoneByOthers())) this.endReached.abort();
     }
   }
 
   private check(): void {
     const isAtEnd = [...this.positions].every(([partition, next]) => next >= (this.ends[partition] ?? 0));
-    if (this.positions.size > 0 && isAtEnd) this.reached.abort();
+    if (this.positions.size > 0 && isAtEnd) this.endReached.abort();
   }
 
   private async isDoneByOthers(): Promise<boolean> {
     const { positions } = await this.describe();
-    const done = positions.filter(({ consumer }) => consumer === this.group);
+    const groupPositions = positions.filter(({ consumer }) => consumer === this.group);
     return this.ends.every((end, partition) => {
-      const position = done.find((candidate) => candidate.partition === partition);
+      const position = groupPositions.find((candidate) => candidate.partition === partition);
       return (position?.nextOffset ?? 0) >= end;
     });
   }

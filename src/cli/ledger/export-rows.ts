@@ -31,8 +31,9 @@ function listedAmount({
  * during an import, before the row that ends it or gives it another timeout.
  */
 function currentTimeout({ changedHold, hold = changedHold, timeoutMs, timestamp }: ListedTransfer): number | undefined {
-  const applies = hold === undefined || (hold.status === 'pending' && hold.expiresAt === timestamp + timeoutMs * 1000);
-  return applies && timeoutMs !== 0 ? timeoutMs : undefined;
+  const isTimeoutCurrent =
+    hold === undefined || (hold.status === 'pending' && hold.expiresAt === timestamp + timeoutMs * 1000);
+  return isTimeoutCurrent && timeoutMs !== 0 ? timeoutMs : undefined;
 }
 
 function labelsCell(labels: Labels | undefined): Cell {

@@ -20,8 +20,8 @@ export function labelChangeOf(pairs: readonly string[], deleted: readonly string
   return { ...labels, ...Object.fromEntries(deleted.map((key) => [key, null])) };
 }
 
-const CONDITION = /^(.+?)\s+(version\s*=|available\s*>=|posted\s*>=|posted\s*<=)\s*(-?[\d.]+)$/;
-const BOUNDS: Readonly<Record<string, keyof Condition>> = {
+const CONDITION_PATTERN = /^(.+?)\s+(version\s*=|available\s*>=|posted\s*>=|posted\s*<=)\s*(-?[\d.]+)$/;
+const CONDITION_FIELDS: Readonly<Record<string, keyof Condition>> = {
   'available>=': 'availableGte',
   'posted>=': 'postedGte',
   'posted<=': 'postedLte',
@@ -29,14 +29,17 @@ const BOUNDS: Readonly<Record<string, keyof Condition>> = {
 
 /** Parses one condition, such as `Alice available>=10`, and adds it to the conditions from earlier `--if` options. */
 export function addCondition(text: string, earlier: readonly Condition[] = []): Condition[] {
-  const [, account, test = '', value = ''] = CONDITION.exec(text) ?? [];
+  const [, account, test = '', value = ''] = CONDITION_PATTERN.exec(text) ?? [];
   if (account === undefined) {
     throw new UsageError(
       `--if: "${text}" is not a condition: write an account, a space, and version=7, available>=10, posted>=0 or posted<=100`,
     );
   }
-  const bound = BOUNDS[test.replace(/\s/g, '')];
-  return [...earlier, bound === undefined ? { account, version: Number(value) } : { account, [bound]: value }];
+  const conditionField = CONDITION_FIELDS[test.replace(/\s/g, '')];
+  return [
+    ...earlier,
+    conditionField === undefined ? { account, version: Number(value) } : { account, [conditionField]: value },
+  ];
 }
 
 /** Returns one row for each label. */

@@ -36,7 +36,7 @@ export class Output {
     }
     const table = new Table({ ...this.style(), colAligns: ['left', 'left'] });
     for (const [name, value] of rows) table.push([this.colors.dim(name), text(value)]);
-    this.line(trimmed(table));
+    this.line(renderTrimmed(table));
   }
 
   /** Prints a table. */
@@ -45,7 +45,7 @@ export class Output {
     if (this.format === 'csv') return this.csv(head, rows);
     const table = new Table({ ...this.style(), head: head.map((name) => this.colors.bold(printable(name))) });
     for (const row of rows) table.push(row.map(text));
-    this.line(trimmed(table));
+    this.line(renderTrimmed(table));
   }
 
   /** Prints a JSON document on one line, regardless of the output format. 64-bit integers become decimal strings. */
@@ -71,8 +71,8 @@ export class Output {
       if (!stdout.write(separator + page.map(json).join(','))) await once(stdout, 'drain');
       separator = ',';
     }
-    const end = json(rest()).slice(1);
-    this.line(end === '}' ? ']}' : `],${end}`);
+    const trailingJson = json(rest()).slice(1);
+    this.line(trailingJson === '}' ? ']}' : `],${trailingJson}`);
   }
 
   /**
@@ -81,10 +81,10 @@ export class Output {
    */
   async longCsv(head: readonly string[], pages: AsyncIterable<readonly (readonly Cell[])[]>): Promise<void> {
     const { stdout } = this.terminal;
-    let first = 0;
+    let headerLinesToSkip = 0;
     for await (const rows of pages) {
-      const lines = csvLines(head, rows).slice(first);
-      first = 1;
+      const lines = csvLines(head, rows).slice(headerLinesToSkip);
+      headerLinesToSkip = 1;
       if (lines.length > 0 && !stdout.write(`${lines.join('\n')}\n`)) await once(stdout, 'drain');
     }
   }
@@ -111,8 +111,11 @@ export class Output {
   }
 
   private style(): ConstructorParameters<typeof Table>[0] {
-    const none = Object.fromEntries(BORDERS.map((part) => [part, '']));
-    return { chars: { ...none, middle: '  ' }, style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 } };
+    const emptyBorders = Object.fromEntries(BORDERS.map((part) => [part, '']));
+    return {
+      chars: { ...emptyBorders, middle: '  ' },
+      style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
+    };
   }
 }
 
@@ -133,7 +136,7 @@ export function csvLines(head: readonly string[], rows: readonly (readonly Cell[
 }
 
 /** Removes the padding of the last column. */
-function trimmed(table: { toString(): string }): string {
+function renderTrimmed(table: { toString(): string }): string {
   return table.toString().replace(/ +$/gm, '');
 }
 

@@ -9,9 +9,9 @@ import { addConnectOptions, type ConnectOptions, settingsOf } from './connect';
 import { Output, type OutputFormat } from './output';
 import { type Terminal, UsageError } from './terminal';
 
-const OUTPUTS: readonly OutputFormat[] = ['table', 'json', 'csv'];
+const OUTPUT_FORMATS: readonly OutputFormat[] = ['table', 'json', 'csv'];
 
-const SHOW_WAITING_MS = 1_000;
+const WAITING_MESSAGE_DELAY_MS = 1_000;
 /** A `--timeout` value below this requires a unit, because a timeout under 0.1 s is almost certainly a mistake. */
 const MIN_MS_WITHOUT_UNIT = 100;
 
@@ -117,7 +117,7 @@ export class Session {
     const from = performance.now();
     const timer = setInterval(() => {
       this.progress.showText(`${label}: ${Math.round((performance.now() - from) / 1000)} s`);
-    }, SHOW_WAITING_MS);
+    }, WAITING_MESSAGE_DELAY_MS);
     try {
       return await work();
     } finally {
@@ -189,7 +189,7 @@ export function addGlobalOptions(program: Command): Command {
     .option(
       '--output <table|json|csv>',
       'output format; csv is available only for read-only commands',
-      oneOf('--output', OUTPUTS),
+      oneOf('--output', OUTPUT_FORMATS),
       'table',
     )
     .option('--timeout <duration>', 'how long to wait for a response', '10s')

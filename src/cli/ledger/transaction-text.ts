@@ -26,7 +26,7 @@ const NUMBER_FIELDS = {
   ...attributesByName(({ key }) => key),
 } as const;
 const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'labels', 'if', 'dry_run'];
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 interface StructuredField {
   readonly expected: string;
@@ -77,7 +77,7 @@ const STRUCTURED_FIELDS: Readonly<Record<string, StructuredField>> = {
   metadata: {
     expected: 'base64, such as "dmlw"',
     read: (value) =>
-      typeof value === 'string' && BASE64.test(value) ? { metadata: Buffer.from(value, 'base64') } : undefined,
+      typeof value === 'string' && BASE64_PATTERN.test(value) ? { metadata: Buffer.from(value, 'base64') } : undefined,
   },
 };
 const FIELDS = [STRING_FIELDS, NUMBER_FIELDS, STRUCTURED_FIELDS].flatMap((fields) => Object.keys(fields)).join(', ');
@@ -178,24 +178,24 @@ function transferOf(value: unknown, location: string): TransferInput {
 }
 
 function fieldOf(name: string, value: unknown, location: string): Partial<TransferInput> {
-  const invalidField = (expected: string): UsageError =>
+  const invalidFieldError = (expected: string): UsageError =>
     new UsageError(`transaction: ${location}: ${name} must be ${expected}`);
   if (value === null) return {};
   if (Object.hasOwn(STRING_FIELDS, name)) {
-    if (typeof value !== 'string') throw invalidField(name === 'amount' ? 'text, such as "0.50"' : 'text');
+    if (typeof value !== 'string') throw invalidFieldError(name === 'amount' ? 'text, such as "0.50"' : 'text');
     // Reject an empty reference to the earlier transfer, which would turn this transfer into an independent payment.
-    if (value === '' && (name === 'reverses' || name === 'pending_id')) throw invalidField('the id of a transfer');
-    if (value === '' && name === 'amount') throw invalidField('a decimal, such as "0.50"');
+    if (value === '' && (name === 'reverses' || name === 'pending_id')) throw invalidFieldError('the id of a transfer');
+    if (value === '' && name === 'amount') throw invalidFieldError('a decimal, such as "0.50"');
     return { [STRING_FIELDS[name as keyof typeof STRING_FIELDS]]: value };
   }
   if (Object.hasOwn(NUMBER_FIELDS, name)) {
-    if (typeof value !== 'number') throw invalidField('a number');
+    if (typeof value !== 'number') throw invalidFieldError('a number');
     return { [NUMBER_FIELDS[name as keyof typeof NUMBER_FIELDS]]: value };
   }
   const reader = Object.hasOwn(STRUCTURED_FIELDS, name) ? STRUCTURED_FIELDS[name] : undefined;
   if (!reader)
     throw new UsageError(`transaction: ${location}: there is no field ${JSON.stringify(name)}, only ${FIELDS}`);
-  return reader.read(value) ?? raise(invalidField(reader.expected));
+  return reader.read(value) ?? raise(invalidFieldError(reader.expected));
 }
 
 function raise(error: Error): never {

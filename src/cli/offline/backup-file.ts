@@ -26,8 +26,8 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
   if (await new NodeFiles().exists(target)) {
     throw new StartupError(`${target} already exists; choose a new file, since backups are never overwritten`, 2);
   }
-  const part = target + PARTIAL_SUFFIX;
-  const file = await open(part, 'w', FILE_MODE).catch((error: NodeJS.ErrnoException) => {
+  const partialPath = target + PARTIAL_SUFFIX;
+  const file = await open(partialPath, 'w', FILE_MODE).catch((error: NodeJS.ErrnoException) => {
     const reason = error.code === 'ENOENT' ? `there is no folder ${dirname(target)}; make it first` : reasonOf(error);
     throw new StartupError(`backup: ${target} cannot be written: ${reason}`, 2);
   });
@@ -39,12 +39,12 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
     const header = await writeAndVerify(bytes, (piece) => writeAll(file, piece).catch(fail));
     await file.sync().catch(fail);
     await file.close();
-    await rename(part, target);
+    await rename(partialPath, target);
     await new NodeFiles().syncDirectory(dirname(target));
     return header;
   } catch (error) {
     await file.close();
-    await rm(part, { force: true });
+    await rm(partialPath, { force: true });
     throw error;
   }
 }

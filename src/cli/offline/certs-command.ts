@@ -16,9 +16,9 @@ interface CertsOptions {
  * Matches a node's name, optionally followed by `=` and its hosts. Names are restricted because they become directory
  * names, and because a certificate's common name is limited to 64 characters.
  */
-const NODE_ARGUMENT = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
-const CLIENT_NAME = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;
-const HOST_NAME = /^(\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*$/;
+const NODE_ARGUMENT_PATTERN = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
+const CLIENT_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;
+const HOST_NAME_PATTERN = /^(\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*$/;
 const MAX_DAYS = 3_650;
 /** Keeps each setting on one line, and quotes names such as `no` so that YAML 1.1 parsers also read them as strings. */
 const YAML_STYLE = { lineWidth: 0, blockQuote: false, doubleQuotedAsJSON: true, compat: 'yaml-1.1' } as const;
@@ -48,9 +48,9 @@ function add(certs: Command, kind: string, names: string): Command {
 
 async function makeNodes(nodes: readonly string[], options: CertsOptions): Promise<void> {
   const requested = nodes.map((text) => {
-    const [, name, hosts = ''] = NODE_ARGUMENT.exec(text) ?? [];
+    const [, name, hosts = ''] = NODE_ARGUMENT_PATTERN.exec(text) ?? [];
     const list = hosts.split(',').filter((host) => host !== '');
-    if (name === undefined || !list.every((host) => isIP(host) !== 0 || HOST_NAME.test(host))) {
+    if (name === undefined || !list.every((host) => isIP(host) !== 0 || HOST_NAME_PATTERN.test(host))) {
       throw new StartupError(
         `"${text}" is not a node: write its name and hosts without ports, such as node-1=10.0.0.1`,
         2,
@@ -70,7 +70,7 @@ async function makeNodes(nodes: readonly string[], options: CertsOptions): Promi
 }
 
 async function makeClients(clients: readonly string[], options: CertsOptions): Promise<void> {
-  const invalidName = clients.find((name) => !CLIENT_NAME.test(name));
+  const invalidName = clients.find((name) => !CLIENT_NAME_PATTERN.test(name));
   if (invalidName !== undefined) {
     throw new StartupError(
       `"${invalidName}" is not a name of a client: write 1 to 64 letters, digits, ".", "_", "-" or "@"`,
@@ -82,13 +82,13 @@ async function makeClients(clients: readonly string[], options: CertsOptions): P
   const folder = await open(options.dir);
   for (const name of clients) {
     const { ca, cert, folder: path, key } = await folder.addClient(name, days);
-    const line = `ledger --ca ${shellWord(ca)} --cert ${shellWord(cert)} --key ${shellWord(key)} status`;
+    const line = `ledger --ca ${quoteForShell(ca)} --cert ${quoteForShell(cert)} --key ${quoteForShell(key)} status`;
     printer.print({ type: 'client', name, folder: path, ca, cert, key }, line);
   }
 }
 
 /** Quotes a path for a POSIX shell if necessary. */
-function shellWord(path: string): string {
+function quoteForShell(path: string): string {
   return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }
 

@@ -9,7 +9,7 @@ import { REDACTED, redactUrl } from '../../platform/redact';
 import { StartupError } from '../../platform/startup-error';
 import { groupFolder } from '../../raft/stable/group-folders';
 import { timeText } from '../ledger/output';
-import { LEDGER_RECORD, recordJson } from '../record-json';
+import { LEDGER_RECORD_TYPE, recordJson } from '../record-json';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { ProgressBar } from './progress-bar';
 
@@ -102,7 +102,7 @@ function printEntry(printer: Printer, { header, file, position, configuration, v
 
 function printRecord(printer: Printer, item: DumpedRecord, showSecrets: boolean): void {
   const { index, offset, subject, type, value, produced } = item;
-  const decoded = type === LEDGER_RECORD ? decodeLedgerRecord(value) : undefined;
+  const decoded = type === LEDGER_RECORD_TYPE ? decodeLedgerRecord(value) : undefined;
   const record = decoded && offset === undefined && !showSecrets ? withoutSecrets(decoded) : decoded;
   const offsetLabel = offset === undefined ? 'system' : String(offset);
   const document = {
@@ -136,11 +136,11 @@ function producedJson({ producer, idempotencyKey }: NonNullable<DumpedRecord['pr
 }
 
 function ledgerText({ command, fields, outcome }: LedgerRecord): string {
-  return `${command} ${pairs(fields)}${outcome ? `  →  ${pairs(outcome)}` : ''}`;
+  return `${command} ${formatFields(fields)}${outcome ? `  →  ${formatFields(outcome)}` : ''}`;
 }
 
 /** Formats fields as `name=value`. Omits empty fields, because most transfers use only a few. */
-function pairs(fields: Readonly<Record<string, string | number | boolean>>): string {
+function formatFields(fields: Readonly<Record<string, string | number | boolean>>): string {
   const nonEmpty = Object.entries(fields).filter(([, value]) => value !== '' && value !== false && value !== '0');
   return nonEmpty
     .map(([name, value]) => `${name}=${typeof value === 'string' ? JSON.stringify(value) : value}`)

@@ -21,7 +21,7 @@ export class ProgressBar {
    * @param total 0 if unknown
    */
   show(done: number, total: number, label: string): void {
-    this.draw(() => line(done, total, label));
+    this.draw(() => progressLine(done, total, label));
   }
 
   /** Shows a status text instead of a bar, for progress that is not measured in bytes. */
@@ -44,12 +44,12 @@ export class ProgressBar {
   }
 }
 
-function line(done: number, total: number, label: string): string {
+function progressLine(done: number, total: number, label: string): string {
   if (total === 0) return `${label} ${bytesText(done)}`;
-  const part = Math.min(1, done / total);
-  const filled = Math.round(part * WIDTH);
+  const fraction = Math.min(1, done / total);
+  const filled = Math.round(fraction * WIDTH);
   const bar = '█'.repeat(filled) + '░'.repeat(WIDTH - filled);
-  return `${bar} ${String(Math.floor(part * 100)).padStart(3)} %  ${bytesText(done)} of ${bytesText(total)}  ${label}`;
+  return `${bar} ${String(Math.floor(fraction * 100)).padStart(3)} %  ${bytesText(done)} of ${bytesText(total)}  ${label}`;
 }
 
 export function bytesText(bytes: number): string {

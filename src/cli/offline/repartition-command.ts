@@ -51,6 +51,10 @@ function reportLines({ ledgers, changedRefusals }: Repartitioned, partitions: nu
     ({ ledger, accounts, held, pending }) =>
       `${ledger}: ${accounts} accounts with ${held} together, ${pending} on hold: the same as in the backup`,
   );
-  const refusals = `${changedRefusals} refused transfers: retrying them now returns a different reason`;
-  return [`${partitions} partitions, of which each sums to zero`, ...lines, ...(changedRefusals > 0 ? [refusals] : [])];
+  const refusalsNote = `${changedRefusals} refused transfers: retrying them now returns a different reason`;
+  return [
+    `${partitions} partitions, of which each sums to zero`,
+    ...lines,
+    ...(changedRefusals > 0 ? [refusalsNote] : []),
+  ];
 }

@@ -83,8 +83,10 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     printer.print({ type: 'note', what: description }, `note: ${description}`);
   }
   const clean = found === 0;
-  const places = found === 1 ? '1 place' : `${found} places`;
-  const verdict = clean ? 'equal' : `DIFFERENT in ${places}: rebuild them with "ledger-node rebuild-projection"`;
+  const differenceCountText = found === 1 ? '1 place' : `${found} places`;
+  const verdict = clean
+    ? 'equal'
+    : `DIFFERENT in ${differenceCountText}: rebuild them with "ledger-node rebuild-projection"`;
   printer.print(
     { type: 'summary', clean, index, accounts, transfers, differences: found, comparedFrom },
     `rows at entry ${index}: ${accounts} accounts, ${transfers} transfers, ${verdict}`,

@@ -10,7 +10,7 @@ import { dayAfter } from '../format/time';
 import { link, type Route, useRoute } from '../shell/router';
 import { TransactionTable } from '../transactions/transaction-table';
 import { KIND_NAMES } from '../transactions/transfer-groups';
-import { matchesOf, OPEN_HOLDS, transfersPath } from '../transactions/transactions-page';
+import { matchesOf, OPEN_HOLDS_FILTER, transfersPath } from '../transactions/transactions-page';
 import { Filter } from '../ui/fields';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
@@ -28,7 +28,7 @@ function entryLink({ request_id: id, transaction }: Entry) {
 
 function statementColumns(ledger: string): Column<Entry>[] {
   const kindOf = ({ kind }: Entry): string => KIND_NAMES[kind as keyof typeof KIND_NAMES] ?? sentenceCase(kind);
-  const change = (entry: Entry) =>
+  const renderChange = (entry: Entry) =>
     isZero(entry.change) ? (
       <span class="muted">
         <Amount value={entry.pending_change} ledger={ledger} /> on hold
@@ -65,7 +65,7 @@ function statementColumns(ledger: string): Column<Entry>[] {
       isNumber: true,
       cell: (entry) => (
         <>
-          {change(entry)}
+          {renderChange(entry)}
           <small class="phone-only">{balance(entry)}</small>
         </>
       ),
@@ -75,10 +75,11 @@ function statementColumns(ledger: string): Column<Entry>[] {
 }
 
 function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, ...account }: Account): Fact[] {
-  const limit = (value: string | null) => (value === null ? 'No limit' : <Amount value={value} ledger={ledger} />);
+  const renderLimit = (value: string | null) =>
+    value === null ? 'No limit' : <Amount value={value} ledger={ledger} />;
   return [
-    ['Minimum', limit(min)],
-    ['Maximum', limit(max)],
+    ['Minimum', renderLimit(min)],
+    ['Maximum', renderLimit(max)],
     ['Total credits', <Amount value={balance.credits_posted} ledger={ledger} />],
     ['Total debits', <Amount value={balance.debits_posted} ledger={ledger} />],
     ['Opened', <Time micros={account.imported_time ?? account.opened_at} />],
@@ -89,7 +90,7 @@ function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, 
 }
 
 function OpenHolds({ account: { name, balance } }: { account: Account }) {
-  const filters = { account: name, kind: OPEN_HOLDS, result: 'ok' };
+  const filters = { account: name, kind: OPEN_HOLDS_FILTER, result: 'ok' };
   const pages = usePages(transfersPath(filters, PAGE_SIZE), (page: TransferPage) => matchesOf(filters, page));
   const found = sum(pages.value?.items.map(({ hold }) => hold?.amount ?? '0') ?? []);
   // Stop searching the account's history once the holds that were found add up to its pending totals.

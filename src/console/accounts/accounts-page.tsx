@@ -89,15 +89,15 @@ function AccountTree({ ledger }: { ledger: string }) {
     accountQuery: {},
     withUnused: true,
   };
-  const top = useAsync(ledger, () => loadLevel(tree, ''));
+  const topLevel = useAsync(ledger, () => loadLevel(tree, ''));
   // Fall back to a plain list, which needs neither a projection nor the permission to read the whole ledger.
-  if (top.error)
+  if (topLevel.error)
     return (
       <>
         <Notice tone="info">
-          {isForbidden(top.error)
+          {isForbidden(topLevel.error)
             ? 'These are the accounts that you may read. The tree with totals needs the permission to read the whole ledger.'
-            : `The tree with totals is not available. ${top.error.message}`}
+            : `The tree with totals is not available. ${topLevel.error.message}`}
         </Notice>
         <AccountList ledger={ledger} />
       </>
@@ -105,7 +105,7 @@ function AccountTree({ ledger }: { ledger: string }) {
   return (
     <>
       <Card>
-        <Loading of={top}>
+        <Loading of={topLevel}>
           {(level) =>
             level.rows.length === 0 ? (
               <Empty title={`No accounts in ${ledger} yet`} />

@@ -1,7 +1,7 @@
 /** Opens, closes and reopens accounts, and changes their limits. */
 import { apiPath, write } from '../api/http';
 import { type Account } from '../api/types';
-import { useMay } from '../api/use-access';
+import { useIsAllowed } from '../api/use-access';
 import { reloadAll } from '../api/use-loaded';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
@@ -22,7 +22,7 @@ export function OpenAccount({ ledger }: { ledger: string }) {
     });
     location.hash = link(['accounts', account.name]);
   };
-  if (!useMay('open')) return null;
+  if (!useIsAllowed('open')) return null;
   return (
     <WithDialog label="Open account" isPrimary>
       {(close) => (
@@ -53,7 +53,7 @@ export function AccountActions({
     reloadAll();
   };
   const verb = closed ? 'Reopen' : 'Close';
-  if (!useMay('open')) return null;
+  if (!useIsAllowed('open')) return null;
   return (
     <>
       <WithDialog label="Change limits">

@@ -25,9 +25,12 @@ function requestOf(
   if (isTransaction) return { dryRun: commit, commit };
   // Only transactions have dry runs, so a single transfer is tried as a transaction with one member.
   const { from, to } = transfers[0]!;
-  const member = { ...body, ...(action === 'reverse' ? { reverses: target } : { kind: action, pending_id: target }) };
+  const dryRunTransfer = {
+    ...body,
+    ...(action === 'reverse' ? { reverses: target } : { kind: action, pending_id: target }),
+  };
   const parties = action === 'reverse' ? { from: to, to: from } : { from, to };
-  return { dryRun: [apiPath(['transactions']), { id, transfers: [member] }], commit, parties };
+  return { dryRun: [apiPath(['transactions']), { id, transfers: [dryRunTransfer] }], commit, parties };
 }
 
 /** Whether the caller may make all of these transfers, or their reversals. */
@@ -65,14 +68,14 @@ export function FollowUps({ payment }: { payment: Payment }) {
   const { transfers, isTransaction, holdEvents } = payment;
   const totals = paymentTotals(payment);
   // For a single hold, leave out its captures, which are refunded on their own pages.
-  const paid = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
+  const refundableTransfers = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
     ({ kind, amount_moved: moved }) => kind !== 'reversal' && isPositive(moved ?? ''),
   );
   const mayResolve = useMayTransfer(
     transfers.filter(({ hold }) => hold?.status === 'pending'),
     false,
   );
-  const mayRefund = useMayTransfer(paid, true) && (!totals || isPositive(totals.refundable));
+  const mayRefund = useMayTransfer(refundableTransfers, true) && (!totals || isPositive(totals.refundable));
   const dialog = (action: Action, title: string, close: () => void) => ({
     title,
     close,
@@ -108,7 +111,7 @@ export function FollowUps({ payment }: { payment: Payment }) {
           {(close) => (
             <MoneyDialog {...dialog('reverse', 'Refund', close)}>
               <AmountField total={totals?.refundable} ledger={totals?.ledger} />
-              {paid.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
+              {refundableTransfers.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
             </MoneyDialog>
           )}
         </WithDialog>

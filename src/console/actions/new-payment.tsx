@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { apiPath } from '../api/http';
-import { useMay } from '../api/use-access';
+import { useIsAllowed } from '../api/use-access';
 import { link } from '../shell/router';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
@@ -18,12 +18,12 @@ function destinationOf(account: string, part: string): object {
  * the same dry run.
  */
 function requestOf(values: FormValues, id: string, payees: number): MoneyRequest {
-  const text = (name: string): string => values[name]?.trim() ?? '';
-  const to = Array.from({ length: payees }, (_, i) => destinationOf(text(`to-${i}`), text(`part-${i}`)));
+  const fieldValue = (name: string): string => values[name]?.trim() ?? '';
+  const to = Array.from({ length: payees }, (_, i) => destinationOf(fieldValue(`to-${i}`), fieldValue(`part-${i}`)));
   const body = {
     id,
-    labels: parseLabels(text('labels')),
-    send: { amount: text('amount'), from: [{ account: text('from') }], to },
+    labels: parseLabels(fieldValue('labels')),
+    send: { amount: fieldValue('amount'), from: [{ account: fieldValue('from') }], to },
     ...(values['hold'] !== undefined && { kind: 'pending' }),
   };
   const call = [apiPath(['transactions']), body] as const;
@@ -70,7 +70,7 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
 }
 
 export function NewPayment({ from = '' }: { from?: string }) {
-  if (!useMay('transfer')) return null;
+  if (!useIsAllowed('transfer')) return null;
   return (
     <WithDialog label="New payment" isPrimary>
       {(close) => <PaymentDialog from={from} close={close} />}

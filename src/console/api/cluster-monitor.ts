@@ -55,7 +55,7 @@ async function poll(before: ClusterState): Promise<ClusterState> {
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const nodes = new Map([...before.nodes].map(([name, node]) => [name, { ...node, isAnswering: false }]));
   for (const node of found) nodes.set(node.cluster.node.name, node);
-  const chosen = choose(found);
+  const chosen = preferredNode(found);
   if (!chosen) return { ...before, nodes, error: errorOf(answers) };
   const { url, cluster } = chosen;
   if (url === HOME) updateReachableNodes(urlsOf(cluster));
@@ -94,7 +94,7 @@ function urlsOf({ members }: Cluster): string[] {
  * Chooses the node to call. Prefers a node that knows a leader, then the node that served the page, then the current
  * node.
  */
-function choose(found: readonly NodeStatus[]): NodeStatus | undefined {
+function preferredNode(found: readonly NodeStatus[]): NodeStatus | undefined {
   const rank = ({ url, cluster }: NodeStatus): number =>
     (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
   return found.toSorted((a, b) => rank(b) - rank(a))[0];

@@ -168,8 +168,8 @@ export async function* events(path: string, signal: AbortSignal): AsyncGenerator
     const blocks = (rest + part.value).split('\n\n');
     rest = blocks.pop() ?? '';
     for (const block of blocks) {
-      const field = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(block)?.[1] ?? '';
-      if (field('event') !== '') yield { event: field('event'), data: field('data') };
+      const fieldValue = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(block)?.[1] ?? '';
+      if (fieldValue('event') !== '') yield { event: fieldValue('event'), data: fieldValue('data') };
     }
   }
 }

@@ -11,25 +11,25 @@ let reachable: ReadonlySet<string> = new Set();
  * Reloads the frame if the member URLs have changed. Call it with the URLs that the page's own node has just reported.
  */
 export function updateReachableNodes(urls: readonly string[]): void {
-  const all = [...urls].sort().join(' ');
-  if (all === requestedUrls) return;
-  requestedUrls = all;
-  const next = document.createElement('iframe');
-  next.hidden = true;
-  next.src = '/reach';
-  next.addEventListener('load', () => {
+  const urlList = [...urls].sort().join(' ');
+  if (urlList === requestedUrls) return;
+  requestedUrls = urlList;
+  const newFrame = document.createElement('iframe');
+  newFrame.hidden = true;
+  newFrame.src = '/reach';
+  newFrame.addEventListener('load', () => {
     // An inaccessible document is the browser's error page, which means that the node did not answer.
-    if (next.contentDocument === null) {
-      next.remove();
+    if (newFrame.contentDocument === null) {
+      newFrame.remove();
       requestedUrls = '';
       return;
     }
     // Removing the old frame aborts its requests in flight. The log view then reconnects.
     frame?.remove();
-    frame = next;
+    frame = newFrame;
     reachable = new Set(urls);
   });
-  document.body.append(next);
+  document.body.append(newFrame);
 }
 
 export function isReachable(url: string): boolean {

@@ -8,13 +8,13 @@ export class Store<T> {
 
   set(value: T): void {
     this.value = value;
-    for (const changed of this.watchers) changed(value);
+    for (const watcher of this.watchers) watcher(value);
   }
 
-  /** Calls `changed` after each change. Returns a function that ends the subscription. */
-  subscribe(changed: (value: T) => void): () => void {
-    this.watchers.add(changed);
-    return () => void this.watchers.delete(changed);
+  /** Calls `watcher` after each change. Returns a function that ends the subscription. */
+  subscribe(watcher: (value: T) => void): () => void {
+    this.watchers.add(watcher);
+    return () => void this.watchers.delete(watcher);
   }
 }
 

@@ -11,6 +11,6 @@ export function useAccess(): Access | undefined {
 }
 
 /** Whether the caller has this permission for at least some objects. The server still authorizes each request. */
-export function useMay(action: Access['somewhere'][number]): boolean {
+export function useIsAllowed(action: Access['somewhere'][number]): boolean {
   return useAccess()?.somewhere.includes(action) ?? false;
 }

@@ -11,18 +11,18 @@ export interface Loaded<T> {
 /** Delay before a request is repeated if the node is starting or catching up. */
 const RETRY_MS = 2_000;
 
-const TYPING_PAUSE_MS = 150;
+const DEBOUNCE_MS = 150;
 
-const reloads = new Store(0);
+const reloadCount = new Store(0);
 
 /** Loads everything on the page again, such as after a write. */
 export function reloadAll(): void {
-  reloads.set(reloads.value + 1);
+  reloadCount.set(reloadCount.value + 1);
 }
 
 /** Returns a text that changes whenever loaded data may be out of date. */
 export function useDataVersion(): string {
-  return `${useStore(reloads)} ${useStore(nodeUrl)}`;
+  return `${useStore(reloadCount)} ${useStore(nodeUrl)}`;
 }
 
 /**
@@ -63,10 +63,10 @@ export function useLoaded<T>(path: string, intervalMs = 0): Loaded<T> {
 /**
  * Debounces typed text: returns it as it was when the user last paused, so that not every keystroke causes a request.
  */
-export function usePaused(typed: string): string {
+export function useDebounced(typed: string): string {
   const [text, setText] = useState('');
   useEffect(() => {
-    const timer = setTimeout(() => setText(typed), TYPING_PAUSE_MS);
+    const timer = setTimeout(() => setText(typed), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [typed]);
   return text;

@@ -41,19 +41,19 @@ export function usePages<P extends Page, Item>(
   itemsOf: (page: P) => readonly Item[],
   variant = '',
 ): Pages<P, Item> {
-  const next = async (token: string): Promise<Items<P, Item>> => {
+  const loadItems = async (token: string): Promise<Items<P, Item>> => {
     let last = await getPage<P>(path, token);
     for (let i = 0; i < MAX_EMPTY_PAGES && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
       last = await getPage<P>(path, last.next_page_token);
     }
     return { items: itemsOf(last), last };
   };
-  const first = useAsync(`${path} ${variant}`, () => next(''));
+  const first = useAsync(`${path} ${variant}`, () => loadItems(''));
   const [extended, setExtended] = useState<{ first: unknown; value: Items<P, Item> }>();
   const value = extended && extended.first === first.value ? extended.value : first.value;
   if (!value || value.last.next_page_token === '') return { value, error: first.error, loadMore: undefined };
   const loadMore = async (): Promise<void> => {
-    const { items, last } = await next(value.last.next_page_token);
+    const { items, last } = await loadItems(value.last.next_page_token);
     setExtended({ first: first.value, value: { items: [...value.items, ...items], last } });
   };
   return { value, error: first.error, loadMore };

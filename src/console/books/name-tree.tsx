@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { apiPath, CallError, get, type Parameters } from '../api/http';
 import { type Accounts, type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
-import { counted } from '../format/text';
+import { countWithNoun } from '../format/text';
 import { link } from '../shell/router';
 import { focusAfterRender } from '../ui/focus';
 import { Icon } from '../ui/icon';
@@ -123,7 +123,7 @@ export function TreeRows({ tree, level, type }: RowsProps) {
         <tr>
           <td colSpan={tree.columns.length + 1}>
             <button class="plain" onClick={({ currentTarget }) => showMore(currentTarget)}>
-              Show more of the {counted(rows.length - count, 'other row')}
+              Show more of the {countWithNoun(rows.length - count, 'other row')}
             </button>
           </td>
         </tr>
@@ -160,7 +160,7 @@ function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps &
               {segments.at(-1)}
             </button>
           )}
-          {row.accounts > 1 && <span class="muted optional count">{counted(row.accounts, 'account')}</span>}
+          {row.accounts > 1 && <span class="muted optional count">{countWithNoun(row.accounts, 'account')}</span>}
           {isAccount && !isLeaf && (
             <a class="count" href={href}>
               Own statement

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { apiPath, write } from '../api/http';
 import { type ClosedPeriods } from '../api/types';
-import { useMay } from '../api/use-access';
+import { useIsAllowed } from '../api/use-access';
 import { reloadAll, useLoaded } from '../api/use-loaded';
 import { formatCount } from '../format/text';
 import { dayAfter, dayOf, formatTime, monthRange } from '../format/time';
@@ -65,7 +65,7 @@ function columnsOf(ledger: string): Column<ClosedPeriods['periods'][number]>[] {
 
 export function PeriodsView({ ledger }: { ledger: string }) {
   const closed = useLoaded<ClosedPeriods>(apiPath(['ledgers', ledger, 'periods']));
-  const action = useMay('open') && (
+  const action = useIsAllowed('open') && (
     <WithDialog label="Close a period" isPrimary>
       {(close) => <CloseDialog ledger={ledger} close={close} />}
     </WithDialog>

@@ -21,14 +21,14 @@ export const REPORT_TITLES = {
 };
 export type ReportKind = keyof typeof REPORT_TITLES;
 
-const TRIAL_FIELDS = ['opening', 'debits', 'credits', 'closing'] as const;
-const TRIAL_TITLES = { opening: 'Opening', debits: 'Debits', credits: 'Credits', closing: 'Closing' };
+const TRIAL_BALANCE_FIELDS = ['opening', 'debits', 'credits', 'closing'] as const;
+const TRIAL_BALANCE_TITLES = { opening: 'Opening', debits: 'Debits', credits: 'Credits', closing: 'Closing' };
 
 function columnsOf(kind: ReportKind, ledger: string): Column<ReportRow>[] {
   if (kind !== 'trial-balance')
     return [{ title: 'Amount', isNumber: true, cell: ({ amount }) => <Amount value={amount} ledger={ledger} /> }];
-  return TRIAL_FIELDS.map((field) => ({
-    title: TRIAL_TITLES[field],
+  return TRIAL_BALANCE_FIELDS.map((field) => ({
+    title: TRIAL_BALANCE_TITLES[field],
     isNumber: true,
     isOptional: field !== 'closing',
     cell: (row) => <Amount value={row[field]} ledger={ledger} />,
@@ -37,8 +37,8 @@ function columnsOf(kind: ReportKind, ledger: string): Column<ReportRow>[] {
 
 function Period({ kind }: { kind: ReportKind }) {
   const { from = '', to = '' } = useRoute().query;
-  const isMoment = kind === 'balance-sheet';
-  const presets = isMoment
+  const isPointInTime = kind === 'balance-sheet';
+  const presets = isPointInTime
     ? { Now: { from: '', to: '' }, 'End of last month': monthRange(-1) }
     : { 'All time': { from: '', to: '' }, 'This month': monthRange(0), 'Last month': monthRange(-1) };
   return (
@@ -47,15 +47,15 @@ function Period({ kind }: { kind: ReportKind }) {
         {Object.entries(presets).map(([title, range]) => (
           <button
             key={title}
-            aria-pressed={range.to === to && (isMoment || range.from === from)}
+            aria-pressed={range.to === to && (isPointInTime || range.from === from)}
             onClick={() => setQuery(range)}
           >
             {title}
           </button>
         ))}
       </div>
-      {!isMoment && <Filter label="From date (UTC)" name="from" type="date" />}
-      <Filter label={isMoment ? 'At the end of (UTC)' : 'To date (UTC)'} name="to" type="date" />
+      {!isPointInTime && <Filter label="From date (UTC)" name="from" type="date" />}
+      <Filter label={isPointInTime ? 'At the end of (UTC)' : 'To date (UTC)'} name="to" type="date" />
     </div>
   );
 }
@@ -107,7 +107,11 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
 /** Saves the report as a file with a line for each account. */
 async function exportReport({ report: kind, ledger, parameters }: Tree): Promise<void> {
   const { rows } = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
-  const fields = ['name', 'type', ...(kind === 'trial-balance' ? TRIAL_FIELDS : (['amount'] as const))] as const;
+  const fields = [
+    'name',
+    'type',
+    ...(kind === 'trial-balance' ? TRIAL_BALANCE_FIELDS : (['amount'] as const)),
+  ] as const;
   const lines = [
     csvLine([...fields, 'ledger']),
     ...rows.map((row) => csvLine([...fields.map((field) => row[field]), ledger])),
@@ -125,10 +129,10 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
     columns: columnsOf(kind, ledger),
     accountQuery: { from, to },
   };
-  const top = useAsync(JSON.stringify([ledger, from, to]), () => loadLevel(tree, ''));
+  const topLevel = useAsync(JSON.stringify([ledger, from, to]), () => loadLevel(tree, ''));
   const aside = (
     <>
-      {top.value?.report.closed && <Badge tone="info">Closed period</Badge>}
+      {topLevel.value?.report.closed && <Badge tone="info">Closed period</Badge>}
       <TaskButton run={() => exportReport(tree)}>Export CSV</TaskButton>
     </>
   );
@@ -143,7 +147,7 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
     <>
       <Period kind={kind} />
       <Card title={REPORT_TITLES[kind]} aside={aside}>
-        <Loading of={top}>
+        <Loading of={topLevel}>
           {(level) =>
             level.rows.length === 0 ? (
               empty

@@ -1,9 +1,9 @@
-const NUMBER = /^-?\d+(\.\d+)?$/;
+const NUMBER_PATTERN = /^-?\d+(\.\d+)?$/;
 
 /** Formats a CSV field. Text that a spreadsheet would run as a formula gets a leading apostrophe. */
 function csvField(text: string): string {
-  const safe = /^\s*[=+\-@]|^[\t\r]/.test(text) && !NUMBER.test(text) ? `'${text}` : text;
-  return /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+  const escaped = /^\s*[=+\-@]|^[\t\r]/.test(text) && !NUMBER_PATTERN.test(text) ? `'${text}` : text;
+  return /[",;\t\r\n]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }
 
 export function csvLine(fields: readonly (string | number | null)[]): string {

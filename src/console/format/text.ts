@@ -7,7 +7,7 @@ export function formatCount(count: number): string {
   return count.toLocaleString('en');
 }
 
-export function counted(count: number, noun: string): string {
+export function countWithNoun(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 

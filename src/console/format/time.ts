@@ -1,5 +1,5 @@
 /** The console shows all times in UTC, because the ledger's days and periods begin at midnight UTC. */
-import { counted } from './text';
+import { countWithNoun } from './text';
 
 export const DAY_MS = 86_400_000;
 
@@ -12,12 +12,12 @@ export function formatTime(ms: number, withSeconds = false): string {
   return `${formatDate(ms)}, ${new Date(ms).toISOString().slice(11, withSeconds ? 19 : 16)} UTC`;
 }
 
-const UNITS = { day: DAY_MS, hour: 3_600_000, minute: 60_000, second: 1_000 };
+const MS_PER_UNIT = { day: DAY_MS, hour: 3_600_000, minute: 60_000, second: 1_000 };
 
 /** Formats a duration in the largest unit in which it is a whole number. */
 export function formatDuration(ms: number): string {
-  const [unit, size] = Object.entries(UNITS).find(([, length]) => ms % length === 0) ?? ['millisecond', 1];
-  return counted(ms / size, unit);
+  const [unit, size] = Object.entries(MS_PER_UNIT).find(([, length]) => ms % length === 0) ?? ['millisecond', 1];
+  return countWithNoun(ms / size, unit);
 }
 
 /** Returns a date such as `2026-01-31`. */

@@ -7,20 +7,20 @@ import { type Activity, type Report, type TransferPage } from '../api/types';
 import { type Loaded, useLoaded } from '../api/use-loaded';
 import { TYPE_TITLES } from '../books/account-types';
 import { formatAmount, sum } from '../format/money';
-import { counted, formatCount, sentenceCase } from '../format/text';
+import { countWithNoun, formatCount, sentenceCase } from '../format/text';
 import { DAY_MS, dayOf } from '../format/time';
 import { healthOf } from '../operations/health';
 import { LedgerPage } from '../shell/ledger-choice';
 import { link } from '../shell/router';
 import { TransactionTable } from '../transactions/transaction-table';
-import { OPEN_HOLDS, transfersPath } from '../transactions/transactions-page';
+import { OPEN_HOLDS_FILTER, transfersPath } from '../transactions/transactions-page';
 import { Chart } from '../ui/chart';
 import { Card, type Fact, Facts } from '../ui/layout';
 import { Empty, Loading } from '../ui/states';
 import { Amount } from '../ui/values';
 
-const DAYS = 30;
-const LATEST_TRANSACTIONS = 8;
+const ACTIVITY_DAYS = 30;
+const MAX_LISTED_TRANSACTIONS = 8;
 const MAX_LISTED_ACCOUNTS = 10;
 /** Refresh interval of the sums. They cost the database far more than a list, so they are refreshed less often. */
 const SUMS_REFRESH_MS = 60_000;
@@ -57,9 +57,9 @@ function TypeTotals({ report, ledger }: { report: Loaded<Report>; ledger: string
 }
 
 function Volume({ activity: { days, complete }, ledger }: { activity: Activity; ledger: string }) {
-  if (days.length === 0) return <Empty title={`No money moved in the last ${DAYS} days`} />;
+  if (days.length === 0) return <Empty title={`No money moved in the last ${ACTIVITY_DAYS} days`} />;
   const today = Date.parse(dayOf(Date.now()));
-  const times = Array.from({ length: DAYS }, (_, i) => today - (DAYS - 1 - i) * DAY_MS);
+  const times = Array.from({ length: ACTIVITY_DAYS }, (_, i) => today - (ACTIVITY_DAYS - 1 - i) * DAY_MS);
   const values = times.map((time) => days.find(({ day }) => day === dayOf(time))?.amount ?? '0');
   const count = days.reduce((total, { transfers }) => total + transfers, 0);
   return (
@@ -67,7 +67,7 @@ function Volume({ activity: { days, complete }, ledger }: { activity: Activity; 
       <p class="figure">
         <Amount value={sum(days.map(({ amount }) => amount))} ledger={ledger} />
         <small>
-          in {counted(count, 'transfer')}
+          in {countWithNoun(count, 'transfer')}
           {!complete && '. The ledger is busy, so only its newest records are counted'}
         </small>
       </p>
@@ -101,21 +101,21 @@ function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>;
   const found = activity.value;
   return (
     <div class="columns even-height">
-      <Card title={`Volume, last ${DAYS} days`}>
+      <Card title={`Volume, last ${ACTIVITY_DAYS} days`}>
         <Loading of={activity}>{(value) => <Volume activity={value} ledger={ledger} />}</Loading>
       </Card>
       {found && (
         <div class="stack">
           <Card
             title="Open holds"
-            aside={<a href={link(['transactions'], { kind: OPEN_HOLDS, ledger })}>View holds</a>}
+            aside={<a href={link(['transactions'], { kind: OPEN_HOLDS_FILTER, ledger })}>View holds</a>}
           >
             <p class="figure">
               <Amount value={found.holds.amount} ledger={ledger} />
-              <small>in {counted(found.holds.count, 'hold')}</small>
+              <small>in {countWithNoun(found.holds.count, 'hold')}</small>
             </p>
           </Card>
-          <Card title={`Refusals, last ${DAYS} days`}>
+          <Card title={`Refusals, last ${ACTIVITY_DAYS} days`}>
             <Refusals activity={found} ledger={ledger} from={from} />
           </Card>
         </div>
@@ -133,7 +133,7 @@ function areTotalsUnavailable(error: Error | undefined): boolean {
 }
 
 function LedgerHome({ ledger }: { ledger: string }) {
-  const from = dayOf(Date.now() - (DAYS - 1) * DAY_MS);
+  const from = dayOf(Date.now() - (ACTIVITY_DAYS - 1) * DAY_MS);
   // The list is requested first, because the embedded database answers one query at a time.
   const latest = useLoaded<TransferPage>(transfersPath({ ledger }, 60), LIST_REFRESH_MS);
   const activity = useLoaded<Activity>(apiPath(['ledgers', ledger, 'activity'], { from }), SUMS_REFRESH_MS);
@@ -157,7 +157,7 @@ function LedgerHome({ ledger }: { ledger: string }) {
               label="Latest transactions"
               transfers={transfers}
               hasMore={next !== ''}
-              limit={LATEST_TRANSACTIONS}
+              limit={MAX_LISTED_TRANSACTIONS}
               empty={empty}
             />
           )}

@@ -15,7 +15,7 @@ import { PartitionTable } from './partition-table';
 import { StorageTable } from './storage-table';
 
 function nodeColumns(state: ClusterState): Column<Member>[] {
-  const report = ({ name }: Member): Cluster | undefined => state.nodes.get(name)?.cluster;
+  const reportOf = ({ name }: Member): Cluster | undefined => state.nodes.get(name)?.cluster;
   const status = (member: Member) => {
     const { tone, text } = nodeStatus(state, member);
     return <Badge tone={tone}>{text}</Badge>;
@@ -37,8 +37,8 @@ function nodeColumns(state: ClusterState): Column<Member>[] {
         isLeader ? 'Leader' : suffrage === 'none' ? 'Not a member' : sentenceCase(suffrage),
     },
     { title: 'Status', cell: status },
-    { title: 'Version', isOptional: true, cell: (member) => report(member)?.node.version ?? '–' },
-    { title: 'Partitions', isNumber: true, isOptional: true, cell: (member) => report(member)?.groups.length ?? '–' },
+    { title: 'Version', isOptional: true, cell: (member) => reportOf(member)?.node.version ?? '–' },
+    { title: 'Partitions', isNumber: true, isOptional: true, cell: (member) => reportOf(member)?.groups.length ?? '–' },
     {
       title: 'Entries behind',
       isNumber: true,

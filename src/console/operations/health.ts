@@ -1,24 +1,24 @@
 /** Derives the condition of the cluster and of its nodes from their reports. */
 import { type ClusterState } from '../api/cluster-monitor';
 import { type Member } from '../api/types';
-import { counted } from '../format/text';
+import { countWithNoun } from '../format/text';
 import { type Status } from '../transactions/transfer-groups';
 
 /**
  * A node that lags by at most this many entries counts as up to date, because nodes are polled at slightly different
  * moments.
  */
-const TOLERATED_ENTRIES = 100;
+const MAX_HEALTHY_LAG = 100;
 
 /** Returns how many log entries a node has yet to apply, in all its groups. Undefined if it has never answered. */
 export function entriesBehind({ nodes }: ClusterState, name: string): number | undefined {
-  const committed = new Map<number, number>();
+  const commitIndexes = new Map<number, number>();
   for (const { group, commit_index: index } of [...nodes.values()].flatMap(({ cluster }) => cluster.groups))
-    committed.set(group, Math.max(index, committed.get(group) ?? 0));
+    commitIndexes.set(group, Math.max(index, commitIndexes.get(group) ?? 0));
   return nodes
     .get(name)
     ?.cluster.groups.reduce(
-      (total, status) => total + Math.max(0, committed.get(status.group)! - status.applied_index),
+      (total, status) => total + Math.max(0, commitIndexes.get(status.group)! - status.applied_index),
       0,
     );
 }
@@ -38,7 +38,7 @@ export function nodeStatus(state: ClusterState, { name, liveness }: Member): Sta
   if (liveness !== 'alive' || node?.isAnswering === false) return { tone: 'warning', text: 'Not responding' };
   if (!node) return { tone: 'neutral', text: 'Alive' };
   if (node.cluster.disk?.full) return { tone: 'bad', text: 'Out of disk space' };
-  return (entriesBehind(state, name) ?? 0) > TOLERATED_ENTRIES
+  return (entriesBehind(state, name) ?? 0) > MAX_HEALTHY_LAG
     ? { tone: 'warning', text: 'Behind' }
     : { tone: 'good', text: 'Up to date' };
 }
@@ -58,9 +58,12 @@ export function healthOf(state: ClusterState): Status {
   if (reports.some((node) => node.cluster.archive.state.startsWith('failing')))
     problems.push('The archive is failing.');
   const voters = members.filter(({ suffrage }) => suffrage === 'voter');
-  const alive = voters.filter(({ liveness }) => liveness === 'alive').length;
-  if (voters.length > 1 && alive === Math.floor(voters.length / 2) + 1)
+  const aliveCount = voters.filter(({ liveness }) => liveness === 'alive').length;
+  if (voters.length > 1 && aliveCount === Math.floor(voters.length / 2) + 1)
     problems.push('If one more node is lost, writes stop.');
   if (problems.length > 0) return { tone: 'warning', text: problems.join(' ') };
-  return { tone: 'good', text: `The cluster is healthy: ${counted(members.length, 'node')}, led by ${cluster.leader}` };
+  return {
+    tone: 'good',
+    text: `The cluster is healthy: ${countWithNoun(members.length, 'node')}, led by ${cluster.leader}`,
+  };
 }

@@ -23,8 +23,8 @@ const NEUTRAL_RESULTS: Readonly<Record<string, string>> = { record_unused: 'Unus
 function Result({ outcome }: LogRecord) {
   if (!outcome) return null;
   if (outcome.result === 'ok') return <Badge tone="good">OK</Badge>;
-  const neutral = NEUTRAL_RESULTS[outcome.result];
-  return <Badge tone={neutral ? 'neutral' : 'bad'}>{neutral ?? sentenceCase(outcome.result)}</Badge>;
+  const neutralLabel = NEUTRAL_RESULTS[outcome.result];
+  return <Badge tone={neutralLabel ? 'neutral' : 'bad'}>{neutralLabel ?? sentenceCase(outcome.result)}</Badge>;
 }
 
 function Content({ record }: { record: LogRecord }) {
@@ -66,25 +66,25 @@ const COLUMNS: readonly Column<LogRecord>[] = [
 function Records({ partition, nextOffset }: { partition: number; nextOffset: number | undefined }) {
   const [records, setRecords] = useState<readonly LogRecord[]>([]);
   const [error, setError] = useState<Error>();
-  const next = useRef(nextOffset && Math.max(0, nextOffset - INITIAL_RECORDS));
+  const nextOffsetRef = useRef(nextOffset && Math.max(0, nextOffset - INITIAL_RECORDS));
   useEffect(() => {
     const unmounted = new AbortController();
     const { signal } = unmounted;
-    const follow = async (): Promise<void> => {
+    const streamRecords = async (): Promise<void> => {
       for await (const { event, data } of events(
-        apiPath(['records', 'events'], { partition, from: next.current }),
+        apiPath(['records', 'events'], { partition, from: nextOffsetRef.current }),
         signal,
       )) {
         if (event !== 'record') continue;
         const record = JSON.parse(data) as LogRecord;
-        next.current = record.offset + 1;
+        nextOffsetRef.current = record.offset + 1;
         setError(undefined);
         setRecords((before) => [record, ...before].slice(0, MAX_RECORDS));
       }
     };
     const run = async (): Promise<void> => {
       while (!signal.aborted) {
-        await follow().catch((reason: Error) => signal.aborted || setError(reason));
+        await streamRecords().catch((reason: Error) => signal.aborted || setError(reason));
         await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
       }
     };

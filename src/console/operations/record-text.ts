@@ -18,9 +18,9 @@ export interface LogRecord {
 }
 
 /** The flags of a transfer by bit, as in record.proto. */
-const FLAGS = ['Hold', 'Capture', 'Void', 'Balancing', 'Hold change', 'Keeping the rest'];
+const FLAG_LABELS = ['Hold', 'Capture', 'Void', 'Balancing', 'Hold change', 'Keeping the rest'];
 /** The names that the console shows for fields of record.proto. */
-const NAMES: Readonly<Record<string, string>> = {
+const FIELD_LABELS: Readonly<Record<string, string>> = {
   text_id: 'id',
   debit_account: 'from',
   credit_account: 'to',
@@ -40,7 +40,7 @@ const NAMES: Readonly<Record<string, string>> = {
   amount_held: 'held',
   value_base64: 'value',
 };
-const TITLES: Readonly<Record<string, string>> = {
+const COMMAND_TITLES: Readonly<Record<string, string>> = {
   start_crossing: 'Cross-partition start',
   reserve_crossing: 'Cross-partition reservation',
   decide_crossing: 'Cross-partition decision',
@@ -48,13 +48,13 @@ const TITLES: Readonly<Record<string, string>> = {
   resolve_crossing: 'Cross-partition end of a hold',
   finish_crossings: 'Cross-partition completion',
 };
-const BYTES = /^(metadata|bytes)$|_base64$|hash$|root$|salt$|signature$|digest$/;
-const TIMES = /_time$|^before$|_at$/;
+const BYTES_FIELD_PATTERN = /^(metadata|bytes)$|_base64$|hash$|root$|salt$|signature$|digest$/;
+const TIME_FIELD_PATTERN = /_time$|^before$|_at$/;
 
 export function recordTitle({ command = 'value', fields = {} }: LogRecord): string {
-  const flags = FLAGS.filter((_, bit) => (Number(fields['flags'] ?? 0) >> bit) & 1);
+  const flags = FLAG_LABELS.filter((_, bit) => (Number(fields['flags'] ?? 0) >> bit) & 1);
   if (fields['reverses'] || fields['reverses_text_id']) flags.push('Refund');
-  return [TITLES[command] ?? sentenceCase(command), ...flags].join(' · ');
+  return [COMMAND_TITLES[command] ?? sentenceCase(command), ...flags].join(' · ');
 }
 
 function valueText(name: string, value: unknown, ledger: unknown): string {
@@ -65,10 +65,10 @@ function valueText(name: string, value: unknown, ledger: unknown): string {
   if (value === true) return 'yes';
   const text = String(value);
   if (name === 'timeout_ms') return formatDuration(Number(text));
-  if (TIMES.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
+  if (TIME_FIELD_PATTERN.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
   if (name === 'amount_minor') return formatAmount(text);
   if (name.startsWith('amount')) return [formatAmount(text), ledger].join(' ').trim();
-  if (BYTES.test(name) && /^([\w+/]{4})*([\w+/]{2}[\w+/=]=)?$/.test(text))
+  if (BYTES_FIELD_PATTERN.test(name) && /^([\w+/]{4})*([\w+/]{2}[\w+/=]=)?$/.test(text))
     return decodeBase64(text).replace(/^0x[\da-f]+$/, shortId);
   return /^[\da-f-]{36}$/.test(text) ? shortId(text) : text;
 }
@@ -86,12 +86,28 @@ export function describeRecord({
 }: LogRecord): [name: string, value: string][] {
   const amounts = { amount_moved: outcome?.['amount_moved'], amount_held: outcome?.['amount_held'] };
   const isAmountKnown = Object.values(amounts).some((amount) => typeof amount === 'string' && !isZero(amount));
-  const hidden = { flags: 0, group_index: 0, group_size: 0, oldest: 0, ...(isAmountKnown && { amount_minor: 0 }) };
-  return Object.entries<unknown>({ ...fields, ...amounts, ...hidden, value, value_base64: bytes, caller: subject })
+  const hiddenFields = {
+    flags: 0,
+    group_index: 0,
+    group_size: 0,
+    oldest: 0,
+    ...(isAmountKnown && { amount_minor: 0 }),
+  };
+  return Object.entries<unknown>({
+    ...fields,
+    ...amounts,
+    ...hiddenFields,
+    value,
+    value_base64: bytes,
+    caller: subject,
+  })
     .filter(([, field]) => field && !(typeof field === 'string' && /^0(\.0+)?$/.test(field)))
     .map(
       ([name, field]) =>
-        [NAMES[name] ?? name.replaceAll('_', ' '), valueText(name, field, outcome?.['ledger'])] as [string, string],
+        [FIELD_LABELS[name] ?? name.replaceAll('_', ' '), valueText(name, field, outcome?.['ledger'])] as [
+          string,
+          string,
+        ],
     )
     .filter(([, text]) => text !== '');
 }

@@ -1,7 +1,7 @@
 /** Shows the projection, the archive and the disk of each node. */
 import { type ClusterState } from '../api/cluster-monitor';
 import { type Cluster } from '../api/types';
-import { counted, formatBytes, formatCount, sentenceCase } from '../format/text';
+import { countWithNoun, formatBytes, formatCount, sentenceCase } from '../format/text';
 import { type Column, Table } from '../ui/table';
 import { Badge, Time } from '../ui/values';
 
@@ -40,7 +40,9 @@ const COLUMNS: readonly Column<Cluster>[] = [
   },
   {
     title: 'Projection',
-    cell: ({ projection }) => <Progress state={projection.state} lag={counted(projection.lag_records, 'record')} />,
+    cell: ({ projection }) => (
+      <Progress state={projection.state} lag={countWithNoun(projection.lag_records, 'record')} />
+    ),
   },
   { title: 'Newest snapshot', isOptional: true, cell: ({ groups }) => <Snapshot snapshot={groups[0]?.snapshot} /> },
   {

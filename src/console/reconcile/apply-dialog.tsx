@@ -2,9 +2,9 @@
 import { useState } from 'preact/hooks';
 import { apiPath, CallError, getIfExists } from '../api/http';
 import { type Account, type Reconciliation } from '../api/types';
-import { useMay } from '../api/use-access';
+import { useIsAllowed } from '../api/use-access';
 import { isPositive, negate } from '../format/money';
-import { counted } from '../format/text';
+import { countWithNoun } from '../format/text';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
 import { Field } from '../ui/fields';
 import { Notice } from '../ui/states';
@@ -48,8 +48,8 @@ function Preview({ result, book, isBookUnknown }: Review) {
   return (
     <>
       <Notice tone="info">
-        Confirming marks {counted(matches.length, 'transfer')} as reconciled, and books {counted(booked.length, 'line')}
-        . Nothing changes until then.
+        Confirming marks {countWithNoun(matches.length, 'transfer')} as reconciled, and books{' '}
+        {countWithNoun(booked.length, 'line')}. Nothing changes until then.
       </Notice>
       {isBookUnknown && (
         <Notice tone="warning">
@@ -98,10 +98,12 @@ function ApplyDialog({ upload, result, applied, close }: ApplyProps & { close: (
       submit={submit}
     >
       <div class="stack" hidden={review !== undefined}>
-        {matches.length > 0 && <p>{counted(matches.length, 'transfer')} will get a label that marks the match.</p>}
+        {matches.length > 0 && (
+          <p>{countWithNoun(matches.length, 'transfer')} will get a label that marks the match.</p>
+        )}
         {lines.length > 0 && (
           <Field
-            label={`Book ${counted(lines.length, 'line')} without a transfer against the account`}
+            label={`Book ${countWithNoun(lines.length, 'line')} without a transfer against the account`}
             name="book"
             isAccount
             hint={
@@ -118,7 +120,7 @@ function ApplyDialog({ upload, result, applied, close }: ApplyProps & { close: (
 
 export function ApplyReconciliation(props: ApplyProps) {
   const { matches, lines } = pendingActions(props.result);
-  if (!useMay('transfer') || matches.length + lines.length === 0) return null;
+  if (!useIsAllowed('transfer') || matches.length + lines.length === 0) return null;
   return (
     <WithDialog label="Apply" isPrimary>
       {(close) => <ApplyDialog {...props} close={close} />}

@@ -2,7 +2,7 @@
 import { type ComponentChildren } from 'preact';
 import { type Reconciliation } from '../api/types';
 import { isZero, negate } from '../format/money';
-import { counted, formatCount, sentenceCase } from '../format/text';
+import { countWithNoun, formatCount, sentenceCase } from '../format/text';
 import { formatDate } from '../format/time';
 import { link } from '../shell/router';
 import { Card, type Fact, Facts } from '../ui/layout';
@@ -15,7 +15,7 @@ interface Item {
   readonly amount: string;
 }
 
-const MATCHED_BY = { earlier: 'Reconciled', reference: 'By reference', amount: 'By amount and date' };
+const MATCH_LABELS = { earlier: 'Reconciled', reference: 'By reference', amount: 'By amount and date' };
 const UNMATCHED_REASONS = { several_candidates: 'Several transfers fit', amount_differs: 'The amount differs' };
 
 const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
@@ -25,7 +25,7 @@ const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
 ];
 
 const dateOf = ({ date }: Item): string => (date === null ? 'No date' : formatDate(Date.parse(date)));
-const transferOf = ({ transfer: id }: { transfer: string }) => <Id id={id} href={link(['transfers', id])} />;
+const transferLink = ({ transfer: id }: { transfer: string }) => <Id id={id} href={link(['transfers', id])} />;
 
 export const LINE_COLUMN: Column<Item & { readonly line: number; readonly text: string }> = {
   title: 'Statement line',
@@ -69,12 +69,12 @@ function Lists({ result }: { result: Reconciliation }) {
     ) : (
       <Badge tone="warning">{UNMATCHED_REASONS[doubt]}</Badge>
     );
-  const matchOf = ({ by }: (typeof matched)[number]) => (
-    <Badge tone={by === 'earlier' ? 'good' : 'info'}>{MATCHED_BY[by]}</Badge>
+  const matchBadge = ({ by }: (typeof matched)[number]) => (
+    <Badge tone={by === 'earlier' ? 'good' : 'info'}>{MATCH_LABELS[by]}</Badge>
   );
   const transferAndDate = (row: (typeof onlyInLedger)[number]) => (
     <>
-      {transferOf(row)}
+      {transferLink(row)}
       <small>{dateOf(row)}</small>
     </>
   );
@@ -95,8 +95,8 @@ function Lists({ result }: { result: Reconciliation }) {
         title="Matched"
         columns={[
           LINE_COLUMN,
-          { title: 'Transfer', isOptional: true, cell: transferOf },
-          ...amountColumns(ledger, matchOf),
+          { title: 'Transfer', isOptional: true, cell: transferLink },
+          ...amountColumns(ledger, matchBadge),
         ]}
         rows={matched}
       />
@@ -137,12 +137,12 @@ function Summary({ result }: { result: Reconciliation }) {
   return (
     <Notice tone={refused.length > 0 ? 'bad' : isEqual ? 'good' : 'info'}>
       <strong>
-        {formatCount(matched.length)} of {counted(matched.length + onlyAtBank.length, 'line')} matched.
+        {formatCount(matched.length)} of {countWithNoun(matched.length + onlyAtBank.length, 'line')} matched.
       </strong>{' '}
       {applied
-        ? `Marked ${counted(applied.labelled, 'transfer')} as reconciled, and booked ${counted(applied.booked, 'line')}.`
+        ? `Marked ${countWithNoun(applied.labelled, 'transfer')} as reconciled, and booked ${countWithNoun(applied.booked, 'line')}.`
         : 'Nothing was changed.'}
-      {refused.length > 0 && ` The ledger refused ${counted(refused.length, 'line')}.`}
+      {refused.length > 0 && ` The ledger refused ${countWithNoun(refused.length, 'line')}.`}
     </Notice>
   );
 }

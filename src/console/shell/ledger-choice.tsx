@@ -40,13 +40,13 @@ export function LedgerPage({ title, actions, children }: LedgerPageProps) {
   };
   const codes = ledgers.value ?? [];
   const ledger = ledgerInUrl ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
-  const choose = (code: string): void => {
+  const selectLedger = (code: string): void => {
     sessionStorage.setItem(LAST_LEDGER_KEY, code);
     setQuery({ ledger: code });
   };
   const controls = ledger !== undefined && (
     <>
-      <select aria-label="Ledger" value={ledger} onChange={(event) => choose(event.currentTarget.value)}>
+      <select aria-label="Ledger" value={ledger} onChange={(event) => selectLedger(event.currentTarget.value)}>
         {codes.map((code) => (
           <option key={code}>{code}</option>
         ))}

@@ -3,7 +3,7 @@ import { type ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { apiPath, CallError, get, getIfExists } from '../api/http';
 import { type Account, type SearchResults, type Transfer } from '../api/types';
-import { useAsync, usePaused } from '../api/use-loaded';
+import { useAsync, useDebounced } from '../api/use-loaded';
 import { groupTransfers, kindName, statusOf } from '../transactions/transfer-groups';
 import { Icon, type IconName } from '../ui/icon';
 import { Amount, Badge, shortId } from '../ui/values';
@@ -76,9 +76,9 @@ async function find(text: string): Promise<Match[]> {
       detail: 'All with this label',
     });
   // The shortest title that contains the text is the closest match.
-  const distance = ({ title }: Match): number =>
+  const rankOf = ({ title }: Match): number =>
     title.toLowerCase().includes(text.toLowerCase()) ? title.length : Number.MAX_SAFE_INTEGER;
-  return matches.sort((a, b) => distance(a) - distance(b));
+  return matches.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 function useShortcut(focus: () => void): void {
@@ -95,7 +95,7 @@ function useShortcut(focus: () => void): void {
 }
 
 function useMatches(typed: string) {
-  const text = usePaused(typed);
+  const text = useDebounced(typed);
   const found = useAsync(text, () => find(text));
   return text === typed ? found : { value: undefined, error: undefined };
 }

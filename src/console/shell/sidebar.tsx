@@ -27,7 +27,7 @@ export function Sidebar({ page }: { page: string }) {
   const access = useAccess();
   const subject = access?.subject ?? '';
   const current = page === '' ? 'home' : page === 'transfers' ? 'transactions' : page;
-  const item = ([path, title]: Item) => (
+  const renderItem = ([path, title]: Item) => (
     <a key={path} href={path === 'home' ? '#/' : `#/${path}`} aria-current={path === current ? 'page' : undefined}>
       <Icon name={path} />
       {title}
@@ -42,9 +42,9 @@ export function Sidebar({ page }: { page: string }) {
         ledger-node
       </p>
       <div class="links">
-        {MONEY_ITEMS.map(item)}
+        {MONEY_ITEMS.map(renderItem)}
         <p class="section">Operations</p>
-        {OPERATIONS_ITEMS.filter(([, , isOffered]) => !access || !isOffered || isOffered(access)).map(item)}
+        {OPERATIONS_ITEMS.filter(([, , isOffered]) => !access || !isOffered || isOffered(access)).map(renderItem)}
       </div>
       <div class="session">
         {subject !== '' && <p>Signed in as {subject}</p>}

@@ -91,12 +91,12 @@ function factsOf({ id, isTransaction, result, timestamp, labels, transfers, orig
 function Balance({ payment }: { payment: Payment }) {
   const totals = paymentTotals(payment);
   if (!totals || payment.holdEvents.length + payment.refunds.length === 0) return null;
-  const amount = (value: string) => <Amount value={value} ledger={totals.ledger} />;
+  const renderAmount = (value: string) => <Amount value={value} ledger={totals.ledger} />;
   const facts: Fact[] = [
-    ['Still on hold', !isZero(totals.held) && amount(totals.held)],
-    ['Paid', amount(totals.paid)],
-    ['Refunded', amount(totals.refunded)],
-    ['Net', amount(totals.refundable)],
+    ['Still on hold', !isZero(totals.held) && renderAmount(totals.held)],
+    ['Paid', renderAmount(totals.paid)],
+    ['Refunded', renderAmount(totals.refunded)],
+    ['Net', renderAmount(totals.refundable)],
   ];
   return <Facts look="stats" facts={facts} />;
 }

@@ -31,7 +31,7 @@ export function FlowDiagram({ transfers }: { transfers: readonly Transfer[] }) {
   const total = Number(sum(transfers.map(amountOf))) || 1;
   const thickness = (transfer: Transfer): number =>
     Math.max(MIN_THICKNESS, (MAX_THICKNESS * Number(amountOf(transfer))) / total);
-  const stacked = (list: readonly Transfer[]): number =>
+  const totalThickness = (list: readonly Transfer[]): number =>
     list.reduce((height, transfer) => height + thickness(transfer), 0);
   const names = { from: distinct(transfers.map(({ from }) => from)), to: distinct(transfers.map(({ to }) => to)) };
   const height = ROW_HEIGHT * Math.max(names.from.length, names.to.length);
@@ -39,10 +39,12 @@ export function FlowDiagram({ transfers }: { transfers: readonly Transfer[] }) {
     const accountTransfers = transfers.filter((other) => other[side] === transfer[side]);
     const middle = (height / names[side].length) * (names[side].indexOf(transfer[side]) + 0.5);
     return (
-      middle - stacked(accountTransfers) / 2 + stacked(accountTransfers.slice(0, accountTransfers.indexOf(transfer)))
+      middle -
+      totalThickness(accountTransfers) / 2 +
+      totalThickness(accountTransfers.slice(0, accountTransfers.indexOf(transfer)))
     );
   };
-  const band = (transfer: Transfer): string => {
+  const bandPath = (transfer: Transfer): string => {
     const [left, right, width] = [topOf(transfer, 'from'), topOf(transfer, 'to'), thickness(transfer)];
     return `M0 ${left}C50 ${left} 50 ${right} 100 ${right}v${width}C50 ${right + width} 50 ${left + width} 0 ${left + width}z`;
   };
@@ -51,7 +53,7 @@ export function FlowDiagram({ transfers }: { transfers: readonly Transfer[] }) {
       <Accounts transfers={transfers} side="from" />
       <svg viewBox={`0 0 100 ${height}`} height={height} preserveAspectRatio="none" aria-hidden="true">
         {transfers.map((transfer, i) => (
-          <path key={i} d={band(transfer)} class={statusOf([transfer]).tone} />
+          <path key={i} d={bandPath(transfer)} class={statusOf([transfer]).tone} />
         ))}
       </svg>
       <Accounts transfers={transfers} side="to" />

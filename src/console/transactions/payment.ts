@@ -21,7 +21,7 @@ export interface Payment {
   readonly origin: Transfer | undefined;
 }
 
-type Head = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
+type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
 
 /** Maximum number of ids per request, so that they fit into a URL. */
 const IDS_PER_LIST = 50;
@@ -70,23 +70,23 @@ async function loadFromHistory(id: string): Promise<Transfer> {
   return transfers[0];
 }
 
-async function loadHead(id: string, isTransaction: boolean): Promise<Head> {
-  if (isTransaction) return { ...(await get<Head>(apiPath(['transactions', id]))), isTransaction };
+async function loadSummary(id: string, isTransaction: boolean): Promise<PaymentSummary> {
+  if (isTransaction) return { ...(await get<PaymentSummary>(apiPath(['transactions', id]))), isTransaction };
   const transfer = (await lookUp([id]))[0] ?? (await loadFromHistory(id));
   return { ...transfer, id, isTransaction, transfers: [transfer] };
 }
 
 export async function loadPayment(id: string, isTransaction: boolean): Promise<Payment> {
-  const head = await loadHead(id, isTransaction);
-  const [first] = head.transfers;
+  const summary = await loadSummary(id, isTransaction);
+  const [first] = summary.transfers;
   const refundsOf = (transfers: readonly Transfer[]): Promise<Transfer[]> =>
     lookUp(transfers.flatMap((transfer) => transfer.reversed_by));
   const [holdEvents, refunds, [origin]] = await Promise.all([
-    lookUp(head.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
-    refundsOf(head.transfers),
+    lookUp(summary.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
+    refundsOf(summary.transfers),
     lookUp(isTransaction ? [first?.reverses ?? first?.pending_id ?? []].flat() : []),
   ]);
-  return { ...head, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], origin };
+  return { ...summary, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], origin };
 }
 
 export interface PaymentTotals {
@@ -104,9 +104,9 @@ export function paymentTotals({ transfers, holdEvents, refunds }: Payment): Paym
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));
   if (ledger === undefined || others.length > 0) return undefined;
   const zero = transfers[0]!.amount.replace(/^\d+/, '0').replaceAll(/\d/g, '0');
-  const moved = (list: readonly Transfer[]): string =>
+  const totalMoved = (list: readonly Transfer[]): string =>
     sum([zero, ...list.map((transfer) => transfer.amount_moved ?? zero)]);
-  const [paid, refunded] = [moved([...transfers, ...holdEvents]), moved(refunds)];
+  const [paid, refunded] = [totalMoved([...transfers, ...holdEvents]), totalMoved(refunds)];
   const held = sum(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : zero)));
   return { ledger, held, paid, refunded, refundable: sum([paid, negate(refunded)]) };
 }

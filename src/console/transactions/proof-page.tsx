@@ -7,7 +7,7 @@ import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
 import { Id, Time } from '../ui/values';
 
-const FILE = 'proof.json';
+const PROOF_FILE_NAME = 'proof.json';
 
 function factsOf({ format, head }: TransferProof): Fact[] {
   return [
@@ -21,7 +21,7 @@ function factsOf({ format, head }: TransferProof): Fact[] {
     ['Signed at', <Time micros={head.time} withSeconds />],
     ['Log entries', formatCount(head.size)],
     ['Root hash', <Id id={head.root} />],
-    ['Check it with', <code>npx ledger verify-proof {FILE} --keys keys.json</code>],
+    ['Check it with', <code>npx ledger verify-proof {PROOF_FILE_NAME} --keys keys.json</code>],
   ];
 }
 
@@ -31,8 +31,8 @@ function factsOf({ format, head }: TransferProof): Fact[] {
  */
 export function ProofPage({ id }: { id: string }) {
   const proof = useLoaded<TransferProof>(apiPath(['transfers', id, 'proof']));
-  const download = proof.value && (
-    <button class="primary" onClick={() => save(new Blob([JSON.stringify(proof.value)]), FILE)}>
+  const downloadButton = proof.value && (
+    <button class="primary" onClick={() => save(new Blob([JSON.stringify(proof.value)]), PROOF_FILE_NAME)}>
       Download the proof
     </button>
   );
@@ -44,7 +44,7 @@ export function ProofPage({ id }: { id: string }) {
           <a href="#/transactions">Transactions</a> / <Id id={id} href={link(['transfers', id])} />
         </>
       }
-      actions={download}
+      actions={downloadButton}
     >
       <Loading of={proof}>
         {(found) => (

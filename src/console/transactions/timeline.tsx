@@ -4,7 +4,7 @@ import { type Payment } from './payment';
 import { Totals } from './transaction-table';
 import { groupTransfers, timeOf } from './transfer-groups';
 
-const EVENTS: Readonly<Record<Transfer['kind'], string>> = {
+const EVENT_LABELS: Readonly<Record<Transfer['kind'], string>> = {
   plain: 'Paid',
   pending: 'Put on hold',
   post: 'Captured',
@@ -15,16 +15,18 @@ const EVENTS: Readonly<Record<Transfer['kind'], string>> = {
 };
 
 export function Timeline({ payment: { id, transfers, holdEvents, refunds } }: { payment: Payment }) {
-  const later = [...holdEvents, ...refunds].sort((a, b) => a.timestamp - b.timestamp);
-  const expiring = transfers.find(({ hold }) => hold?.expires_at && ['pending', 'expired'].includes(hold.status))?.hold;
+  const laterEvents = [...holdEvents, ...refunds].sort((a, b) => a.timestamp - b.timestamp);
+  const expiringHold = transfers.find(
+    ({ hold }) => hold?.expires_at && ['pending', 'expired'].includes(hold.status),
+  )?.hold;
   return (
     <ol class="timeline">
-      {[{ id, href: '', transfers }, ...groupTransfers(later)].map((group, i) => {
+      {[{ id, href: '', transfers }, ...groupTransfers(laterEvents)].map((group, i) => {
         const first = group.transfers[0]!;
         return (
           <li key={i} class={first.result === 'ok' ? undefined : 'refused'}>
             <div>
-              <strong>{first.result === 'ok' ? EVENTS[first.kind] : 'Refused'}</strong>{' '}
+              <strong>{first.result === 'ok' ? EVENT_LABELS[first.kind] : 'Refused'}</strong>{' '}
               {i > 0 && <Id id={group.id} href={group.href} />}
               <small>
                 <Time micros={timeOf(first)} />
@@ -37,12 +39,12 @@ export function Timeline({ payment: { id, transfers, holdEvents, refunds } }: { 
           </li>
         );
       })}
-      {expiring?.expires_at && (
-        <li class={expiring.status}>
+      {expiringHold?.expires_at && (
+        <li class={expiringHold.status}>
           <div>
-            <strong>{expiring.status === 'pending' ? 'Hold expires' : EVENTS.expiry}</strong>
+            <strong>{expiringHold.status === 'pending' ? 'Hold expires' : EVENT_LABELS.expiry}</strong>
             <small>
-              <Time micros={expiring.expires_at} />
+              <Time micros={expiringHold.expires_at} />
             </small>
           </div>
         </li>

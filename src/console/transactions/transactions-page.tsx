@@ -21,7 +21,7 @@ const EXPORT_PAGE_SIZE = 1_000;
  * A filter value that the API does not support. For it, the page requests all holds and leaves out those that have
  * ended.
  */
-export const OPEN_HOLDS = 'open';
+export const OPEN_HOLDS_FILTER = 'open';
 
 /** Converts the filters in the page's URL to a request for transfers. */
 export function transfersPath(filters: Route['query'], pageSize: number): string {
@@ -31,7 +31,7 @@ export function transfersPath(filters: Route['query'], pageSize: number): string
     ...range,
     account,
     ledger,
-    kind: kind === OPEN_HOLDS ? 'pending' : kind,
+    kind: kind === OPEN_HOLDS_FILTER ? 'pending' : kind,
     result,
     min_amount: min,
     max_amount: max,
@@ -40,7 +40,7 @@ export function transfersPath(filters: Route['query'], pageSize: number): string
 }
 
 export function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): readonly Transfer[] {
-  return kind === OPEN_HOLDS ? transfers.filter(({ hold }) => hold?.status === 'pending') : transfers;
+  return kind === OPEN_HOLDS_FILTER ? transfers.filter(({ hold }) => hold?.status === 'pending') : transfers;
 }
 
 function Filters() {
@@ -67,7 +67,7 @@ function Filters() {
         <SelectFilter
           label="Kind"
           name="kind"
-          options={[['', 'All'], ...Object.entries(KIND_NAMES), [OPEN_HOLDS, 'Open hold']]}
+          options={[['', 'All'], ...Object.entries(KIND_NAMES), [OPEN_HOLDS_FILTER, 'Open hold']]}
         />
         <Filter label="From date (UTC)" name="from" type="date" />
         <Filter label="To date (UTC)" name="to" type="date" />

@@ -2,7 +2,7 @@ import { type RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { apiPath, get } from '../api/http';
 import { type Accounts } from '../api/types';
-import { useAsync, usePaused } from '../api/use-loaded';
+import { useAsync, useDebounced } from '../api/use-loaded';
 
 const MAX_SUGGESTIONS = 8;
 
@@ -22,7 +22,7 @@ export function AccountSuggestions({ id, input }: { id: string; input: RefObject
     const element = input.current!;
     element.addEventListener('input', () => setTyped(element.value.trim()));
   }, []);
-  const prefix = usePaused(typed);
+  const prefix = useDebounced(typed);
   const { value: names = [] } = useAsync(prefix, () => namesBeginningWith(prefix));
   return (
     <datalist id={id}>

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { counted } from '../format/text';
+import { countWithNoun } from '../format/text';
 import { DAY_MS, formatDate, formatTime } from '../format/time';
 
 export interface Series {
@@ -23,11 +23,11 @@ interface ChartProps {
 }
 
 /** The number of colours in base.css, which are named `--series-1` and so on. */
-const COLOURS = 5;
-const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 4 });
+const COLOUR_COUNT = 5;
+const COMPACT_FORMAT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 4 });
 
 function colourOf(index: number): string {
-  return `--series-${(index % COLOURS) + 1}`;
+  return `--series-${(index % COLOUR_COUNT) + 1}`;
 }
 
 function timeTicks(_: uPlot, ticks: number[], _axis: number, _space: number, stepMs: number): string[] {
@@ -75,7 +75,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
         grid: { stroke: colour('--line'), width: 1 },
         space: 36,
         size: 52,
-        values: (_, ticks) => ticks.map((tick) => COMPACT.format(tick)),
+        values: (_, ticks) => ticks.map((tick) => COMPACT_FORMAT.format(tick)),
       },
     ],
     series: [
@@ -90,7 +90,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
 }
 
 /** Counts the interruptions between values, but not the time before the first one or after the last. */
-function gapsIn({ values }: Series): number {
+function countGaps({ values }: Series): number {
   const runs = values.filter((value, i) => value !== null && (values[i - 1] ?? null) === null).length;
   return Math.max(0, runs - 1);
 }
@@ -105,13 +105,13 @@ function newestIndex(series: readonly Series[]): number {
   return last > 0 && ends.includes(last - 1) ? last - 1 : last;
 }
 
-function usePlot(props: ChartProps, point: (index: number | undefined) => void) {
+function usePlot(props: ChartProps, onHover: (index: number | undefined) => void) {
   const { times, series, shape } = props;
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   useEffect(() => {
     const element = container.current!;
-    const hooks = { setCursor: [({ cursor }: uPlot) => point(cursor.idx ?? undefined)] };
+    const hooks = { setCursor: [({ cursor }: uPlot) => onHover(cursor.idx ?? undefined)] };
     const instance = new uPlot({ ...optionsOf(element, props), hooks }, [[], ...series.map(() => [])], element);
     plot.current = instance;
     const resizeObserver = new ResizeObserver(() =>
@@ -147,7 +147,7 @@ export function Chart(props: ChartProps) {
   const [chosen, setChosen] = useState<number>();
   const { container, moveCursor } = usePlot(props, setHoveredIndex);
   const at = chosen ?? hoveredIndex ?? newestIndex(series);
-  const choose = (index: number | undefined): void => {
+  const selectPoint = (index: number | undefined): void => {
     setChosen(index);
     moveCursor(times[index ?? -1]);
   };
@@ -155,10 +155,10 @@ export function Chart(props: ChartProps) {
     const next = { ArrowLeft: at - 1, ArrowRight: at + 1, Home: 0, End: times.length - 1 }[event.key];
     if (next === undefined || event.altKey) return;
     event.preventDefault();
-    if (next in times) choose(next);
+    if (next in times) selectPoint(next);
   };
   const time = times[at] ?? Date.now();
-  const gaps = series.reduce((total, line) => total + gapsIn(line), 0);
+  const gaps = series.reduce((total, line) => total + countGaps(line), 0);
   return (
     <figure>
       <figcaption aria-live={chosen === undefined ? 'off' : 'polite'} aria-atomic>
@@ -176,10 +176,10 @@ export function Chart(props: ChartProps) {
         ref={container}
         role="img"
         tabIndex={0}
-        aria-label={`${label}${gaps === 0 ? '' : `, with ${counted(gaps, 'gap')}`}. The arrow keys read its values.`}
+        aria-label={`${label}${gaps === 0 ? '' : `, with ${countWithNoun(gaps, 'gap')}`}. The arrow keys read its values.`}
         style={{ height: `${props.height ?? 200}px` }}
         onKeyDown={pressed}
-        onBlur={() => choose(undefined)}
+        onBlur={() => selectPoint(undefined)}
         onMouseMove={() => setChosen(undefined)}
       />
     </figure>

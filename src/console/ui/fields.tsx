@@ -6,7 +6,7 @@ import { AccountSuggestions } from './account-suggestions';
  * The attributes for each type of input. Preact types them as a union by `type`, so each type needs an object of its
  * own.
  */
-const TYPES = {
+const INPUT_TYPES = {
   text: { type: 'text' },
   date: { type: 'date', min: '1970-01-01', max: '9999-12-31' },
   password: { type: 'password' },
@@ -16,7 +16,7 @@ const TYPES = {
 interface FieldProps {
   readonly label: string;
   readonly name: string;
-  readonly type?: keyof typeof TYPES;
+  readonly type?: keyof typeof INPUT_TYPES;
   readonly initial?: string;
   readonly placeholder?: string;
   readonly hint?: string;
@@ -40,7 +40,11 @@ export function Field({
 }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
-  const amount = isAmount && { pattern: '-?[0-9]+([.][0-9]+)?', title: 'An amount such as 1250.50', class: 'amount' };
+  const amountAttributes = isAmount && {
+    pattern: '-?[0-9]+([.][0-9]+)?',
+    title: 'An amount such as 1250.50',
+    class: 'amount',
+  };
   return (
     <div class="field">
       <label for={id}>{label}</label>
@@ -48,13 +52,13 @@ export function Field({
         ref={input}
         id={id}
         name={name}
-        {...(isAccount ? { list: `${id}-names` } : TYPES[type])}
+        {...(isAccount ? { list: `${id}-names` } : INPUT_TYPES[type])}
         defaultValue={initial}
         placeholder={placeholder}
         required={required}
         autocomplete="off"
         aria-describedby={hint && `${id}-hint`}
-        {...amount}
+        {...amountAttributes}
       />
       {isAccount && <AccountSuggestions id={`${id}-names`} input={input} />}
       {hint && <small id={`${id}-hint`}>{hint}</small>}
@@ -123,7 +127,7 @@ export function Filter({
         ref={input}
         id={id}
         class={value === '' ? 'unset' : undefined}
-        {...(isAccount ? { list: `${id}-names` } : TYPES[type])}
+        {...(isAccount ? { list: `${id}-names` } : INPUT_TYPES[type])}
         placeholder={placeholder}
         onChange={({ currentTarget }) => apply(currentTarget)}
       />

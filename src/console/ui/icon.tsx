@@ -1,5 +1,5 @@
 /** The SVG paths of the icons, as outlines on a grid of 24 by 24. */
-const PATHS = {
+const ICON_PATHS = {
   logo: 'M5 6h14M12 6v13M5 11h3M5 15h3M16 11h3',
   home: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z',
   transactions: 'M4 8h15m-4-4 4 4-4 4M20 16H5m4-4-4 4 4 4',
@@ -17,12 +17,12 @@ const PATHS = {
   close: 'M6 6l12 12M18 6 6 18',
 };
 
-export type IconName = keyof typeof PATHS;
+export type IconName = keyof typeof ICON_PATHS;
 
 export function Icon({ name }: { name: IconName }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
-      <path d={PATHS[name]} />
+      <path d={ICON_PATHS[name]} />
     </svg>
   );
 }

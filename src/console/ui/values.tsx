@@ -38,9 +38,9 @@ export function Amount({
 
 export function Time({ micros, withSeconds = false }: { micros: number; withSeconds?: boolean }) {
   const ms = Math.floor(micros / 1_000);
-  const exact = new Date(ms).toISOString();
+  const isoTime = new Date(ms).toISOString();
   return (
-    <time dateTime={exact} title={exact}>
+    <time dateTime={isoTime} title={isoTime}>
       {formatTime(ms, withSeconds)}
     </time>
   );
@@ -88,11 +88,11 @@ export function CopyButton({ text }: { text: string }) {
 
 /** Copies text without the Clipboard API, which browsers offer only over HTTPS and on localhost. */
 function copyWithoutClipboardApi(text: string): void {
-  const fill = (event: ClipboardEvent): void => {
+  const onCopy = (event: ClipboardEvent): void => {
     event.clipboardData?.setData('text/plain', text);
     event.preventDefault();
   };
-  document.addEventListener('copy', fill, { once: true });
+  document.addEventListener('copy', onCopy, { once: true });
   document.execCommand('copy');
 }
 

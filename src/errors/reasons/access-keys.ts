@@ -1,6 +1,6 @@
-import { CORRECT_REQUEST, RETRY, type Reasons } from '../reason-table';
+import { CORRECT_REQUEST, RETRY_ADVICE, type Reasons } from '../reason-table';
 
-export const ACCESS_KEYS = {
+export const ACCESS_KEY_REASONS = {
   ACCESS_KEY_EXISTS: [
     'ALREADY_EXISTS',
     'An access key with this name already exists.',
@@ -27,7 +27,7 @@ export const ACCESS_KEYS = {
     'The policy contains an error, or would leave no caller able to change it. The previous policy remains in effect.',
     'Correct the line that the message names.',
   ],
-  POLICY_CHANGED: ['UNAVAILABLE', 'The policy changed during the call.', RETRY],
+  POLICY_CHANGED: ['UNAVAILABLE', 'The policy changed during the call.', RETRY_ADVICE],
   POLICY_TOO_LARGE: [
     'INVALID_ARGUMENT',
     'The policy exceeds 256 KiB.',

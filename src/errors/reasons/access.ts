@@ -1,6 +1,6 @@
-import { RETRY, type Reasons } from '../reason-table';
+import { RETRY_ADVICE, type Reasons } from '../reason-table';
 
-export const ACCESS = {
+export const ACCESS_REASONS = {
   TLS_REQUIRED: [
     'UNAUTHENTICATED',
     'The server requires TLS, but the client did not use it. Nothing was done.',
@@ -24,7 +24,7 @@ export const ACCESS = {
   ISSUER_KEYS_UNAVAILABLE: [
     'UNAVAILABLE',
     "The access token cannot be verified, because the identity provider's keys are unavailable. Nothing was done.",
-    RETRY,
+    RETRY_ADVICE,
   ],
   CERTIFICATE_REFUSED: [
     'UNAUTHENTICATED',

@@ -1,6 +1,6 @@
 import { type Reasons } from '../reason-table';
 
-export const ACCOUNTING = {
+export const ACCOUNTING_REASONS = {
   CHART_INVALID: [
     'INVALID_ARGUMENT',
     'The chart of accounts has too many entries, an entry without a type, or one that an earlier entry hides.',

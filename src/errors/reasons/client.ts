@@ -1,6 +1,6 @@
-import { CORRECT_REQUEST, RETRY, type Reasons } from '../reason-table';
+import { CORRECT_REQUEST, RETRY_ADVICE, type Reasons } from '../reason-table';
 
-export const CLIENT = {
+export const CLIENT_REASONS = {
   NO_CLUSTER: [
     'UNAVAILABLE',
     'None of the addresses responded.',
@@ -11,8 +11,8 @@ export const CLIENT = {
     'The server at this address belongs to a different cluster than the one the client is connected to. Nothing was sent to it.',
     'Use addresses of one cluster. To switch to the other cluster, connect a new client.',
   ],
-  NOT_CONNECTED: ['UNAVAILABLE', 'No connection could be made. Nothing was sent.', RETRY],
-  CONNECTION_LOST: ['UNAVAILABLE', 'The connection was lost during the call.', RETRY],
+  NOT_CONNECTED: ['UNAVAILABLE', 'No connection could be made. Nothing was sent.', RETRY_ADVICE],
+  CONNECTION_LOST: ['UNAVAILABLE', 'The connection was lost during the call.', RETRY_ADVICE],
   DEADLINE: ['DEADLINE_EXCEEDED', 'The call took too long.', 'Use a longer timeout, or check `ledger status`.'],
   ABORTED: [
     'CANCELLED',

@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const CONSUMERS = {
+export const CONSUMER_REASONS = {
   CONSUMER_CHANGED: [
     'INVALID_ARGUMENT',
     'Only the first message of the call may specify the consumer and its stream.',

@@ -1,6 +1,6 @@
 import { type Reasons } from '../reason-table';
 
-export const DRY_RUNS = {
+export const DRY_RUN_REASONS = {
   DRY_RUN_UNDER_WAY: [
     'RESOURCE_EXHAUSTED',
     'The node runs one large dry run at a time, and another is in progress.',

@@ -1,6 +1,6 @@
 import { type Reasons } from '../reason-table';
 
-export const HISTORY = {
+export const HISTORY_REASONS = {
   NO_PROJECTION: [
     'UNAVAILABLE',
     'The node has no projection, which history queries need.',

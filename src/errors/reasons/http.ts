@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const HTTP = {
+export const HTTP_REASONS = {
   QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', CORRECT_REQUEST],
   PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', CORRECT_REQUEST],
   JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', CORRECT_REQUEST],

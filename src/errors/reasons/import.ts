@@ -1,6 +1,6 @@
 import { type Reasons } from '../reason-table';
 
-export const IMPORT = {
+export const IMPORT_REASONS = {
   MALFORMED_ROW: [
     undefined,
     'The row cannot be read, or is not a valid transfer or account. It was not sent.',

@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const LOG = {
+export const LOG_REASONS = {
   RECORD_REQUIRED: ['INVALID_ARGUMENT', 'A produce request needs a record.', CORRECT_REQUEST],
   RECORD_TOO_LARGE: ['INVALID_ARGUMENT', 'The record exceeds 1 MiB.', 'Split it into smaller records.'],
   RECORD_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The record key exceeds 1,024 bytes.', 'Use a shorter key.'],

@@ -1,7 +1,7 @@
-import { RETRY, TRY_ANOTHER_NODE, type Reasons } from '../reason-table';
+import { RETRY_ADVICE, TRY_ANOTHER_NODE, type Reasons } from '../reason-table';
 
-export const NODE = {
-  NO_LEADER: ['UNAVAILABLE', 'No leader is known, or the leader has just changed. Nothing was done.', RETRY],
+export const NODE_REASONS = {
+  NO_LEADER: ['UNAVAILABLE', 'No leader is known, or the leader has just changed. Nothing was done.', RETRY_ADVICE],
   GROUP_NOT_FOUND: [
     'NOT_FOUND',
     'The cluster has no Raft group with this number.',
@@ -12,7 +12,7 @@ export const NODE = {
     'A node older than 0.2.0 does not offer the feature named in the message for a ledger with several partitions.',
     'Upgrade the node.',
   ],
-  NOT_READY: ['UNAVAILABLE', 'The node has not joined its cluster yet, or is still catching up.', RETRY],
+  NOT_READY: ['UNAVAILABLE', 'The node has not joined its cluster yet, or is still catching up.', RETRY_ADVICE],
   SHUTTING_DOWN: ['UNAVAILABLE', 'The node is shutting down and accepts no new requests.', TRY_ANOTHER_NODE],
   STOPPING: ['UNAVAILABLE', 'The node is stopping. Nothing was done.', TRY_ANOTHER_NODE],
   NO_ANSWER: ['UNAVAILABLE', 'The node could not produce a response in time.', 'Retry, or use another node.'],

@@ -1,9 +1,9 @@
-import { CORRECT_REQUEST, RETRY, type Reasons } from '../reason-table';
+import { CORRECT_REQUEST, RETRY_ADVICE, type Reasons } from '../reason-table';
 
-const SEE_MEMBERS = 'List the members and their roles with `ledger members`.';
+const LIST_MEMBERS_ADVICE = 'List the members and their roles with `ledger members`.';
 
-export const OPERATORS = {
-  MEMBERSHIP_BUSY: ['UNAVAILABLE', 'Another membership change is in progress.', RETRY],
+export const OPERATOR_REASONS = {
+  MEMBERSHIP_BUSY: ['UNAVAILABLE', 'Another membership change is in progress.', RETRY_ADVICE],
   MEMBER_NOT_FOUND: [
     'NOT_FOUND',
     'No current or removed member has this name.',
@@ -37,10 +37,14 @@ export const OPERATORS = {
     'The node lost its leadership before it could make the change.',
     'Repeat the command.',
   ],
-  NOT_A_VOTER: ['FAILED_PRECONDITION', 'Leadership can only be handed over to a voter that is reachable.', SEE_MEMBERS],
-  ALREADY_MEMBER: ['FAILED_PRECONDITION', 'The node is already a member.', SEE_MEMBERS],
-  NOT_A_MEMBER: ['FAILED_PRECONDITION', 'The node is not a member.', SEE_MEMBERS],
-  NOT_A_LEARNER: ['FAILED_PRECONDITION', 'Only a learner can become a voter.', SEE_MEMBERS],
+  NOT_A_VOTER: [
+    'FAILED_PRECONDITION',
+    'Leadership can only be handed over to a voter that is reachable.',
+    LIST_MEMBERS_ADVICE,
+  ],
+  ALREADY_MEMBER: ['FAILED_PRECONDITION', 'The node is already a member.', LIST_MEMBERS_ADVICE],
+  NOT_A_MEMBER: ['FAILED_PRECONDITION', 'The node is not a member.', LIST_MEMBERS_ADVICE],
+  NOT_A_LEARNER: ['FAILED_PRECONDITION', 'Only a learner can become a voter.', LIST_MEMBERS_ADVICE],
   NO_VOTER_LEFT: [
     'FAILED_PRECONDITION',
     'The change would leave the group without a voter.',
@@ -51,7 +55,7 @@ export const OPERATORS = {
     'The group has reached its limit of members.',
     'Remove a member first. See docs/limits.md.',
   ],
-  UNCHANGED: ['FAILED_PRECONDITION', 'The membership is already as requested.', SEE_MEMBERS],
+  UNCHANGED: ['FAILED_PRECONDITION', 'The membership is already as requested.', LIST_MEMBERS_ADVICE],
   MEMBERSHIP_REFUSED: [
     'FAILED_PRECONDITION',
     'The leader refused the change for a reason that this version does not know.',

@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const PRODUCERS = {
+export const PRODUCER_REASONS = {
   PRODUCER_INVALID: [
     'INVALID_ARGUMENT',
     'A record may have either an idempotency key or a producer id with an epoch and a sequence number, but not both.',

@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const PROOFS = {
+export const PROOF_REASONS = {
   PROOF_NOT_AVAILABLE: [
     'UNAVAILABLE',
     'No reachable node has the part of the log that the proof needs.',

@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const REQUESTS = {
+export const REQUEST_REASONS = {
   MALFORMED_REQUEST: ['INVALID_ARGUMENT', 'The request cannot be decoded.', CORRECT_REQUEST],
   FIELD_TOO_LARGE: ['INVALID_ARGUMENT', 'A field or parameter exceeds its size limit.', 'See docs/limits.md.'],
   HEADERS_TOO_LARGE: ['INVALID_ARGUMENT', 'The metadata of a gRPC call exceeds 16 KiB.', 'Send less metadata.'],

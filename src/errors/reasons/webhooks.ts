@@ -1,6 +1,6 @@
 import { CORRECT_REQUEST, type Reasons } from '../reason-table';
 
-export const WEBHOOKS = {
+export const WEBHOOK_REASONS = {
   WEBHOOK_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A webhook name must consist of 1 to 100 letters, digits, `.`, `_` and `-`.',

@@ -15,9 +15,9 @@ import {
 } from '../commands/message-codec';
 import { ACCOUNT_TYPES, type ChartEntry } from './chart';
 
-const TOTAL = /^-?\d{1,60}$/;
+const TOTAL_PATTERN = /^-?\d{1,60}$/;
 
-const CHART_ENTRY = messageCodec<ChartEntry>({
+const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
   pattern: text(1),
   type: converted(
     uint(2),
@@ -32,7 +32,7 @@ const CHART_ENTRY = messageCodec<ChartEntry>({
 export const SET_CHART = commandCodec('set_chart', 60, {
   ledger: text(1),
   strict: bool(2),
-  entries: messages(3, CHART_ENTRY),
+  entries: messages(3, CHART_ENTRY_CODEC),
   revision: safeUint(4),
 });
 
@@ -47,6 +47,6 @@ export const SEAL_PERIOD = commandCodec('seal_period', 62, {
   totals: converted(
     texts(5),
     (totals) => totals.map(String),
-    (totals) => (totals.every((total) => TOTAL.test(total)) ? totals.map(BigInt) : MALFORMED),
+    (totals) => (totals.every((total) => TOTAL_PATTERN.test(total)) ? totals.map(BigInt) : MALFORMED),
   ),
 });

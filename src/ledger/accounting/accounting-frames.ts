@@ -18,11 +18,11 @@ const ROW_BYTES = 4;
 export function encodeBooks(table: AccountingTable): Buffer[] {
   const frames: Buffer[] = [];
   for (const [ledger, { chart: current, periods }] of table.all()) {
-    let written: StoredChart | undefined;
+    let lastWrittenChart: StoredChart | undefined;
     for (const period of [...periods, undefined]) {
       const chart = period ? period.chart : current;
-      if (chart && chart !== written) frames.push(encodeChart(ledger, chart));
-      written = chart;
+      if (chart && chart !== lastWrittenChart) frames.push(encodeChart(ledger, chart));
+      lastWrittenChart = chart;
       if (period) frames.push(encodePeriod(ledger, period));
     }
   }
@@ -49,9 +49,9 @@ function encodePeriod(ledger: string, { before, salt, closedAt, offset, seal }: 
 
 export function restoreBooks(table: AccountingTable, frame: Buffer): void {
   const message = new MessageFields();
-  const isRead = message.read(frame, 0, frame.length, 'bbbnnb');
+  const isWellFormed = message.read(frame, 0, frame.length, 'bbbnnb');
   const restore = message.all(1).length > 0 ? restoreChart : restorePeriod;
-  if (!isRead || !restore(table, message)) {
+  if (!isWellFormed || !restore(table, message)) {
     throw new SnapshotFormatError('A chart or a closed period in the snapshot is corrupt.');
   }
 }

@@ -15,14 +15,14 @@ const FRAME_BYTES = 64 << 10;
 
 const Field = { NEXT_GROUP: 1, STREAM: 2, GROUP: 3 } as const;
 
-const STREAM = messageCodec<StreamEntry>({
+const STREAM_CODEC = messageCodec<StreamEntry>({
   name: text(1),
   createdAt: uint(2),
   firstGroup: uint(3),
   partitions: uint(4),
 });
 
-const GROUP = messageCodec<CatalogPartition>({
+const GROUP_CODEC = messageCodec<CatalogPartition>({
   group: uint(1),
   stream: text(2),
   partition: uint(3),
@@ -45,8 +45,8 @@ export function encodeCatalog(catalog: CatalogTable): readonly Buffer[] {
     frames.push(out.finish());
     out = new WireWriter();
   };
-  for (const stream of catalog.entries()) add(Field.STREAM, STREAM.encode(stream));
-  for (const group of catalog.groups()) add(Field.GROUP, GROUP.encode(group));
+  for (const stream of catalog.entries()) add(Field.STREAM, STREAM_CODEC.encode(stream));
+  for (const group of catalog.groups()) add(Field.GROUP, GROUP_CODEC.encode(group));
   return out.length > 0 ? [...frames, out.finish()] : frames;
 }
 
@@ -56,8 +56,8 @@ export function decodeCatalog(frame: Buffer, catalog: CatalogTable): void {
   reader.reset(frame, 0, frame.length);
   while (reader.next()) {
     const message = frame.subarray(reader.start, reader.start + reader.length);
-    const stream = reader.field === Field.STREAM && STREAM.decode(message);
-    const group = reader.field === Field.GROUP && GROUP.decode(message);
+    const stream = reader.field === Field.STREAM && STREAM_CODEC.decode(message);
+    const group = reader.field === Field.GROUP && GROUP_CODEC.decode(message);
     if (reader.field === Field.NEXT_GROUP) catalog.nextGroup = reader.value;
     else if (stream) catalog.restoreStream(stream);
     else if (group) catalog.setGroup(group);

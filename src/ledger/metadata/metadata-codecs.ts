@@ -14,7 +14,7 @@ import {
   uint,
 } from '../commands/message-codec';
 
-const POSITION = messageCodec<PartitionPosition>({ partition: uint(1), epoch: uint(2), nextOffset: uint(3) });
+const POSITION_CODEC = messageCodec<PartitionPosition>({ partition: uint(1), epoch: uint(2), nextOffset: uint(3) });
 
 export const METADATA_CODECS = [
   commandCodec('create_access_key', 8, { name: text(1), hash: blob(2), createdBy: text(3) }),
@@ -23,7 +23,7 @@ export const METADATA_CODECS = [
   commandCodec('create_stream', 20, { name: text(1), partitions: uint(2) }),
   commandCodec('delete_stream', 21, { name: text(1) }),
   commandCodec('place_group', 22, { group: uint(1), members: texts(2) }),
-  commandCodec('commit_positions', 23, { consumer: text(1), stream: text(2), positions: messages(3, POSITION) }),
+  commandCodec('commit_positions', 23, { consumer: text(1), stream: text(2), positions: messages(3, POSITION_CODEC) }),
   commandCodec('create_webhook', 24, {
     name: text(1),
     url: text(2),

@@ -47,16 +47,16 @@ function encodeProducer(id: bigint, { epoch, next, time, runs }: ProducerState):
 
 /** Adds the producers in one frame to the table. */
 export function decodeProducers(frame: Buffer, producers: ProducerTable): void {
-  const integer = (at: number): number => Number(frame.readBigUInt64LE(at));
+  const readInteger = (at: number): number => Number(frame.readBigUInt64LE(at));
   for (let at = 0; at < frame.length;) {
     const runsAt = at + HEADER_BYTES;
     const end = runsAt > frame.length ? Infinity : runsAt + frame.readUInt32LE(at + 12) * RUN_BYTES;
     if (end > frame.length) throw new SnapshotFormatError('A producer in the snapshot is truncated.');
     const runs = Array.from({ length: (end - runsAt) / RUN_BYTES }, (_, i) => {
-      const run = runsAt + i * RUN_BYTES;
-      return { sequence: integer(run), offset: integer(run + 8), count: integer(run + 16) };
+      const runStart = runsAt + i * RUN_BYTES;
+      return { sequence: readInteger(runStart), offset: readInteger(runStart + 8), count: readInteger(runStart + 16) };
     });
-    const [epoch, next, time] = [frame.readUInt32LE(at + 8), integer(at + 16), integer(at + 24)];
+    const [epoch, next, time] = [frame.readUInt32LE(at + 8), readInteger(at + 16), readInteger(at + 24)];
     producers.restore(frame.readBigUInt64LE(at), { epoch, next, time, runs });
     at = end;
   }

@@ -3,7 +3,7 @@ import { blob, messageCodec, type MessageField, messages, text, uint } from '../
 import { type OldSecret, type Webhook, type WebhookState } from './webhook-table';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 
-export const WEBHOOK_FRAME = messageCodec<Webhook>({
+export const WEBHOOK_CODEC = messageCodec<Webhook>({
   name: text(1),
   url: text(2),
   secret: blob(3),
@@ -18,7 +18,7 @@ export const WEBHOOK_FRAME = messageCodec<Webhook>({
 });
 
 export function decodeWebhook(frame: Buffer): Webhook {
-  const webhook = WEBHOOK_FRAME.decode(frame);
+  const webhook = WEBHOOK_CODEC.decode(frame);
   if (!webhook) throw new SnapshotFormatError('A webhook in the snapshot is corrupt.');
   return webhook;
 }

@@ -1,7 +1,14 @@
-import { ACCOUNT_CLOSED, ACCOUNT_HAS_HOLDS, Cold, HOT_PAGE_SHIFT, HOT_WORDS, Hot } from '../tables/account-table';
+import { ACCOUNT_CLOSED, ACCOUNT_HAS_HOLDS, ColdWord, HOT_PAGE_SHIFT, HOT_WORDS, Hot } from '../tables/account-table';
 import { MAX_MINOR } from '../commands/amounts';
 import { invariant } from '../invariant';
-import { HAS_MAXIMUM, HAS_MINIMUM, LIMIT_PAGE_SHIFT, LIMIT_WORDS, MAXIMUM, MINIMUM } from '../tables/limit-table';
+import {
+  HAS_MAXIMUM,
+  HAS_MINIMUM,
+  LIMIT_PAGE_SHIFT,
+  LIMIT_WORDS,
+  MAXIMUM_WORD,
+  MINIMUM_WORD,
+} from '../tables/limit-table';
 import { type Tables } from '../tables/tables';
 import {
   add128,
@@ -74,8 +81,8 @@ export class Posting {
     const creditDebits = readSmall(creditPage, c + Hot.DEBITS_POSTED);
     const creditCredits = readSmall(creditPage, c + Hot.CREDITS_POSTED);
     if (debitDebits < 0 || debitCredits < 0 || creditDebits < 0 || creditCredits < 0) return false;
-    const floor = this.smallLimit(word(debitPage, d + Hot.LIMITS), HAS_MINIMUM, MINIMUM);
-    const ceiling = this.smallLimit(word(creditPage, c + Hot.LIMITS), HAS_MAXIMUM, MAXIMUM);
+    const floor = this.smallLimit(word(debitPage, d + Hot.LIMITS), HAS_MINIMUM, MINIMUM_WORD);
+    const ceiling = this.smallLimit(word(creditPage, c + Hot.LIMITS), HAS_MAXIMUM, MAXIMUM_WORD);
     const debits = debitDebits + amount;
     const credits = creditCredits + amount;
     if (debits > debitCredits + floor || credits > creditDebits + ceiling) return false;
@@ -101,9 +108,9 @@ export class Posting {
     const at = accounts.hot.startOf(debit);
     const s = this.scratch;
     copy128(s, LEFT, hot, at + Hot.CREDITS_POSTED);
-    add128(s, LEFT, limitPage, limitAt + MINIMUM);
+    add128(s, LEFT, limitPage, limitAt + MINIMUM_WORD);
     copy128(s, RIGHT, hot, at + Hot.DEBITS_POSTED);
-    add128(s, RIGHT, accounts.cold.pageOf(debit), accounts.cold.startOf(debit) + Cold.DEBITS_PENDING);
+    add128(s, RIGHT, accounts.cold.pageOf(debit), accounts.cold.startOf(debit) + ColdWord.DEBITS_PENDING);
     add128(s, RIGHT, amount, 0);
     return compare128(s, LEFT, s, RIGHT) >= 0;
   }
@@ -119,9 +126,9 @@ export class Posting {
     const at = accounts.hot.startOf(credit);
     const s = this.scratch;
     copy128(s, LEFT, hot, at + Hot.DEBITS_POSTED);
-    add128(s, LEFT, limitPage, limitAt + MAXIMUM);
+    add128(s, LEFT, limitPage, limitAt + MAXIMUM_WORD);
     copy128(s, RIGHT, hot, at + Hot.CREDITS_POSTED);
-    add128(s, RIGHT, accounts.cold.pageOf(credit), accounts.cold.startOf(credit) + Cold.CREDITS_PENDING);
+    add128(s, RIGHT, accounts.cold.pageOf(credit), accounts.cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     add128(s, RIGHT, amount, 0);
     return compare128(s, LEFT, s, RIGHT) >= 0;
   }
@@ -156,10 +163,10 @@ export class Posting {
     const { hot, cold } = this.tables.accounts;
     const s = this.scratch;
     copy128(s, LEFT, hot.pageOf(debit), hot.startOf(debit) + Hot.DEBITS_POSTED);
-    add128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING);
+    add128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
     add128(s, LEFT, amount, 0);
     copy128(s, RIGHT, hot.pageOf(credit), hot.startOf(credit) + Hot.CREDITS_POSTED);
-    add128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING);
+    add128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     add128(s, RIGHT, amount, 0);
     return compare128(s, LEFT, s, MAX_TOTAL) > 0 || compare128(s, RIGHT, s, MAX_TOTAL) > 0;
   }
@@ -193,9 +200,9 @@ export class Posting {
   hold(debit: number, credit: number, amount: Uint32Array): void {
     const { cold } = this.tables.accounts;
     const s = this.scratch;
-    copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING);
+    copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
     add128(s, LEFT, amount, 0);
-    copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING);
+    copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     add128(s, RIGHT, amount, 0);
     this.writePending(debit, credit, true);
   }
@@ -207,8 +214,8 @@ export class Posting {
   release(debit: number, credit: number, amount: Uint32Array, bumpsVersion: boolean): void {
     const { cold } = this.tables.accounts;
     const s = this.scratch;
-    copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING);
-    copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING);
+    copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
+    copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     const hasEnoughOnHold = compare128(s, LEFT, amount, 0) >= 0 && compare128(s, RIGHT, amount, 0) >= 0;
     invariant(hasEnoughOnHold, 'An account must have at least as much on hold as is released.');
     subtract128(s, LEFT, amount, 0);
@@ -221,11 +228,11 @@ export class Posting {
     const { cold } = accounts;
     journal.saveRow(cold, debit);
     journal.saveRow(cold, credit);
-    copy128(cold.writablePageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING, this.scratch, LEFT);
-    copy128(cold.writablePageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING, this.scratch, RIGHT);
+    copy128(cold.writablePageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING, this.scratch, LEFT);
+    copy128(cold.writablePageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING, this.scratch, RIGHT);
     const isStored =
-      compare128(cold.pageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING, this.scratch, LEFT) === 0 &&
-      compare128(cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING, this.scratch, RIGHT) === 0;
+      compare128(cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING, this.scratch, LEFT) === 0 &&
+      compare128(cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING, this.scratch, RIGHT) === 0;
     invariant(isStored, HOLD_CHECK_MESSAGE);
     this.markHolds(debit, bumpsVersion);
     this.markHolds(credit, bumpsVersion);
@@ -237,7 +244,8 @@ export class Posting {
     const { cold, hot } = accounts;
     const pending = cold.pageOf(handle);
     const at = cold.startOf(handle);
-    const hasHolds = !isZero128(pending, at + Cold.DEBITS_PENDING) || !isZero128(pending, at + Cold.CREDITS_PENDING);
+    const hasHolds =
+      !isZero128(pending, at + ColdWord.DEBITS_PENDING) || !isZero128(pending, at + ColdWord.CREDITS_PENDING);
     journal.saveRow(hot, handle);
     const page = hot.writablePageOf(handle);
     const start = hot.startOf(handle);

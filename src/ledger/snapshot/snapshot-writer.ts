@@ -1,5 +1,5 @@
 import { encodeBooks } from '../accounting/accounting-frames';
-import { WEBHOOK_FRAME } from '../metadata/webhook-frames';
+import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
@@ -43,7 +43,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const keys = tables.producers.keys.capture();
   const digests = tables.rulesVersion >= KEY_DIGESTS_VERSION ? tables.producers.keys.captureDigests() : [];
   const consumers = tables.positions.all().map(encodeConsumer);
-  const webhooks = tables.webhooks.all().map(WEBHOOK_FRAME.encode);
+  const webhooks = tables.webhooks.all().map(WEBHOOK_CODEC.encode);
   // Subject names never change, so the ones that exist now can be encoded lazily.
   const subjects = encodeSubjects(tables.subjects, 1, tables.subjects.count);
   const crossTransfers = Array.from(crossTransferFrames(tables), ([kind, body]) => frame(kind, body));
@@ -117,10 +117,10 @@ function* rowFrames(kind: number, captured: CapturedRows, table: PagedRows, firs
   const rowsPerPage = 1 << table.pageShift;
   const bytesPerRow = table.wordsPerRow * 4;
   for (let row = first; row < captured.rows;) {
-    const inPage = row % rowsPerPage;
-    const rows = Math.min(rowsPerPage - inPage, captured.rows - row);
+    const rowInPage = row % rowsPerPage;
+    const rows = Math.min(rowsPerPage - rowInPage, captured.rows - row);
     const page = captured.page(Math.floor(row / rowsPerPage)).buffer as ArrayBuffer;
-    yield* pageFrame(kind, page, inPage * bytesPerRow, rows * bytesPerRow);
+    yield* pageFrame(kind, page, rowInPage * bytesPerRow, rows * bytesPerRow);
     row += rows;
   }
 }

@@ -1,7 +1,7 @@
 import { bufferOf } from '../../platform/values';
 import { encodeBooks } from '../accounting/accounting-frames';
 import { createHash, type Hash } from 'node:crypto';
-import { WEBHOOK_FRAME } from '../metadata/webhook-frames';
+import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type PagedRows } from '../tables/paged-rows';
 import { type Tables } from '../tables/tables';
@@ -65,14 +65,14 @@ export class StateHasher {
 
 /** Incremental SHA-256 over a list of pages, of which only the last can still change. */
 class RunningHash {
-  private readonly complete: Hash = createHash('sha256');
+  private readonly fullPagesHash: Hash = createHash('sha256');
   private pages = 0;
 
   digest(pages: readonly (Uint8Array | Uint32Array)[], lastBytes: number): Buffer {
     for (; this.pages < pages.length - 1; this.pages++) {
-      this.complete.update(bufferOf(pages[this.pages] as Uint8Array | Uint32Array));
+      this.fullPagesHash.update(bufferOf(pages[this.pages] as Uint8Array | Uint32Array));
     }
-    const total = this.complete.copy();
+    const total = this.fullPagesHash.copy();
     const last = pages.at(-1);
     if (last !== undefined) total.update(bufferOf(last).subarray(0, lastBytes));
     return total.digest();
@@ -137,7 +137,7 @@ function bytesInLastPage(table: PagedRows): number {
 /** Adds the consumers and the webhooks to the hash. Nothing is added if there are none. */
 function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
   for (const consumer of positions.all()) hash.update(encodeConsumer(consumer));
-  for (const webhook of webhooks.all()) hash.update(WEBHOOK_FRAME.encode(webhook));
+  for (const webhook of webhooks.all()) hash.update(WEBHOOK_CODEC.encode(webhook));
 }
 
 /**
@@ -174,12 +174,12 @@ export class StateSlices {
     for (const [, body] of crossTransferFrames(this.tables)) hash.update(body);
     // Include the position, so that two slices with identical rows have different hashes.
     hash.update(String(from));
-    let before = 0;
+    let precedingBytes = 0;
     for (const table of tables) {
-      const first = Math.ceil((from - before) / bytesPerRow(table));
-      const end = Math.ceil((from + this.sliceBytes - before) / bytesPerRow(table));
+      const first = Math.ceil((from - precedingBytes) / bytesPerRow(table));
+      const end = Math.ceil((from + this.sliceBytes - precedingBytes) / bytesPerRow(table));
       for (const bytes of rowBytes(table, Math.max(0, first), Math.min(table.rows, end))) hash.update(bytes);
-      before += table.rows * bytesPerRow(table);
+      precedingBytes += table.rows * bytesPerRow(table);
     }
     return hash.digest();
   }

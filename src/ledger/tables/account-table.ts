@@ -32,7 +32,7 @@ export const ACCOUNT_IN_TRANSIT = 4;
 /** Words per row of the cold table, which has the fields that few transfers need. */
 const COLD_WORDS = 16;
 const COLD_PAGE_SHIFT = 14;
-export const Cold = {
+export const ColdWord = {
   DEBITS_PENDING: 0,
   CREDITS_PENDING: 4,
   USER_DATA: 8,
@@ -119,14 +119,14 @@ export class AccountTable {
     hot[hotAt + Hot.IMPORTED_AT + 1] = highWord(account.importedAt);
     const cold = this.cold.writablePageOf(handle);
     const at = this.cold.startOf(handle);
-    cold[at + Cold.USER_DATA] = account.userDataLow;
-    cold[at + Cold.USER_DATA + 1] = account.userDataHigh;
-    cold[at + Cold.OPENED_AT] = lowWord(account.openedAt);
-    cold[at + Cold.OPENED_AT + 1] = highWord(account.openedAt);
-    cold[at + Cold.OFFSET] = lowWord(account.offset);
-    cold[at + Cold.OFFSET + 1] = highWord(account.offset);
-    cold[at + Cold.NAME] = account.name;
-    cold[at + Cold.METADATA] = account.metadata;
+    cold[at + ColdWord.USER_DATA] = account.userDataLow;
+    cold[at + ColdWord.USER_DATA + 1] = account.userDataHigh;
+    cold[at + ColdWord.OPENED_AT] = lowWord(account.openedAt);
+    cold[at + ColdWord.OPENED_AT + 1] = highWord(account.openedAt);
+    cold[at + ColdWord.OFFSET] = lowWord(account.offset);
+    cold[at + ColdWord.OFFSET + 1] = highWord(account.offset);
+    cold[at + ColdWord.NAME] = account.name;
+    cold[at + ColdWord.METADATA] = account.metadata;
     this.indexName(handle);
     return handle;
   }
@@ -187,33 +187,33 @@ export class AccountTable {
   }
 
   debitsPending(handle: number): bigint {
-    return toBigInt128(this.cold.pageOf(handle), this.cold.startOf(handle) + Cold.DEBITS_PENDING);
+    return toBigInt128(this.cold.pageOf(handle), this.cold.startOf(handle) + ColdWord.DEBITS_PENDING);
   }
 
   creditsPending(handle: number): bigint {
-    return toBigInt128(this.cold.pageOf(handle), this.cold.startOf(handle) + Cold.CREDITS_PENDING);
+    return toBigInt128(this.cold.pageOf(handle), this.cold.startOf(handle) + ColdWord.CREDITS_PENDING);
   }
 
   userData(handle: number): bigint {
-    return toBigInt64(this.coldWord(handle, Cold.USER_DATA), this.coldWord(handle, Cold.USER_DATA + 1));
+    return toBigInt64(this.coldWord(handle, ColdWord.USER_DATA), this.coldWord(handle, ColdWord.USER_DATA + 1));
   }
 
   openedAt(handle: number): number {
-    return joinWords(this.coldWord(handle, Cold.OPENED_AT), this.coldWord(handle, Cold.OPENED_AT + 1));
+    return joinWords(this.coldWord(handle, ColdWord.OPENED_AT), this.coldWord(handle, ColdWord.OPENED_AT + 1));
   }
 
   /** Offset of the record that opened the account; -1 if that record has no offset. */
   offset(handle: number): number {
-    return joinSigned(this.coldWord(handle, Cold.OFFSET), this.coldWord(handle, Cold.OFFSET + 1));
+    return joinSigned(this.coldWord(handle, ColdWord.OFFSET), this.coldWord(handle, ColdWord.OFFSET + 1));
   }
 
   nameRef(handle: number): number {
-    return this.coldWord(handle, Cold.NAME);
+    return this.coldWord(handle, ColdWord.NAME);
   }
 
   /** Reference to the metadata in the arena; 0 if there is none. */
   metadataRef(handle: number): number {
-    return this.coldWord(handle, Cold.METADATA);
+    return this.coldWord(handle, ColdWord.METADATA);
   }
 
   name(handle: number): string {

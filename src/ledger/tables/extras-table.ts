@@ -110,11 +110,11 @@ export class ExtrasTable {
 
   /** Returns the first row to keep, so that the entries in memory take at most about `bytes` bytes. */
   firstToKeep(bytes: number): number {
-    let left = this.total;
+    let remainingBytes = this.total;
     let row = 0;
     for (const page of this.pages) {
-      if (left <= bytes) break;
-      left -= page.used;
+      if (remainingBytes <= bytes) break;
+      remainingBytes -= page.used;
       row = page.lastRow + 1;
     }
     return row;

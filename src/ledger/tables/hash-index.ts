@@ -13,8 +13,8 @@ const MAX_DEPTH = 20;
  * The amounts that a split adds to `loadJitter`. They are irrational, so that the fill limits of the segments stay
  * evenly spread after any number of splits.
  */
-const LOWER_STEP = Math.sqrt(5) - 2;
-const UPPER_STEP = Math.SQRT2 - 1;
+const LOWER_JITTER_STEP = Math.sqrt(5) - 2;
+const UPPER_JITTER_STEP = Math.SQRT2 - 1;
 /**
  * Target load factor if the number of entries is known in advance, chosen so that few segments are split soon after.
  */
@@ -46,7 +46,7 @@ export class HashIndex {
   private directory: Segment[] = [new Segment(0, new Int32Array(INITIAL_SLOTS * 2), 0)];
   /** The slots of each directory entry, which saves one indirection per lookup. */
   private slots: Int32Array[] = this.directory.map((segment) => segment.slots);
-  private forgotten = 0;
+  private evictedUpTo = 0;
 
   /** Preallocates capacity for `count` numbers in an empty index. */
   reserve(count: number): void {
@@ -56,7 +56,7 @@ export class HashIndex {
     this.depth = depth;
     this.directory = Array.from(
       { length: 1 << depth },
-      (_, at) => new Segment(depth, new Int32Array(MAX_SLOTS * 2), (at * LOWER_STEP) % 1),
+      (_, at) => new Segment(depth, new Int32Array(MAX_SLOTS * 2), (at * LOWER_JITTER_STEP) % 1),
     );
     this.slots = this.directory.map((segment) => segment.slots);
   }
@@ -79,7 +79,7 @@ export class HashIndex {
   insert(hash: number, number: number): void {
     let segment = this.directory[this.entryOf(hash)] as Segment;
     while (segment.isFull()) {
-      if (!segment.sweep(this.forgotten)) this.splitOrGrow(segment, hash);
+      if (!segment.sweep(this.evictedUpTo)) this.splitOrGrow(segment, hash);
       segment = this.directory[this.entryOf(hash)] as Segment;
     }
     segment.put(hash, number);
@@ -95,7 +95,7 @@ export class HashIndex {
    * them one by one would cost more than inserting them did, because their slots are no longer in the cache.
    */
   forget(upTo: number): void {
-    this.forgotten = upTo;
+    this.evictedUpTo = upTo;
   }
 
   private entryOf(hash: number): number {
@@ -197,8 +197,8 @@ class Segment {
   split(): [Segment, Segment] {
     const old = splitCopy.subarray(0, this.slots.length);
     old.set(this.slots);
-    const lower = new Segment(this.depth + 1, this.slots.fill(0), (this.loadJitter + LOWER_STEP) % 1);
-    const upper = new Segment(this.depth + 1, new Int32Array(old.length), (this.loadJitter + UPPER_STEP) % 1);
+    const lower = new Segment(this.depth + 1, this.slots.fill(0), (this.loadJitter + LOWER_JITTER_STEP) % 1);
+    const upper = new Segment(this.depth + 1, new Int32Array(old.length), (this.loadJitter + UPPER_JITTER_STEP) % 1);
     upper.used = moveSlots(old, 1 << (31 - this.depth), lower.slots, upper.slots);
     lower.used = this.used - upper.used;
     lower.sweptTo = upper.sweptTo = this.sweptTo;

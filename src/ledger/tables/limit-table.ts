@@ -7,8 +7,8 @@ export const LIMIT_PAGE_SHIFT = 12;
 export const HAS_MINIMUM = 1;
 export const HAS_MAXIMUM = 2;
 /** The positions of the limits in a row. A minimum is never positive, so its sign is not stored. */
-export const MINIMUM = 1;
-export const MAXIMUM = 5;
+export const MINIMUM_WORD = 1;
+export const MAXIMUM_WORD = 5;
 
 /**
  * Pairs of limits. Accounts refer to them by row, so that those with default limits share one row. Rows never change.
@@ -25,28 +25,28 @@ export class LimitTable {
     const page = this.rows.writablePageOf(row);
     const at = this.rows.startOf(row);
     page[at] = (minimum === undefined ? 0 : HAS_MINIMUM) | (maximum === undefined ? 0 : HAS_MAXIMUM);
-    fromBigInt128(page, at + MINIMUM, -(minimum ?? 0n));
-    fromBigInt128(page, at + MAXIMUM, maximum ?? 0n);
+    fromBigInt128(page, at + MINIMUM_WORD, -(minimum ?? 0n));
+    fromBigInt128(page, at + MAXIMUM_WORD, maximum ?? 0n);
     return row;
   }
 
   minimum(row: number): bigint | undefined {
     const page = this.rows.pageOf(row);
     const at = this.rows.startOf(row);
-    return word(page, at) & HAS_MINIMUM ? -toBigInt128(page, at + MINIMUM) : undefined;
+    return word(page, at) & HAS_MINIMUM ? -toBigInt128(page, at + MINIMUM_WORD) : undefined;
   }
 
   maximum(row: number): bigint | undefined {
     const page = this.rows.pageOf(row);
     const at = this.rows.startOf(row);
-    return word(page, at) & HAS_MAXIMUM ? toBigInt128(page, at + MAXIMUM) : undefined;
+    return word(page, at) & HAS_MAXIMUM ? toBigInt128(page, at + MAXIMUM_WORD) : undefined;
   }
 
   /** Whether an account with a balance of zero may be debited by `amount`. */
   allowsFirstDebit(row: number, amount: Uint32Array, at: number): boolean {
     const page = this.rows.pageOf(row);
     const start = this.rows.startOf(row);
-    return (word(page, start) & HAS_MINIMUM) === 0 || compare128(amount, at, page, start + MINIMUM) <= 0;
+    return (word(page, start) & HAS_MINIMUM) === 0 || compare128(amount, at, page, start + MINIMUM_WORD) <= 0;
   }
 
   /**
@@ -57,7 +57,7 @@ export class LimitTable {
     const page = this.rows.pageOf(row);
     const start = this.rows.startOf(row);
     if ((word(page, start) & HAS_MINIMUM) === 0) return false;
-    copy128(target, 0, page, start + MINIMUM);
+    copy128(target, 0, page, start + MINIMUM_WORD);
     return true;
   }
 
@@ -65,6 +65,6 @@ export class LimitTable {
   allowsFirstCredit(row: number, amount: Uint32Array, at: number): boolean {
     const page = this.rows.pageOf(row);
     const start = this.rows.startOf(row);
-    return (word(page, start) & HAS_MAXIMUM) === 0 || compare128(amount, at, page, start + MAXIMUM) <= 0;
+    return (word(page, start) & HAS_MAXIMUM) === 0 || compare128(amount, at, page, start + MAXIMUM_WORD) <= 0;
   }
 }

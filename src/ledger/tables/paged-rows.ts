@@ -4,7 +4,7 @@ import { invariant } from '../invariant';
 /** Row numbers must fit into a 32-bit word, even after adding 1. */
 const MAX_ROWS = 0xffff_fff0;
 /** Placeholder for a page whose rows were dropped. */
-const DROPPED = new Uint32Array(0);
+const DROPPED_PAGE = new Uint32Array(0);
 
 function newPage(words: number): Uint32Array {
   return new Uint32Array(rarelyCountedMemory(words * Uint32Array.BYTES_PER_ELEMENT));
@@ -101,14 +101,15 @@ export class PagedRows {
   /** Drops the rows before `row` from memory. Captured and frozen pages remain readable. */
   dropBefore(row: number): void {
     invariant(row >= this.firstRow && row <= this.used, 'Only rows that are in memory can be dropped.');
-    for (let page = this.firstRow >>> this.pageShift; page < row >>> this.pageShift; page++) this.pages[page] = DROPPED;
+    for (let page = this.firstRow >>> this.pageShift; page < row >>> this.pageShift; page++)
+      this.pages[page] = DROPPED_PAGE;
     this.firstRow = row;
   }
 
   /** Makes an empty table begin with row `row`, because earlier rows are in an archive. */
   beginAt(row: number): void {
     invariant(this.used === 0 && row < MAX_ROWS, 'The first row can only be set while the table is empty.');
-    for (let page = 0; page < row >>> this.pageShift; page++) this.pages.push(DROPPED);
+    for (let page = 0; page < row >>> this.pageShift; page++) this.pages.push(DROPPED_PAGE);
     if (row % (1 << this.pageShift) !== 0) this.pages.push(newPage(this.wordsPerRow << this.pageShift));
     this.firstRow = this.used = row;
   }
@@ -200,17 +201,17 @@ export class FrozenRows implements CapturedRows {
   copyBeforeWrite(row: number): void {
     const number = row >>> this.pageShift;
     if (row >= this.rows || this.isPageRead[number] === true) return;
-    const inPage = row & ((1 << this.pageShift) - 1);
+    const rowInPage = row & ((1 << this.pageShift) - 1);
     const copyNumbers = (this.copyNumbers[number] ??= new Uint32Array(1 << this.pageShift));
-    if (copyNumbers[inPage] !== 0) return;
+    if (copyNumbers[rowInPage] !== 0) return;
     const at = this.copiedRows % BLOCK_ROWS;
     if (at === 0) this.blocks.push(new Uint32Array(BLOCK_ROWS * this.wordsPerRow));
     const block = this.blocks[this.blocks.length - 1] as Uint32Array;
     const page = this.pages[number] as Uint32Array;
-    const [from, to] = [inPage * this.wordsPerRow, at * this.wordsPerRow];
+    const [from, to] = [rowInPage * this.wordsPerRow, at * this.wordsPerRow];
     for (let i = 0; i < this.wordsPerRow; i++) block[to + i] = page[from + i] as number;
     this.copiedRows += 1;
-    copyNumbers[inPage] = this.copiedRows;
+    copyNumbers[rowInPage] = this.copiedRows;
   }
 
   /**
@@ -224,12 +225,12 @@ export class FrozenRows implements CapturedRows {
     const copyNumbers = this.copyNumbers[number];
     this.copyNumbers[number] = undefined;
     if (!copyNumbers) return page;
-    for (let inPage = 0; inPage < copyNumbers.length; inPage++) {
-      const copyNumber = copyNumbers[inPage] as number;
+    for (let rowInPage = 0; rowInPage < copyNumbers.length; rowInPage++) {
+      const copyNumber = copyNumbers[rowInPage] as number;
       if (copyNumber === 0) continue;
       const from = ((copyNumber - 1) % BLOCK_ROWS) * this.wordsPerRow;
       const block = this.blocks[Math.floor((copyNumber - 1) / BLOCK_ROWS)] as Uint32Array;
-      page.set(block.subarray(from, from + this.wordsPerRow), inPage * this.wordsPerRow);
+      page.set(block.subarray(from, from + this.wordsPerRow), rowInPage * this.wordsPerRow);
     }
     return page;
   }

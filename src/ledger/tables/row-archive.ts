@@ -65,7 +65,7 @@ export class ArchivedRowCache {
   }
 
   withHash(hash: number): readonly number[] {
-    return this.byHash.get(hash) ?? NONE;
+    return this.byHash.get(hash) ?? NO_ROWS;
   }
 
   /**
@@ -96,8 +96,8 @@ export class ArchivedRowCache {
 
   /** Archived rows whose id has these four words. */
   find(words: Uint32Array, at: number): readonly number[] {
-    return this.archive?.findRows(words, at) ?? NONE;
+    return this.archive?.findRows(words, at) ?? NO_ROWS;
   }
 }
 
-const NONE: readonly number[] = [];
+const NO_ROWS: readonly number[] = [];

@@ -55,15 +55,15 @@ export class RowExtras {
    */
   reserve(row: number, length: number): ReservedExtras {
     const { arena, reserved, rows, table } = this;
-    const asReference = row < this.lengthsFrom;
-    invariant(asReference || length <= EXTRAS_LENGTH_MASK, `The extras of a transfer cannot have ${length} bytes.`);
-    const address = asReference ? arena.reserve(length) : table.reserve(row, length);
-    reserved.page = asReference ? arena.pageOf(address) : table.pageAt(address);
-    reserved.start = asReference ? arena.startOf(address) : table.startOf(address);
+    const isStoredInArena = row < this.lengthsFrom;
+    invariant(isStoredInArena || length <= EXTRAS_LENGTH_MASK, `The extras of a transfer cannot have ${length} bytes.`);
+    const address = isStoredInArena ? arena.reserve(length) : table.reserve(row, length);
+    reserved.page = isStoredInArena ? arena.pageOf(address) : table.pageAt(address);
+    reserved.start = isStoredInArena ? arena.startOf(address) : table.startOf(address);
     const page = rows.pageOf(row);
     const at = rows.startOf(row) + Row.EXTRAS;
     // The word already contains the subject number, which must be preserved.
-    page[at] = asReference ? address : word(page, at) | length;
+    page[at] = isStoredInArena ? address : word(page, at) | length;
     return reserved;
   }
 

@@ -11,7 +11,7 @@ interface Side {
   readonly transfer: Buffer;
 }
 
-const NONE: ReadonlyMap<never, string> = new Map<never, string>();
+const NO_HOLDS: ReadonlyMap<never, string> = new Map<never, string>();
 const scratch = { reader: new WireReader(), fields: new TransferFields() };
 
 /**
@@ -30,7 +30,7 @@ export class TemporaryHolds<T extends Side> {
   /** Returns the transfers that involve the account, each with the id of its transaction or an empty string. */
   of(handle: number): ReadonlyMap<T, string> {
     this.indexAdded();
-    return this.byAccount.get(handle) ?? NONE;
+    return this.byAccount.get(handle) ?? NO_HOLDS;
   }
 
   hasTransaction(id: string): boolean {

@@ -26,7 +26,7 @@ import {
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../commands/words';
 
 /** Number of rows whose index slots are prefetched at a time while the index is built. */
-const INDEX_BLOCK = 64;
+const INDEX_BLOCK_ROWS = 64;
 /**
  * A lookup result which means that no transfer has the id, but a row with the same hash may be a claim on the id; see
  * claim-rows.ts.
@@ -56,7 +56,7 @@ export class TransferTable {
   isApplying = false;
   private readonly ids = new HashIndex();
   private readonly scratch = new TransferExtras();
-  private readonly blockHashes = new Int32Array(INDEX_BLOCK);
+  private readonly blockHashes = new Int32Array(INDEX_BLOCK_ROWS);
   /** `prefetchSlots` stores a result here, so that the compiler does not optimise its reads away. */
   prefetchSink = 0;
 
@@ -93,20 +93,21 @@ export class TransferTable {
   findUuid(hash: number, words: Uint32Array, from: number): number {
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
-    let missing = -1;
+    let notFoundResult = -1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const number = (slots[slot * 2 + 1] as number) >>> 0;
-      if (number === 0) return this.rows.first === 0 ? missing : this.findArchivedUuid(hash, words, from, missing);
+      if (number === 0)
+        return this.rows.first === 0 ? notFoundResult : this.findArchivedUuid(hash, words, from, notFoundResult);
       if (slots[slot * 2] !== hash || number <= this.rows.first) continue;
       if (this.hasUuid(number - 1, words, from)) return number - 1;
-      missing = MAY_BE_CLAIMED;
+      notFoundResult = MAY_BE_CLAIMED;
     }
   }
 
-  private findArchivedUuid(hash: number, words: Uint32Array, from: number, missing: number): number {
+  private findArchivedUuid(hash: number, words: Uint32Array, from: number, notFoundResult: number): number {
     const candidates = this.candidates(hash, words, from);
     for (const row of candidates) if (this.hasUuid(row, words, from)) return row;
-    return candidates.length > 0 ? MAY_BE_CLAIMED : missing;
+    return candidates.length > 0 ? MAY_BE_CLAIMED : notFoundResult;
   }
 
   /** Returns all rows that are stored under these four words, whether they are transfers or claims. */
@@ -329,8 +330,8 @@ export class TransferTable {
   /** Builds the index after the rows were restored. */
   indexAll(): void {
     this.ids.reserve(this.count - this.rows.first);
-    for (let row = this.rows.first; row < this.count; row += INDEX_BLOCK)
-      this.indexBlock(row, Math.min(INDEX_BLOCK, this.count - row));
+    for (let row = this.rows.first; row < this.count; row += INDEX_BLOCK_ROWS)
+      this.indexBlock(row, Math.min(INDEX_BLOCK_ROWS, this.count - row));
   }
 
   private indexBlock(first: number, count: number): void {

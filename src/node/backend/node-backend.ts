@@ -84,7 +84,7 @@ function projectionReads(
     async history(partition, query, needs, deadlineMs) {
       state.running();
       const rows = projection();
-      if (rows) return rows.ask(query, needs, deadlineMs, partition);
+      if (rows) return rows.queryHistory(query, needs, deadlineMs, partition);
       const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
       throw new NodeError('NO_PROJECTION', message);
     },

@@ -112,10 +112,14 @@ export class NodeCluster implements Cluster {
     const { first, others } = this.state.running();
     const deadline = performance.now() + deadlineMs;
     const id = first.replica.status().configuration.servers.find((server) => server.name === name)?.id ?? '';
-    for (let atRisk = await others?.partitionThatNeeds(id); atRisk; atRisk = await others?.partitionThatNeeds(id)) {
+    for (
+      let partitionAtRisk = await others?.partitionThatNeeds(id);
+      partitionAtRisk;
+      partitionAtRisk = await others?.partitionThatNeeds(id)
+    ) {
       if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline) {
         const message =
-          `Partition ${atRisk} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
+          `Partition ${partitionAtRisk} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
           'down or is still being replaced. Try again when `ledger partition list` shows three live nodes for it.';
         throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
       }
@@ -181,15 +185,15 @@ export class NodeCluster implements Cluster {
 
   private statusOf(group: GroupRuntime, { stateHash }: StatusOptions): GroupStatusView {
     const { replica, machine, snapshot, snapshotIndex } = group;
-    const core = replica.status();
+    const raftStatus = replica.status();
     return {
       group: group.id,
-      role: core.role === 'preCandidate' ? 'candidate' : core.role,
-      term: core.term,
+      role: raftStatus.role === 'preCandidate' ? 'candidate' : raftStatus.role,
+      term: raftStatus.term,
       leader: replica.leaderId === '' ? '' : (this.state.parts?.cluster.nameOf(replica.leaderId) ?? ''),
-      firstIndex: core.firstIndex,
-      lastIndex: core.lastIndex,
-      commitIndex: core.commit,
+      firstIndex: raftStatus.firstIndex,
+      lastIndex: raftStatus.lastIndex,
+      commitIndex: raftStatus.commit,
       appliedIndex: replica.appliedIndex,
       snapshotIndex,
       snapshot,

@@ -3,16 +3,16 @@ import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } fro
 import { OptionError, parseSize } from './units';
 
 const LIMITS = [
-  { flag: 'max-connections', key: 'connections', what: 'open gRPC and HTTP connections' },
-  { flag: 'max-calls', key: 'calls', what: 'calls in flight' },
-  { flag: 'max-streams', key: 'streams', what: 'open gRPC streams and event streams' },
-  { flag: 'max-request-rate', key: 'requestRate', what: 'requests a second' },
-  { flag: 'max-buffer-bytes', key: 'bufferBytes', what: 'memory for requests and responses' },
+  { flag: 'max-connections', key: 'connections', description: 'open gRPC and HTTP connections' },
+  { flag: 'max-calls', key: 'calls', description: 'calls in flight' },
+  { flag: 'max-streams', key: 'streams', description: 'open gRPC streams and event streams' },
+  { flag: 'max-request-rate', key: 'requestRate', description: 'requests a second' },
+  { flag: 'max-buffer-bytes', key: 'bufferBytes', description: 'memory for requests and responses' },
 ] as const;
 
 type LimitFlag = `${(typeof LIMITS)[number]['flag']}${'' | '-per-caller'}`;
 
-const FLAGS = LIMITS.flatMap(({ flag, key, what: description }) => [
+const FLAGS = LIMITS.flatMap(({ flag, key, description }) => [
   { name: flag as LimitFlag, scope: 'node' as const, key, help: `${description} of all callers` },
   { name: `${flag}-per-caller` as LimitFlag, scope: 'caller' as const, key, help: `${description} of one caller` },
 ]);

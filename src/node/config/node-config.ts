@@ -13,7 +13,7 @@ import { quotaOverridesOf } from './limit-options';
 import { checkExposure, peerTlsOf, serverTlsOf } from './tls-options';
 import { parseTargets } from './webhook-options';
 import {
-  HOST_NAME,
+  HOST_NAME_PATTERN,
   isWildcard,
   OptionError,
   parseAddress,
@@ -32,9 +32,9 @@ export type DatabaseConfig =
 const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace'] as const;
 /** Maximum value of `--dedup-age`: a hundred years. */
 const MAX_DEDUP_AGE_MS = 100 * 366 * 24 * 3600 * 1000;
-const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+const NODE_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
-function parsed<T>(read: (text: string) => T) {
+function schemaFromParser<T>(read: (text: string) => T) {
   return z.string().transform((text, context): T => {
     try {
       return read(text);
@@ -46,22 +46,22 @@ function parsed<T>(read: (text: string) => T) {
   });
 }
 
-function bounded(read: (text: string) => number, low: number, high: number, unit: string) {
-  return parsed((text) => {
+function boundedSchema(read: (text: string) => number, low: number, high: number, unit: string) {
+  return schemaFromParser((text) => {
     const number = read(text);
     if (number < low || number > high) throw new OptionError(`"${text}" is out of range: ${low} to ${high} ${unit}`);
     return number;
   });
 }
 
-function integer(text: string): number {
+function parseInteger(text: string): number {
   if (!/^\d{1,9}$/.test(text.trim())) throw new OptionError(`"${text}" is not a whole number`);
   return Number(text);
 }
 
-function quota(text: string): number {
+function parseQuota(text: string): number {
   if (text === 'off') return Infinity;
-  const number = integer(text);
+  const number = parseInteger(text);
   if (number < 1)
     throw new OptionError('"0" would refuse every caller its first refusal: write a number above zero, or off');
   return number;
@@ -91,7 +91,9 @@ function socketHint(text: string): string {
   return /^\s*\w+\s*=/.test(text) ? '. A socket is written postgres:///name?host=/folder' : '';
 }
 
-const addresses = parsed((text) => parseList(text, 'addresses').map((part) => formatAddress(parseAddress(part))));
+const addressListSchema = schemaFromParser((text) =>
+  parseList(text, 'addresses').map((part) => formatAddress(parseAddress(part))),
+);
 
 function parseEndpoint(text: string): string {
   if (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) return text.replace(/\/+$/, '');
@@ -104,10 +106,10 @@ function parseArchive(text: string): ArchiveLocation {
   return location;
 }
 
-const hostNames = parsed((text) => {
+const hostNamesSchema = schemaFromParser((text) => {
   const names = parseList(text.toLowerCase(), 'names');
   for (const name of names) {
-    if (HOST_NAME.test(name) || isIP(name) !== 0) continue;
+    if (HOST_NAME_PATTERN.test(name) || isIP(name) !== 0) continue;
     throw new OptionError(
       `"${name}" is not a host name; write it without scheme, port and path, such as ledger.example.com`,
     );
@@ -115,62 +117,65 @@ const hostNames = parsed((text) => {
   return names;
 });
 
-const flag = z.boolean().default(false);
+const switchSchema = z.boolean().default(false);
 const optionalText = z.string().min(1).optional();
-const optionalAddress = parsed(parseAddress).optional();
-const atLeastOneMib = bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes');
+const optionalAddress = schemaFromParser(parseAddress).optional();
+const sizeSchema = boundedSchema(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes');
 
 /** Parses the options, whose keys are the flags in camel case. option-table.ts describes each of them. */
-const SCHEMA = z.object({
-  bootstrap: flag,
-  bootstrapExpect: bounded(integer, 1, 64, 'nodes').optional(),
+const OPTIONS_SCHEMA = z.object({
+  bootstrap: switchSchema,
+  bootstrapExpect: boundedSchema(parseInteger, 1, 64, 'nodes').optional(),
   clusterName: z.string().refine(isClusterName, CLUSTER_NAME_RULE).default(''),
   nodeName: z
     .string()
-    .regex(NODE_NAME, 'a node name has 1 to 63 letters, digits, ".", "_" or "-", and starts with a letter or a digit')
+    .regex(
+      NODE_NAME_PATTERN,
+      'a node name has 1 to 63 letters, digits, ".", "_" or "-", and starts with a letter or a digit',
+    )
     .optional(),
   dataDir: optionalText,
-  bindAddr: parsed(parseAddress),
-  rpcAddr: parsed(parseAddress),
+  bindAddr: schemaFromParser(parseAddress),
+  rpcAddr: schemaFromParser(parseAddress),
   advertiseAddr: optionalAddress,
   advertiseRpcAddr: optionalAddress,
-  httpAddr: parsed((text) => (text === 'off' ? undefined : parseAddress(text))),
+  httpAddr: schemaFromParser((text) => (text === 'off' ? undefined : parseAddress(text))),
   advertiseHttpAddr: optionalAddress,
   /** Host names in lower case, without ports. `*.example.com` matches every subdomain of example.com. */
-  httpAllowedHosts: hostNames.default([]),
-  startJoinAddrs: addresses.default([]),
-  nonVoter: flag,
-  databaseUrl: parsed(parseDatabase).default({ kind: 'embedded' }),
-  partitions: bounded(integer, 1, MAX_TOKEN_POSITIONS, 'partitions'),
+  httpAllowedHosts: hostNamesSchema.default([]),
+  startJoinAddrs: addressListSchema.default([]),
+  nonVoter: switchSchema,
+  databaseUrl: schemaFromParser(parseDatabase).default({ kind: 'embedded' }),
+  partitions: boundedSchema(parseInteger, 1, MAX_TOKEN_POSITIONS, 'partitions'),
   partitionReplicas: z.enum(['3', 'all']).optional(),
-  segmentBytes: bounded(parseSize, 1 << 20, 1 << 30, 'bytes'),
-  retentionBytes: atLeastOneMib.optional(),
-  retentionAge: bounded(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
-  snapshotBytes: atLeastOneMib,
-  archiveUrl: parsed(parseArchive).optional(),
-  archiveInterval: bounded(parseDuration, 1_000, 3_600_000, 'milliseconds'),
+  segmentBytes: boundedSchema(parseSize, 1 << 20, 1 << 30, 'bytes'),
+  retentionBytes: sizeSchema.optional(),
+  retentionAge: boundedSchema(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
+  snapshotBytes: sizeSchema,
+  archiveUrl: schemaFromParser(parseArchive).optional(),
+  archiveInterval: boundedSchema(parseDuration, 1_000, 3_600_000, 'milliseconds'),
   archiveKeyFile: optionalText,
-  catchUpBytes: atLeastOneMib,
-  dedupAge: bounded(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
+  catchUpBytes: sizeSchema,
+  dedupAge: boundedSchema(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
   /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
-  refusalQuota: parsed(quota),
-  electionTimeout: parsed(parseDurationRange),
-  heartbeatInterval: bounded(parseDuration, 5, 60_000, 'milliseconds'),
+  refusalQuota: schemaFromParser(parseQuota),
+  electionTimeout: schemaFromParser(parseDurationRange),
+  heartbeatInterval: boundedSchema(parseDuration, 5, 60_000, 'milliseconds'),
   encryptKeyFile: optionalText,
   rescueKeyFile: optionalText,
-  webhookAllow: parsed(parseTargets).default(NO_TARGETS),
+  webhookAllow: schemaFromParser(parseTargets).default(NO_TARGETS),
   /** The collector's URL without a trailing slash. */
-  otlpEndpoint: parsed(parseEndpoint).optional(),
+  otlpEndpoint: schemaFromParser(parseEndpoint).optional(),
   logLevel: z.enum(LOG_LEVELS),
   logFormat: z.enum(['json', 'pretty']).optional(),
-  insecure: flag,
-  dev: flag,
-  placementKeys: flag,
-  demo: flag,
+  insecure: switchSchema,
+  dev: switchSchema,
+  placementKeys: switchSchema,
+  demo: switchSchema,
 });
 
 /** The options that access-options.ts, limit-options.ts and tls-options.ts interpret. */
-const TEXT_OPTIONS = z.record(z.string(), optionalText);
+const TEXT_OPTIONS_SCHEMA = z.record(z.string(), optionalText);
 
 /** The unparsed options by flag name: strings as written, and booleans for switches. */
 export type RawOptions = Readonly<Record<string, string | boolean>>;
@@ -196,9 +201,9 @@ function camelCase(name: string): string {
 
 function resolveOptions(raw: RawOptions, isTerminal: boolean) {
   const entries = Object.entries(raw).map(([name, value]) => [camelCase(name), value] as const);
-  const { databaseUrl, archiveUrl, archiveKeyFile, webhookAllow, ...options } = parseOptions(SCHEMA, entries);
-  const otherEntries = Object.entries(raw).filter(([name]) => !(camelCase(name) in SCHEMA.shape));
-  const texts = parseOptions(TEXT_OPTIONS, otherEntries);
+  const { databaseUrl, archiveUrl, archiveKeyFile, webhookAllow, ...options } = parseOptions(OPTIONS_SCHEMA, entries);
+  const otherEntries = Object.entries(raw).filter(([name]) => !(camelCase(name) in OPTIONS_SCHEMA.shape));
+  const texts = parseOptions(TEXT_OPTIONS_SCHEMA, otherEntries);
   if (!archiveUrl && archiveKeyFile !== undefined) throw new OptionError('--archive-key-file needs --archive-url');
   const nodeName = options.nodeName ?? (options.dev ? 'dev' : hostNodeName());
   return {
@@ -232,7 +237,7 @@ function hostNodeName(): string {
   const name = hostname()
     .replace(/[^A-Za-z0-9._-]/g, '-')
     .slice(0, 63);
-  return NODE_NAME.test(name) ? name : 'node';
+  return NODE_NAME_PATTERN.test(name) ? name : 'node';
 }
 
 function checkCombination(config: NodeConfig, raw: RawOptions): void {

@@ -22,8 +22,8 @@ export function peerTlsOf(flags: TlsFlags): Required<TlsFiles> | undefined {
   const [cert, key, ca] = [flags['peer-tls-cert-file'], flags['peer-tls-key-file'], flags['peer-tls-ca-file']];
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert !== undefined && key !== undefined && ca !== undefined) return { cert, key, ca };
-  const part = cert === undefined ? 'cert' : key === undefined ? 'key' : 'ca';
-  throw missingFlagError(`peer-tls-${part}-file`, 'a certificate, its key and the authority of all nodes');
+  const missingPart = cert === undefined ? 'cert' : key === undefined ? 'key' : 'ca';
+  throw missingFlagError(`peer-tls-${missingPart}-file`, 'a certificate, its key and the authority of all nodes');
 }
 
 function missingFlagError(flag: string, needed: string): OptionError {

@@ -101,7 +101,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** A host name in lower case, which may start with `*.` to match all subdomains. */
-export const HOST_NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
+export const HOST_NAME_PATTERN = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
 
 const MAX_LIST_ITEMS = 64;
 

@@ -1,21 +1,21 @@
 import { isIP } from 'node:net';
 import { type TargetRules } from '../../security/allowed-targets';
-import { HOST_NAME, OptionError, parseList } from './units';
+import { HOST_NAME_PATTERN, OptionError, parseList } from './units';
 
-const PUBLIC = 'public';
+const PUBLIC_KEYWORD = 'public';
 
 /** Parses `--webhook-allow`. */
 export function parseTargets(text: string): TargetRules {
   const items = parseList(text.toLowerCase(), 'host names or networks');
   const networks = items.flatMap((item) => networkOf(item) ?? []);
-  const names = items.filter((item) => item !== PUBLIC && networkOf(item) === undefined);
-  const invalid = names.find((name) => !HOST_NAME.test(name));
+  const names = items.filter((item) => item !== PUBLIC_KEYWORD && networkOf(item) === undefined);
+  const invalid = names.find((name) => !HOST_NAME_PATTERN.test(name));
   if (invalid !== undefined) {
     throw new OptionError(
       `"${invalid}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,
     );
   }
-  return { names, networks, isPublicAllowed: items.includes(PUBLIC) };
+  return { names, networks, isPublicAllowed: items.includes(PUBLIC_KEYWORD) };
 }
 
 /** Parses a network in CIDR notation. A single address counts as a network that contains only that address. */

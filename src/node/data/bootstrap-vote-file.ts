@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { decodeBody, PeerBodyError } from '../../group/peers/peer-calls';
 import type { FileSystem } from '../../platform/files';
 import { readFileStart, withFile } from '../../platform/files';
-import { VOTE_RECORD, type VoteRecord } from '../membership/bootstrap-vote';
+import { VOTE_RECORD_SCHEMA, type VoteRecord } from '../membership/bootstrap-vote';
 
 /**
  * The file that stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted,
@@ -15,7 +15,7 @@ export async function loadVote(files: FileSystem, dataDir: string): Promise<Vote
   const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
   if (!(await files.exists(path))) return undefined;
   try {
-return decodeBody(VOTE_RECORD, await readFileStart(files, path, Infinity));
+return decodeBody(VOTE_RECORD_SCHEMA, await readFileStart(files, path, Infinity));
   } catch (error) {
     if ( error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
     throw error;

@@ -14,8 +14,8 @@ import { StartupError } from '../../platform/startup-error';
 import { messageOf } from '../../platform/error-text';
 
 export const KEY_FILE = 'node.key';
-const OWNER_ONLY = 0o600;
-const PUBLIC_BLOCK = '-----BEGIN PUBLIC KEY-----';
+const OWNER_ONLY_MODE = 0o600;
+const PUBLIC_KEY_HEADER = '-----BEGIN PUBLIC KEY-----';
 /** The permission bits for group and others. */
 const GROUP_AND_OTHER_BITS = 0o077;
 
@@ -52,7 +52,7 @@ async function loadOrCreatePrivateKey(dataDir: string): Promise<KeyObject> {
   }
   const key = parsePrivateKey(pem);
   if (key?.asymmetricKeyType !== 'ed25519') throw unusableKeyError(path, 'from byte 0 on, it holds no Ed25519 key');
-  const publicKeyStart = pem.indexOf(PUBLIC_BLOCK);
+  const publicKeyStart = pem.indexOf(PUBLIC_KEY_HEADER);
   if (publicKeyStart < 0 || publicPem(key) === pem.slice(publicKeyStart)) return key;
   throw unusableKeyError(path, `the public key from byte ${publicKeyStart} on is not that of the private key before it`);
 }
@@ -91,9 +91,9 @@ function parsePrivateKey(pem: string): KeyObject | undefined {
  */
 async function makeKey(dataDir: string, path: string): Promise<KeyObject> {
   const { privateKey } = generateKeyPairSync('ed25519');
-  const file = await open(`${path}.new`, 'w', OWNER_ONLY);
+  const file = await open(`${path}.new`, 'w', OWNER_ONLY_MODE);
   try {
-    await file.chmod(OWNER_ONLY);
+    await file.chmod(OWNER_ONLY_MODE);
     await file.writeFile(privateKey.export({ format: 'pem', type: 'pkcs8' }).toString() + publicPem(privateKey));
     await file.sync();
   } finally {

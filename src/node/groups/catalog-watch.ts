@@ -42,16 +42,16 @@ export class CatalogWatch {
   private async watch(): Promise<void> {
     const { catalog, appliedSignal, onStep } = this.options;
     while (!this.isStopped) {
-      const seen = catalog();
-      const { revision } = seen;
+      const lastCatalog = catalog();
+      const { revision } = lastCatalog;
       const deadline = this.now() + STEP_INTERVAL_MS;
       onStep();
-      while (!this.isStopped && catalog() === seen && seen.revision === revision) {
+      while (!this.isStopped && catalog() === lastCatalog && lastCatalog.revision === revision) {
         const remainingMs = deadline - this.now();
         await Promise.race([appliedSignal.next(remainingMs), this.stopped.next(remainingMs)]);
         // Skip the last few milliseconds, because waiting for them would wake an idle node one more time.
         if (this.isStopped || deadline - this.now() < THROTTLE_MS) break;
-        if (catalog() === seen && seen.revision === revision) await this.stopped.next(THROTTLE_MS);
+        if (catalog() === lastCatalog && lastCatalog.revision === revision) await this.stopped.next(THROTTLE_MS);
       }
     }
   }

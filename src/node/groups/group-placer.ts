@@ -48,7 +48,7 @@ const MAX_PLACEMENTS_PER_ENTRY = 1_024;
 export class GroupPlacer {
   private busy = false;
   /** The outcome of an earlier placement is unknown until the log has been applied up to this index. */
-  private unknownUpTo = 0;
+  private pendingPlacementIndex = 0;
   /** The group that was moved most recently. */
   private lastMovedGroup: number | undefined;
   /** Groups that have lost a member but did not respond when a replacement was due. */
@@ -65,7 +65,7 @@ export class GroupPlacer {
       // Make sure that all placements by earlier leaders are applied. A second initial placement could bootstrap a
       // group twice.
       await replica.linearizable(TIMEOUT_MS);
-      if (replica.appliedIndex < this.unknownUpTo) return;
+      if (replica.appliedIndex < this.pendingPlacementIndex) return;
       const placements = this.nextPlacements();
       if (await this.mayPlace(placements)) await this.place(placements);
     } catch (error) {
@@ -79,13 +79,13 @@ export class GroupPlacer {
   /** Returns the initial placements of new groups or, if there are none, a single move. */
   private nextPlacements(): readonly Placement[] {
     const { catalog, nodes, alive } = this.options;
-    const forLedger = this.nextLedgerPlacements();
-    const [ledgerMove] = forLedger;
-    if (ledgerMove && this.membersBefore(ledgerMove).length === 0) return forLedger;
+    const ledgerChanges = this.nextLedgerPlacements();
+    const [ledgerMove] = ledgerChanges;
+    if (ledgerMove && this.membersBefore(ledgerMove).length === 0) return ledgerChanges;
     const streams = catalog()
       .groups()
       .filter(({ group }) => group >= FIRST_STREAM_GROUP);
-    if (streams.length === 0) return forLedger;
+    if (streams.length === 0) return ledgerChanges;
     const first = firstPlacements(streams, nodes(), alive());
     if (first.length > 0) return first.slice(0, MAX_PLACEMENTS_PER_ENTRY);
     const moves = [ledgerMove, nextMove(this.prioritized(streams), nodes(), alive())].filter(
@@ -164,7 +164,7 @@ export class GroupPlacer {
     try {
       await replica.submit(EntryKind.system, chunk, records.length, TIMEOUT_MS);
     } catch (error) {
-      this.unknownUpTo = replica.status().lastIndex;
+      this.pendingPlacementIndex = replica.status().lastIndex;
       throw error;
     }
     if (previousMembers.length === 0) {

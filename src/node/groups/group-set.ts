@@ -49,7 +49,7 @@ export class GroupSet {
   /** Groups that exist in the stable store. */
   private readonly stored: Set<number>;
   /** Stored groups that have moved to other nodes. Only their votes remain. */
-  private readonly empty = new Set<number>();
+  private readonly emptiedGroups = new Set<number>();
   private readonly tasksInProgress = new Map<number, Promise<void>>();
   private readonly retryAt = new Map<number, number>();
   private waiting: number[] = [];
@@ -108,13 +108,13 @@ export class GroupSet {
     if (this.running.get(group)?.backup.isRunning === true) return undefined;
     const placed = catalog().group(group);
     const isMember = placed?.members.includes(data.nodeId) === true;
-    if (!this.stored.has(group) || this.empty.has(group)) {
+    if (!this.stored.has(group) || this.emptiedGroups.has(group)) {
       if (isMember) return 'create';
       if (!this.stored.has(group)) return undefined;
     }
     if (!placed && group >= FIRST_STREAM_GROUP && group < catalog().nextGroup) return 'delete';
     if (this.running.has(group)) return placed && !isMember ? 'leave' : undefined;
-    return this.empty.has(group) ? undefined : 'open';
+    return this.emptiedGroups.has(group) ? undefined : 'open';
   }
 
   private async runTask(group: number, task: Task): Promise<void> {
@@ -147,12 +147,12 @@ export class GroupSet {
     const placed = catalog().group(group);
     if (this.isStopped) return;
     if (placed?.members.includes(data.nodeId) !== true) {
-      if (this.stored.has(group)) this.empty.add(group);
+      if (this.stored.has(group)) this.emptiedGroups.add(group);
       return;
     }
     await data.createGroup(group, this.firstConfiguration(placed));
     this.stored.add(group);
-    this.empty.delete(group);
+    this.emptiedGroups.delete(group);
     events.debug({ group, stream: placed.stream, partition: placed.partition }, 'created a group');
     await this.start(group);
   }
@@ -167,7 +167,7 @@ export class GroupSet {
     // is closed, it cannot acknowledge any more.
     if (!(await hasLeft(group))) return;
     await data.emptyGroup(group);
-    this.empty.add(group);
+    this.emptiedGroups.add(group);
     events.info({ group }, 'a group has moved to other nodes; its files are removed');
   }
 
@@ -175,7 +175,7 @@ export class GroupSet {
     await this.close(group);
     await this.options.data.stable.deleteGroup(group);
     this.stored.delete(group);
-    this.empty.delete(group);
+    this.emptiedGroups.delete(group);
     this.options.events.debug({ group }, 'deleted a group');
   }
 

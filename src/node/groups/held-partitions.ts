@@ -23,7 +23,7 @@ export class HeldPartitions {
   /**
    * False while every node holds every partition. In that case, a partition that is not open is reported as not ready.
    */
-  private mayLackSome = false;
+  private mayLackPartitions = false;
   private assigned: readonly boolean[] = [];
   private readonly remotes: RemotePartition[] = [];
   /** The replicas whose own configuration has listed this node. */
@@ -32,7 +32,7 @@ export class HeldPartitions {
   constructor(private readonly options: HeldPartitionsOptions) {}
 
   get areAllHeld(): boolean {
-    if (!this.mayLackSome) return true;
+    if (!this.mayLackPartitions) return true;
     for (let partition = 1; partition < this.options.count; partition++)
       if (this.remotePartition(partition)) return false;
     return true;
@@ -40,7 +40,7 @@ export class HeldPartitions {
 
   /** Returns the port to other nodes if this node does not serve the partition itself. */
   remotePartition(partition: number): RemotePartition | undefined {
-    const mayBeElsewhere = this.mayLackSome && partition > 0 && partition < this.options.count;
+    const mayBeElsewhere = this.mayLackPartitions && partition > 0 && partition < this.options.count;
     return mayBeElsewhere && !this.serving(partition) ? this.remote(partition) : undefined;
   }
 
@@ -52,8 +52,8 @@ export class HeldPartitions {
   step(): void {
     const { count, self, first } = this.options;
     const reader = first();
-    this.mayLackSome = count > 1 && reader.replication() !== undefined;
-    if (!this.mayLackSome) return;
+    this.mayLackPartitions = count > 1 && reader.replication() !== undefined;
+    if (!this.mayLackPartitions) return;
     this.assigned = Array.from({ length: count }, (_, group) => !!reader.catalog.group(group)?.members.includes(self));
     for (let partition = 1; partition < count; partition++) void this.remotePartition(partition)?.refresh();
   }

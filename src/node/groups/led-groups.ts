@@ -45,13 +45,13 @@ const MAX_HANDOVERS_PER_STEP = 16;
  */
 export class LedGroups {
   private busy = false;
-  private readonly pause: ChangeSignal;
+  private readonly pauseSignal: ChangeSignal;
   private preferred: ReadonlyMap<number, NodeId> = new Map();
   private preferredCacheKey:
     { readonly catalog: CatalogReader; readonly revision: number; readonly voters: string } | undefined;
 
   constructor(private readonly options: LedGroupsOptions) {
-    this.pause = new ChangeSignal(options.environment.after);
+    this.pauseSignal = new ChangeSignal(options.environment.after);
   }
 
   /** Makes the membership changes and leadership transfers that are due. Called every second. Never rejects. */
@@ -60,7 +60,7 @@ export class LedGroups {
     this.busy = true;
     try {
       for (let step = 0; step < MAX_CHANGE_STEPS && (await this.changeMembers()); step++)
-        await this.pause.next(CHANGE_INTERVAL_MS);
+        await this.pauseSignal.next(CHANGE_INTERVAL_MS);
       await this.balanceLeaders();
       await this.replaceRemovedLeaders();
     } catch (error) {
@@ -110,7 +110,7 @@ export class LedGroups {
       servers,
       mayVote: (id) => this.mayVote(group, id),
       caughtUp: (id) => {
-        const peer = peers.find((knownServers) => knownServers.id === id);
+        const peer = peers.find((candidate) => candidate.id === id);
         return peer?.recentActive === true && peer.state === 'replicate' && peer.lag <= CAUGHT_UP_LAG;
       },
     });
@@ -171,7 +171,7 @@ export class LedGroups {
  */
 function canLead({ replica }: GroupRuntime, id: NodeId): boolean {
   const { configuration, peers } = replica.status();
-  const peer = peers.find((knownServers) => knownServers.id === id);
+  const peer = peers.find((candidate) => candidate.id === id);
   return configuration.voters.includes(id) && peer?.recentActive === true && peer.lag <= CAUGHT_UP_LAG;
 }
 

@@ -22,7 +22,7 @@ interface LedgerGroupsOptions {
   /** Defaults to the system's clock and timers. */
   readonly time?: CrossTransferClock;
   /** See CrossTransferDriver. */
-  readonly silenceMillis?: number;
+  readonly responseTimeoutMs?: number;
 }
 
 const COPY_INTERVAL_MS = 100;
@@ -38,7 +38,7 @@ export class LedgerGroups {
   private busy = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
-    const { count, group, port, emptyReader, events, time = systemCrossTransferClock, silenceMillis } = options;
+    const { count, group, port, emptyReader, events, time = systemCrossTransferClock, responseTimeoutMs } = options;
     this.drivers = Array.from(
       { length: count },
       (_, partition) =>
@@ -48,7 +48,7 @@ export class LedgerGroups {
           partitionAt: (other) => partitionOf(port(other)),
           isLeader: () => group(partition)?.replica.isLeader === true,
           time,
-          responseTimeoutMs: silenceMillis,
+          responseTimeoutMs,
           events,
         }),
     );

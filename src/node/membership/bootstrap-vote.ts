@@ -10,22 +10,24 @@ import { BOOTSTRAP_PLAN, type BootstrapPlan } from './bootstrap-plan';
  */
 
 /** A Paxos ballot number, which identifies and orders attempts. */
-export const BALLOT = z.object({ round: z.int(), proposer: z.string() });
-export type Ballot = z.infer<typeof BALLOT>;
+export const BALLOT_SCHEMA = z.object({ round: z.int(), proposer: z.string() });
+export type Ballot = z.infer<typeof BALLOT_SCHEMA>;
 export const NO_BALLOT: Ballot = { round: 0, proposer: '' };
 
 /** A bootstrap plan with the ballot in which it is proposed. */
-export const PROPOSED_PLAN = z.object({ ballot: BALLOT, founding: BOOTSTRAP_PLAN });
+export const PROPOSED_PLAN_SCHEMA = z.object({ ballot: BALLOT_SCHEMA, founding: BOOTSTRAP_PLAN });
 
 /** A node's promise and accepted proposal. The record must be durable before the node responds. */
-export const VOTE_RECORD = z.object({ promised: BALLOT, accepted: PROPOSED_PLAN.optional() });
-export type VoteRecord = z.infer<typeof VOTE_RECORD>;
+export const VOTE_RECORD_SCHEMA = z.object({ promised: BALLOT_SCHEMA, accepted: PROPOSED_PLAN_SCHEMA.optional() });
+export type VoteRecord = z.infer<typeof VOTE_RECORD_SCHEMA>;
 
-const REJECTION = z.object({ ok: z.literal(false), promised: BALLOT });
-export const PROMISE_ANSWER = z.object({ ok: z.literal(true), accepted: PROPOSED_PLAN.optional() }).or(REJECTION);
-export type PromiseAnswer = z.infer<typeof PROMISE_ANSWER>;
-export const ACCEPT_ANSWER = z.object({ ok: z.literal(true) }).or(REJECTION);
-export type AcceptAnswer = z.infer<typeof ACCEPT_ANSWER>;
+const REJECTION_SCHEMA = z.object({ ok: z.literal(false), promised: BALLOT_SCHEMA });
+export const PROMISE_ANSWER_SCHEMA = z
+  .object({ ok: z.literal(true), accepted: PROPOSED_PLAN_SCHEMA.optional() })
+  .or(REJECTION_SCHEMA);
+export type PromiseAnswer = z.infer<typeof PROMISE_ANSWER_SCHEMA>;
+export const ACCEPT_ANSWER_SCHEMA = z.object({ ok: z.literal(true) }).or(REJECTION_SCHEMA);
+export type AcceptAnswer = z.infer<typeof ACCEPT_ANSWER_SCHEMA>;
 
 export function compareBallots(a: Ballot, b: Ballot): number {
   return a.round - b.round || compareText(a.proposer, b.proposer);
@@ -124,13 +126,13 @@ export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
     ...otherVoters,
   ];
   const promises = await collectResponses(voters, (voter) => voter.promise(ballot));
-  const promisers = promises.filter(({ answer }) => answer.ok);
-  if (promisers.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
-  const accepted = promisers.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
+  const grantedPromises = promises.filter(({ answer }) => answer.ok);
+  if (grantedPromises.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
+  const accepted = grantedPromises.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
   const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
-  const founding = latest?.founding ?? newPlan(promisers.map(({ voter }) => voter.server));
+  const founding = latest?.founding ?? newPlan(grantedPromises.map(({ voter }) => voter.server));
   const votes = await collectResponses(
-    promisers.map(({ voter }) => voter),
+    grantedPromises.map(({ voter }) => voter),
     (voter) => voter.accept(ballot, founding),
   );
   if (votes.filter(({ answer }) => answer.ok).length >= quorum) return { decided: founding };

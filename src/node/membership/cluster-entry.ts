@@ -50,7 +50,7 @@ const RESPONSE_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 20;
 const POLLS_BETWEEN_PINGS = 10;
 /** Maximum number of refused clusters that are remembered, so that each is logged once. */
-const MAX_REFUSED = 64;
+const MAX_REFUSED_CLUSTERS = 64;
 /** Delay before the first warning that the node is still waiting. A leader normally adds a node within a second. */
 const FIRST_REMINDER_MS = 3_000;
 const REMINDER_INTERVAL_MS = 10_000;
@@ -218,10 +218,10 @@ export class ClusterEntry {
   private logBootstrap({ clusterId, configuration }: BootstrapPlan): void {
     this.hasBootstrapped = true;
     const [first] = configuration.servers.map(({ name }) => name).sort();
-    const isFirst = first === this.self.name;
+    const isFirstMember = first === this.self.name;
     this.options.events.info(
       { cluster: clusterId },
-      isFirst ? 'a new cluster begins here' : `this node begins a cluster together with "${first}"`,
+      isFirstMember ? 'a new cluster begins here' : `this node begins a cluster together with "${first}"`,
     );
   }
 
@@ -249,7 +249,7 @@ export class ClusterEntry {
     const addresses = config.startJoinAddrs.join(', ');
     const joinRefusal = `cluster ${clusterId} is not at ${addresses}, where this node was told to join`;
     if (!this.refusedClusters.has(clusterId)) {
-      if (this.refusedClusters.size < MAX_REFUSED) this.refusedClusters.add(clusterId);
+      if (this.refusedClusters.size < MAX_REFUSED_CLUSTERS) this.refusedClusters.add(clusterId);
       events.warn({ cluster: clusterId }, `refused to join another cluster: ${joinRefusal}`);
     }
     return joinRefusal;

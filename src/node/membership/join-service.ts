@@ -29,10 +29,10 @@ export interface NodeIdentity {
  */
 export type JoinCheck = (clusterId: string) => Promise<string | undefined>;
 
-const ADDRESSEE = z.object({ nodeId: z.string() });
-const ADOPTION = ADDRESSEE.extend({ clusterId: z.string(), partitions: z.int() });
+const ADDRESSEE_SCHEMA = z.object({ nodeId: z.string() });
+const ADOPTION_SCHEMA = ADDRESSEE_SCHEMA.extend({ clusterId: z.string(), partitions: z.int() });
 /** The body of a call that refuses this node. Leaders running version 0.1.0 send only the reason. */
-const REFUSAL = ADDRESSEE.extend({ reason: z.string(), requiredRules: z.int().optional() });
+const REFUSAL_SCHEMA = ADDRESSEE_SCHEMA.extend({ reason: z.string(), requiredRules: z.int().optional() });
 
 interface PendingJoin {
   readonly joinRefusal: JoinCheck;
@@ -104,7 +104,7 @@ export class JoinService {
   }
 
   async adopt(call: IncomingCall): Promise<Buffer> {
-    const { nodeId, ...adoption } = decodeBody(ADOPTION, call.body);
+    const { nodeId, ...adoption } = decodeBody(ADOPTION_SCHEMA, call.body);
     this.checkAddressee(nodeId);
     if (!isClusterId(adoption.clusterId)) {
       throw refusal('CLUSTER_ID_INVALID', `"${adoption.clusterId}" is not the id of a cluster`);
@@ -117,7 +117,7 @@ export class JoinService {
   }
 
   async refuse(call: IncomingCall): Promise<Buffer> {
-    const { nodeId, reason, requiredRules: required } = decodeBody(REFUSAL, call.body);
+    const { nodeId, reason, requiredRules: required } = decodeBody(REFUSAL_SCHEMA, call.body);
     this.checkAddressee(nodeId);
     if (!this.waiting || this.entered) return encodeJson({});
     await this.checkClusterAllowed(call.peer.clusterId);
@@ -134,7 +134,7 @@ export class JoinService {
    * refused callers from other clusters.
    */
   async removed(call: IncomingCall): Promise<Buffer> {
-    this.checkAddressee(decodeBody(ADDRESSEE, call.body).nodeId);
+    this.checkAddressee(decodeBody(ADDRESSEE_SCHEMA, call.body).nodeId);
     if (this.identity.clusterId === '') throw refusal('NOT_JOINING', 'this node belongs to no cluster');
     this.options.onRemoved?.();
     return encodeJson({});

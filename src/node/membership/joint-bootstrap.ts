@@ -8,12 +8,12 @@ import type { Server } from '../../raft/core';
 import { CallError, type PeerTransport } from '../../raft/transport';
 import { BOOTSTRAP_PLAN, type BootstrapPlan, firstConfiguration, isBootstrapMember } from './bootstrap-plan';
 import {
-  ACCEPT_ANSWER,
-  BALLOT,
+  ACCEPT_ANSWER_SCHEMA,
+  BALLOT_SCHEMA,
   type BootstrapVote,
-  PROMISE_ANSWER,
+  PROMISE_ANSWER_SCHEMA,
   proposeBootstrap,
-  PROPOSED_PLAN,
+  PROPOSED_PLAN_SCHEMA,
   type Voter,
 } from './bootstrap-vote';
 import type { Neighbours } from './neighbours';
@@ -59,11 +59,11 @@ export class JointBootstrap {
   serve(transport: Pick<PeerTransport, 'handle'>): this {
     const { vote } = this.options;
     transport.handle(PEER_CALLS.bootstrapPromise, async ({ body }) => {
-      const { ballot } = this.decode(z.object({ ballot: BALLOT }), body);
+      const { ballot } = this.decode(z.object({ ballot: BALLOT_SCHEMA }), body);
       return encodeJson(await vote.promise(ballot));
     });
     transport.handle(PEER_CALLS.bootstrapAccept, async ({ body }) => {
-      const { ballot, founding } = this.decode(PROPOSED_PLAN, body);
+      const { ballot, founding } = this.decode(PROPOSED_PLAN_SCHEMA, body);
       return encodeJson(await vote.accept(ballot, founding));
     });
     transport.handle(PEER_CALLS.bootstrapped, async ({ body }) => {
@@ -180,9 +180,9 @@ export class JointBootstrap {
     return {
       server,
       promise: async (ballot) =>
-        decodeBody(PROMISE_ANSWER, await this.call(server, PEER_CALLS.bootstrapPromise, { ballot })),
+        decodeBody(PROMISE_ANSWER_SCHEMA, await this.call(server, PEER_CALLS.bootstrapPromise, { ballot })),
       accept: async (ballot, founding) =>
-        decodeBody(ACCEPT_ANSWER, await this.call(server, PEER_CALLS.bootstrapAccept, { ballot, founding })),
+        decodeBody(ACCEPT_ANSWER_SCHEMA, await this.call(server, PEER_CALLS.bootstrapAccept, { ballot, founding })),
     };
   }
 

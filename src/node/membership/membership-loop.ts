@@ -70,7 +70,7 @@ export class MembershipLoop {
     const { servers } = group.replica.status().configuration;
     // Group 0's configuration comes last so that it takes precedence, because it has the newest addresses.
     const knownServers = otherServers ? [...otherServers(), ...servers] : servers;
-    addresses.follow(knownServers, gossip.members(), data.clusterId);
+    addresses.refresh(knownServers, gossip.members(), data.clusterId);
     this.rememberPeers();
     void this.manager.step();
     if (this.steps++ % STEPS_PER_RULES_CHECK === 0) void group.rulesUpgrade.step();

@@ -28,7 +28,7 @@ const CAUGHT_UP_LAG = 64;
 /** Delay after a failed attempt to add a node, so that the node does not block the others. */
 const RETRY_DELAY_MS = 1_000;
 /** Maximum number of nodes in each of the maps below. */
-const MAX_REMEMBERED = 1_024;
+const MAX_TRACKED_NODES = 1_024;
 
 /**
  * Adds, replaces and promotes members. It is active only on the leader. When gossip reports a new node, the manager
@@ -84,13 +84,13 @@ export class MembershipManager {
   private logError(nodeId: string, error: unknown): void {
     const text = messageOf(error);
     if (this.lastErrors.get(nodeId) === text) return;
-    if (this.lastErrors.size >= MAX_REMEMBERED) this.lastErrors.clear();
+    if (this.lastErrors.size >= MAX_TRACKED_NODES) this.lastErrors.clear();
     this.lastErrors.set(nodeId, text);
     this.options.events.info({ err: error }, 'a membership change failed; trying again');
   }
 
   private postpone(nodeId: string): void {
-    if (this.retryAt.size >= MAX_REMEMBERED) this.retryAt.clear();
+    if (this.retryAt.size >= MAX_TRACKED_NODES) this.retryAt.clear();
     this.retryAt.set(nodeId, this.options.now() + RETRY_DELAY_MS);
   }
 
@@ -188,7 +188,7 @@ export class MembershipManager {
    */
   private async refuse(candidate: Candidate, reason: string, requiredRules?: number): Promise<void> {
     if (!this.refused.has(candidate.nodeId)) {
-      if (this.refused.size >= MAX_REMEMBERED) this.refused.clear();
+      if (this.refused.size >= MAX_TRACKED_NODES) this.refused.clear();
       this.refused.add(candidate.nodeId);
       this.options.events.warn(
         { node: candidate.name, id: candidate.nodeId, rpcAddr: candidate.rpcAddr },

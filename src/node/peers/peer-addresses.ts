@@ -31,13 +31,13 @@ export class PeerAddresses {
   }
 
   /** Updates all addresses from the members in the log and from this cluster's gossip. */
-  follow(members: readonly Server[], gossip: readonly GossipMember[], clusterId: string): void {
+  refresh(members: readonly Server[], gossip: readonly GossipMember[], clusterId: string): void {
     const alive = newestMembers(gossip).filter(({ state, tags }) => state === 'alive' && tags.clusterId === clusterId);
-    const claimed = new Map(alive.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
+    const ownersByAddress = new Map(alive.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
     const current = new Map<NodeId, string>();
     for (const { id, rpcAddr } of members) {
       // Skip a member whose address now belongs to another node.
-      if ((claimed.get(rpcAddr) ?? id) === id) current.set(id, rpcAddr);
+      if ((ownersByAddress.get(rpcAddr) ?? id) === id) current.set(id, rpcAddr);
     }
     for (const { tags } of alive) current.set(tags.nodeId, tags.rpcAddr);
     for (const id of this.addressesByNode.keys()) {

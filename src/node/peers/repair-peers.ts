@@ -13,7 +13,7 @@ export interface RepairPeersOptions {
   readonly config: Pick<NodeConfig, 'startJoinAddrs'>;
   readonly data: Pick<DataDirectory, 'stable' | 'clusterId' | 'nodeId' | 'knownPeers'>;
   readonly gossip: () => readonly GossipMember[];
-  readonly addresses: Pick<PeerAddresses, 'follow'>;
+  readonly addresses: Pick<PeerAddresses, 'refresh'>;
   readonly transport: Pick<PeerTransport, 'call'>;
   readonly stopSignal: AbortSignal;
 }
@@ -21,9 +21,9 @@ export interface RepairPeersOptions {
 /** Returns the peers that a node knows before it has opened its log, from the stored configuration and from gossip. */
 export function repairPeers(options: RepairPeersOptions): RepairPeers {
   const { group, config, data, gossip, addresses, transport, stopSignal } = options;
-  const stored = (): readonly Server[] =>
+  const storedServers = (): readonly Server[] =>
     (data.stable.snapshot(group)?.configuration.servers ?? []).filter(({ id }) => id !== data.nodeId);
-  const alive = (): NodeId[] =>
+  const alivePeers = (): NodeId[] =>
     gossip()
       .filter(({ state, tags }) => state === 'alive' && tags.clusterId === data.clusterId)
       .flatMap(({ tags }) => (tags.nodeId === data.nodeId ? [] : [tags.nodeId]));
@@ -31,12 +31,12 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
     peers: () => {
       // Only group 0 needs its addresses set here. The other groups open after it is running, and all their members are
       // also members of group 0.
-      if (group === FIRST_GROUP) addresses.follow(stored(), gossip(), data.clusterId);
-      return [...new Set([...alive(), ...stored().map(({ id }) => id)])];
+      if (group === FIRST_GROUP) addresses.refresh(storedServers(), gossip(), data.clusterId);
+      return [...new Set([...alivePeers(), ...storedServers().map(({ id }) => id)])];
     },
     alone: () =>
-      stored().length === 0 &&
-      alive().length === 0 &&
+      storedServers().length === 0 &&
+      alivePeers().length === 0 &&
       data.knownPeers.length === 0 &&
       config.startJoinAddrs.length === 0,
     call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),

@@ -31,7 +31,7 @@ async function loadExporter({ protocol, url }: OtlpSettings): Promise<SpanExport
 }
 
 /** Warns only about the first failure after a success, so that a collector that is down does not flood the log. */
-function reportingFailures(exporter: SpanExporter): SpanExporter {
+function withFailureWarnings(exporter: SpanExporter): SpanExporter {
   let isFailing = false;
   return {
     export: (spans, done) =>
@@ -79,11 +79,11 @@ function hrTime(timeMs: number): HrTime {
 }
 
 async function main({ settings, resource: defaults }: ExportThreadData): Promise<void> {
-  // Ignore the SDK's errors. They are failed exports, which `reportingFailures` already reports.
+  // Ignore the SDK's errors. They are failed exports, which `withFailureWarnings` already reports.
   const skip = (): void => undefined;
   diag.setLogger({ error: skip, warn, info: skip, debug: skip, verbose: skip }, DiagLogLevel.WARN);
   const resource = resourceFromAttributes(defaults).merge(detectResources({ detectors: [envDetector] }));
-  const processor = new BatchSpanProcessor(reportingFailures(await loadExporter(settings)), settings.batching);
+  const processor = new BatchSpanProcessor(withFailureWarnings(await loadExporter(settings)), settings.batching);
   port.on('message', ({ spans, isLast }: ToExportThread) => {
     for (const span of spans) processor.onEnd(readableSpan(span, resource));
     if (!isLast) return post({ kind: 'ready' });

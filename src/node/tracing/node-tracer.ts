@@ -3,8 +3,8 @@ import type { CallTrace, CallTracer } from '../../service/call-trace';
 import { MAX_TRACES, type WritePhases, type WriteTrace } from '../../group/node-port';
 import type { Span } from './span-messages';
 
-const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
-const SAMPLED = 1;
+const TRACEPARENT_PATTERN = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
+const SAMPLED_FLAG = 1;
 
 /** Identifies a span that can be the parent of other spans. */
 interface SpanRef {
@@ -50,14 +50,14 @@ export class NodeTracer implements CallTracer {
 
   private addWriteSpans(ref: SpanRef, group: number, index: number, { replicated, applied }: WritePhases): void {
     const end = this.now();
-    const committed = end - applied;
+    const committedAt = end - applied;
     const attributes = { 'ledger.group': group, 'ledger.log.index': index };
     const addChild = (name: string, from: number, to: number): void => {
       const ids = { traceId: ref.traceId, spanId: newSpanId(), parentSpanId: ref.spanId };
       this.add({ ...ids, name, isServer: false, start: from, end: to, attributes });
     };
-    addChild('replicate', committed - replicated, committed);
-    addChild('apply', committed, end);
+    addChild('replicate', committedAt - replicated, committedAt);
+    addChild('apply', committedAt, end);
   }
 }
 
@@ -68,8 +68,8 @@ function newSpanId(): string {
 /** Parses traceparent headers, omitting those that are malformed or not sampled. */
 function parseSampledParents(traceparents: readonly string[]): readonly SpanRef[] {
   const refs = traceparents.flatMap((text) => {
-    const [, traceId, spanId, flags] = TRACEPARENT.exec(text) ?? [];
-    if (traceId === undefined || spanId === undefined || (parseInt(flags!, 16) & SAMPLED) === 0) return [];
+    const [, traceId, spanId, flags] = TRACEPARENT_PATTERN.exec(text) ?? [];
+    if (traceId === undefined || spanId === undefined || (parseInt(flags!, 16) & SAMPLED_FLAG) === 0) return [];
     return { traceId, spanId };
   });
   return refs.slice(0, MAX_TRACES);

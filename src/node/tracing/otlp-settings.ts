@@ -64,11 +64,11 @@ function variableFor(setting: string, variables: Environment): string | undefine
 }
 
 function isTurnedOff(variables: Environment): boolean {
-  const lowerCase = (name: string): string | undefined => variables[name]?.toLowerCase();
-  const exporters = (lowerCase('OTEL_TRACES_EXPORTER') ?? 'otlp').split(',').map((name) => name.trim());
+  const lowerCaseValue = (name: string): string | undefined => variables[name]?.toLowerCase();
+  const exporters = (lowerCaseValue('OTEL_TRACES_EXPORTER') ?? 'otlp').split(',').map((name) => name.trim());
   return (
-    lowerCase('OTEL_SDK_DISABLED') === 'true' ||
-    lowerCase('OTEL_TRACES_SAMPLER') === 'always_off' ||
+    lowerCaseValue('OTEL_SDK_DISABLED') === 'true' ||
+    lowerCaseValue('OTEL_TRACES_SAMPLER') === 'always_off' ||
     !exporters.includes('otlp')
   );
 }
@@ -95,16 +95,16 @@ function urlOf(text: string, protocol: OtlpProtocol, isBase: boolean): string | 
 
 /** Validates the batch settings, because the SDK does not, and loops forever with a batch size of 0. */
 function batchingOf(variables: Environment, warn: (message: string) => void): OtlpSettings['batching'] {
-  const count = (name: string, fallback: number, min: number, max: number): number => {
+  const readCount = (name: string, fallback: number, min: number, max: number): number => {
     const value = Number(variables[name] ?? fallback);
     if (Number.isInteger(value) && value >= min && value <= max) return value;
     warn(`${name} is not a whole number from ${min} to ${max}; ${fallback} is used instead`);
     return fallback;
   };
   return {
-    scheduledDelayMillis: count('OTEL_BSP_SCHEDULE_DELAY', 1_000, 0, MAX_DELAY_MS),
-    exportTimeoutMillis: count('OTEL_BSP_EXPORT_TIMEOUT', 30_000, 1, MAX_DELAY_MS),
-    maxQueueSize: count('OTEL_BSP_MAX_QUEUE_SIZE', 2_048, 1, MAX_SPANS),
-    maxExportBatchSize: count('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', 512, 1, MAX_SPANS),
+    scheduledDelayMillis: readCount('OTEL_BSP_SCHEDULE_DELAY', 1_000, 0, MAX_DELAY_MS),
+    exportTimeoutMillis: readCount('OTEL_BSP_EXPORT_TIMEOUT', 30_000, 1, MAX_DELAY_MS),
+    maxQueueSize: readCount('OTEL_BSP_MAX_QUEUE_SIZE', 2_048, 1, MAX_SPANS),
+    maxExportBatchSize: readCount('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', 512, 1, MAX_SPANS),
   };
 }

@@ -91,7 +91,7 @@ export class OldCrossTransfers {
       started.isAccepted = true;
       // A hold is replayed only at its decision, because its timeout starts there.
       started.isReplayed = command.settles === true && !isPending(started.transfer);
-      return { opened, transfer: started.isReplayed ? this.decided(started, outcome) : undefined };
+      return { opened, transfer: started.isReplayed ? this.toDecidedTransfer(started, outcome) : undefined };
     }
     if (command.kind !== 'decide_crossing') return {};
     const key = keyOf(partition, command.start);
@@ -103,9 +103,11 @@ export class OldCrossTransfers {
     if (proposed?.started && outcome.result === ResultCode.OK) {
       proposed.isReplayed = true;
       const amountMoved = isPending(proposed.transfer) ? 0n : proposed.started.amount;
-      return { transfer: this.decided(proposed, { ...proposed.started, result: ResultCode.OK, amountMoved }) };
+      return {
+        transfer: this.toDecidedTransfer(proposed, { ...proposed.started, result: ResultCode.OK, amountMoved }),
+      };
     }
-    return started && !started.isReplayed ? { transfer: this.decided(started, outcome) } : {};
+    return started && !started.isReplayed ? { transfer: this.toDecidedTransfer(started, outcome) } : {};
   }
 
   private takeStart(
@@ -123,7 +125,7 @@ export class OldCrossTransfers {
       return {};
     }
     const subject = proposal?.subject ?? writer;
-    if (!hasStarted) return { transfer: this.decided({ transfer, subject }, outcome) };
+    if (!hasStarted) return { transfer: this.toDecidedTransfer({ transfer, subject }, outcome) };
     // A step that puts nothing on hold changes an existing hold, which the payee has already accepted.
     const isAccepted = outcome.effect !== 'held';
     const undecided = { transfer, subject, isAccepted, isReplayed: false, started: proposal && outcome };
@@ -142,7 +144,7 @@ export class OldCrossTransfers {
     return (this.partitions[from]?.nextOffset ?? Infinity) > start;
   }
 
-  private decided(
+  private toDecidedTransfer(
     { transfer, subject }: Pick<UndecidedTransfer, 'transfer' | 'subject'>,
     outcome: OutcomeRow,
   ): DecidedTransfer {

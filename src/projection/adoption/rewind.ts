@@ -58,7 +58,7 @@ function keepTransfersSql(offset: number, oldClusterId: string): string {
  * increase, an earlier step has already put the amount on hold. Accepting it then changes nothing, whereas refusing it
  * releases the amount.
  */
-const CHANGES_BALANCES = `(CASE
+const CHANGES_BALANCES_SQL = `(CASE
   WHEN t.result = 'ok'
     THEN NOT (replace(t.kind, 'arrival_', '') IN ('pending', 'adjust') AND t.amount_held IS NOT NULL
               AND EXISTS (SELECT FROM ledger.crossings c
@@ -69,18 +69,18 @@ const CHANGES_BALANCES = `(CASE
                 WHERE c.id = t.id AND c.side = 'payer' AND c.ended_offset = t.log_offset AND s.amount_held > 0) END)`;
 
 function balancesSql(offset: number): string {
-  const lastChange = (side: string): string =>
+  const lastChangeSql = (side: string): string =>
     `(SELECT t.log_offset FROM ledger.transfers t
-       WHERE t.${side}_account = u.account AND t.log_offset <= ${offset} AND ${CHANGES_BALANCES}
+       WHERE t.${side}_account = u.account AND t.log_offset <= ${offset} AND ${CHANGES_BALANCES_SQL}
        ORDER BY t.log_offset DESC LIMIT 1)`;
   return `
     UPDATE ledger.balances b
        SET debits_posted = round(e.debits_posted, l.scale), credits_posted = round(e.credits_posted, l.scale),
            debits_pending = round(e.debits_pending, l.scale), credits_pending = round(e.credits_pending, l.scale),
-           version = b.version - u.changes, as_of_offset = greatest(${lastChange('debit')}, ${lastChange('credit')}, -1)
+           version = b.version - u.changes, as_of_offset = greatest(${lastChangeSql('debit')}, ${lastChangeSql('credit')}, -1)
       FROM (SELECT s.account, count(*) AS changes
               FROM ledger.transfers t CROSS JOIN LATERAL (VALUES (t.debit_account), (t.credit_account)) s (account)
-             WHERE t.log_offset > ${offset} AND ${CHANGES_BALANCES} GROUP BY s.account) u
+             WHERE t.log_offset > ${offset} AND ${CHANGES_BALANCES_SQL} GROUP BY s.account) u
       JOIN ledger.accounts a ON a.handle = u.account
       JOIN ledger.ledgers l ON l.code = a.ledger
      CROSS JOIN LATERAL ledger.balance_at_offset(u.account, ${offset}) e
@@ -131,12 +131,12 @@ function holdsSql(offset: number): string {
 }
 
 function labelsSql(offset: number): string {
-  const restore = (table: string, kind: string, key: string): string => `
+  const restoreSql = (table: string, kind: string, key: string): string => `
     UPDATE ledger.${table} t SET labels = c.labels_before
       FROM (SELECT DISTINCT ON (key) key, labels_before FROM ledger.label_changes
              WHERE log_offset > ${offset} AND kind = '${kind}' ORDER BY key, log_offset) c
      WHERE t.${key} = c.key`;
-  return `${restore('accounts', 'account', 'handle')}; ${restore('transfers', 'transfer', 'log_offset')}`;
+  return `${restoreSql('accounts', 'account', 'handle')}; ${restoreSql('transfers', 'transfer', 'log_offset')}`;
 }
 
 /**
@@ -188,11 +188,13 @@ async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to
       );
     }
   }
-  const left = await transaction.query('SELECT id FROM ledger.crossings WHERE ended_offset > $1::text::bigint', [
+  const unreopened = await transaction.query('SELECT id FROM ledger.crossings WHERE ended_offset > $1::text::bigint', [
     offset,
   ]);
-  if (left.rows[0]) {
-    throw new Error(`The rows cannot be taken back, because the log no longer has transfer ${left.rows[0]['id']}.`);
+  if (unreopened.rows[0]) {
+    throw new Error(
+      `The rows cannot be taken back, because the log no longer has transfer ${unreopened.rows[0]['id']}.`,
+    );
   }
 }
 

@@ -11,7 +11,7 @@ import { type AccountView, type LedgerReader, type LedgerView } from '../../ledg
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type DecidedRecord, isMalformed, type LogRecord } from './records';
 import { type ComparedTable, type ExpectedRow } from './table';
-import { type Expected, minorOrNull, numberOrNull } from './text';
+import { type ExpectedValue, minorOrNull, numberOrNull } from './text';
 import { type RecordContext } from './transfer-row';
 
 const COLUMNS = [
@@ -85,13 +85,13 @@ export class AccountChanges {
     const after = before && result === ResultCode.OK ? applyUpdate(before, command) : before;
     if (after) this.settings.set(handle, after);
     const { account: accountRef } = command;
-    const unknown = handle !== 0 ? null : formatAccountRef(accountRef);
+    const unknownAccount = handle !== 0 ? null : formatAccountRef(accountRef);
     const values = [
       String(context.group),
       context.time,
       resultName(result),
       numberOrNull(handle),
-      unknown,
+      unknownAccount,
       ...columnsOf(before),
       ...columnsOf(after),
     ];
@@ -102,8 +102,8 @@ export class AccountChanges {
   private trackOpenedAccounts({ command, outcome }: DecidedRecord, reader: LedgerReader): void {
     const ledger = reader.ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) return;
-    const isDone = outcome.result === ResultCode.OK && !outcome.replayed;
-    if (command?.kind === 'set_chart' && isDone) this.charts.set(ledger.code, new Chart(command));
+    const isNewSuccess = outcome.result === ResultCode.OK && !outcome.replayed;
+    if (command?.kind === 'set_chart' && isNewSuccess) this.charts.set(ledger.code, new Chart(command));
     const track = (handle: number, { min, max }: Pick<OpenAccountCommand, 'min' | 'max'>): void => {
       const defaults = withChartDefaults(
         ledger,
@@ -119,7 +119,7 @@ export class AccountChanges {
     };
     if (outcome.openedDebit) track(outcome.debitHandle, DEFAULT_LIMITS);
     if (outcome.openedCredit) track(outcome.creditHandle, DEFAULT_LIMITS);
-    if (command?.kind === 'open_account' && isDone) track(outcome.creditHandle, command);
+    if (command?.kind === 'open_account' && isNewSuccess) track(outcome.creditHandle, command);
   }
 }
 
@@ -145,7 +145,7 @@ function limitOf(spec: LimitSpec, side: 'min' | 'max', ledger: LedgerView): bigi
   return minor;
 }
 
-function columnsOf(settings: AccountSettings | undefined): Expected[] {
+function columnsOf(settings: AccountSettings | undefined): ExpectedValue[] {
   if (settings === undefined) return [null, null, null];
   const { closed, ledger, max, min } = settings;
   return [minorOrNull(min, ledger.scale), minorOrNull(max, ledger.scale), closed ? 't' : 'f'];

@@ -1,14 +1,14 @@
 /** Compares ledgers, accounts and balances with the state, column by column. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
-import { bytesText, type Expected, labelsText, minorOrNull, timeOrNull, timeText } from './text';
+import { bytesText, type ExpectedValue, labelsText, minorOrNull, timeOrNull, timeText } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
 /** Number of accounts that are compared per query. */
 const PAGE_SIZE = 5_000;
 
-type Columns = readonly (readonly [string, Expected])[];
+type Columns = readonly (readonly [string, ExpectedValue])[];
 
 /** Returns the offset of the last record that changed an account's balance: -1 if none did, undefined if unknown. */
 export type LastChangeOf = (handle: number) => number | undefined;

@@ -25,8 +25,8 @@ export function labelChangeRows(records: readonly DecidedRecord[]): ExpectedRow[
   return records.flatMap(({ command, offset, outcome }): ExpectedRow[] => {
     if (outcome.result !== ResultCode.OK) return [];
     if (command?.kind === 'label_transfer') return [{ offset, values: ['transfer', String(command.offset)] }];
-    const isOfAccount = command?.kind === 'update_account' && command.labels !== undefined;
-    return isOfAccount ? [{ offset, values: ['account', String(outcome.creditHandle)] }] : [];
+    const changesAccountLabels = command?.kind === 'update_account' && command.labels !== undefined;
+    return changesAccountLabels ? [{ offset, values: ['account', String(outcome.creditHandle)] }] : [];
   });
 }
 

@@ -5,17 +5,17 @@
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
 import { NO_GROUP } from '../rows/name-groups';
-import { GROUPS_ARE_CURRENT, groupTotalsSql, SPAN_OFFSETS } from '../schema/name-groups';
+import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, OFFSETS_PER_SPAN } from '../schema/name-groups';
 import { type Differences } from './differences';
 
 const ACCOUNTS_PER_QUERY = 5_000;
 const SPANS_PER_QUERY = 16;
-const TOTALS = ['opened', 'first_postings', 'debits', 'credits'];
+const TOTAL_COLUMNS = ['opened', 'first_postings', 'debits', 'credits'];
 
-const IS_IN_PAGE = 'BETWEEN $1::text::bigint AND $2::text::bigint';
+const PAGE_RANGE_SQL = 'BETWEEN $1::text::bigint AND $2::text::bigint';
 const earliestSql = (side: string): string => `
   SELECT ${side}_account AS account, min(coalesce(effective_time, time)) AS earliest FROM ledger.transfers
-   WHERE ${side}_account ${IS_IN_PAGE} AND result = 'ok' AND amount_moved > 0 GROUP BY 1`;
+   WHERE ${side}_account ${PAGE_RANGE_SQL} AND result = 'ok' AND amount_moved > 0 GROUP BY 1`;
 const ACCOUNTS_SQL = `
   SELECT a.name, b.name_group, g.pattern, b.first_effective, nullif(least(d.earliest, c.earliest), 'infinity') AS earliest
     FROM ledger.accounts a
@@ -23,7 +23,7 @@ const ACCOUNTS_SQL = `
     LEFT JOIN ledger.name_groups g ON g.number = b.name_group AND g.ledger = a.ledger
     LEFT JOIN (${earliestSql('debit')}) d ON d.account = a.handle
     LEFT JOIN (${earliestSql('credit')}) c ON c.account = a.handle
-   WHERE a.handle ${IS_IN_PAGE} AND b.account ${IS_IN_PAGE}`;
+   WHERE a.handle ${PAGE_RANGE_SQL} AND b.account ${PAGE_RANGE_SQL}`;
 
 /**
  * Checks the name groups. The check is skipped if an older release wrote the last rows, because reports then do not use
@@ -36,8 +36,8 @@ export async function compareNameGroups(
   differences: Differences,
 ): Promise<void> {
   const { rows } = await queries.query(
-    `SELECT greatest(log_offset / ${SPAN_OFFSETS}, 0) AS last FROM ledger.checkpoint c
-      WHERE partition = ${partition} AND ${GROUPS_ARE_CURRENT}`,
+    `SELECT greatest(log_offset / ${OFFSETS_PER_SPAN}, 0) AS last FROM ledger.checkpoint c
+      WHERE partition = ${partition} AND ${GROUPS_ARE_CURRENT_SQL}`,
   );
   if (!rows[0] || differences.count > 0) return;
   for (let first = 1; first <= accounts; first += ACCOUNTS_PER_QUERY)
@@ -46,8 +46,8 @@ export async function compareNameGroups(
   for (let first = 0; first <= lastSpan; first += SPANS_PER_QUERY) {
     const last = first + SPANS_PER_QUERY - 1;
     const stored = `${first === 0 ? 'true' : `span >= ${first}`} AND ${last >= lastSpan ? 'true' : `span <= ${last}`}`;
-    const computed = groupTotalsSql(partition, first * SPAN_OFFSETS, (last + 1) * SPAN_OFFSETS - 1);
-    await compareTotals(queries, stored, computed, differences);
+    const computedSql = groupTotalsSql(partition, first * OFFSETS_PER_SPAN, (last + 1) * OFFSETS_PER_SPAN - 1);
+    await compareTotals(queries, stored, computedSql, differences);
   }
 }
 
@@ -65,27 +65,27 @@ async function compareAccounts(queries: Queries, first: number, differences: Dif
 
 /**
  * Compares stored totals with recomputed ones.
- * @param stored the condition that selects the stored rows which `computed` should equal
+ * @param stored the condition that selects the stored rows which `computedSql` should equal
  */
 async function compareTotals(
   queries: Queries,
   stored: string,
-  computed: string,
+  computedSql: string,
   differences: Differences,
 ): Promise<void> {
-  const columns = (alias: string): string => TOTALS.map((column) => `${alias}.${column}`).join(', ');
+  const columns = (alias: string): string => TOTAL_COLUMNS.map((column) => `${alias}.${column}`).join(', ');
   const { rows } = await queries.table(
     `SELECT span, hour, name_group, ${columns('k')}, ${columns('s')}
        FROM (SELECT * FROM ledger.group_totals WHERE ${stored}) k
-       FULL JOIN (SELECT * FROM (${computed}) s WHERE name_group <> ${NO_GROUP}) s USING (span, hour, name_group, is_dated)
+       FULL JOIN (SELECT * FROM (${computedSql}) s WHERE name_group <> ${NO_GROUP}) s USING (span, hour, name_group, is_dated)
       WHERE ROW(${columns('k')}) IS DISTINCT FROM ROW(${columns('s')}) ORDER BY 1, 2, 3 LIMIT 101`,
   );
   for (const [span, hour, group, ...values] of rows) {
-    const listed = (from: number): string =>
-      TOTALS.map((column, i) => `${column} ${values[from + i] ?? 'missing'}`).join(', ');
+    const formatTotals = (from: number): string =>
+      TOTAL_COLUMNS.map((column, i) => `${column} ${values[from + i] ?? 'missing'}`).join(', ');
     differences.add(
-      `The totals of name group ${group} in span ${span} and the hour ${hour} are ${listed(0)}; the accounts and ` +
-        `transfers come to ${listed(TOTALS.length)}.`,
+      `The totals of name group ${group} in span ${span} and the hour ${hour} are ${formatTotals(0)}; the accounts and ` +
+        `transfers come to ${formatTotals(TOTAL_COLUMNS.length)}.`,
     );
   }
 }

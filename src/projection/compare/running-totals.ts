@@ -17,8 +17,8 @@ const transfersBeforeSql = (group: number, offset: number): string => `
          payee_debits, payee_credits, payee_debits_pending, payee_credits_pending
     FROM ledger.transfers WHERE partition = ${group} AND log_offset < ${offset} ORDER BY log_offset`;
 
-const TOTALS = ['debits', 'credits', 'debits_pending', 'credits_pending'] as const;
-type Totals = Record<(typeof TOTALS)[number], bigint>;
+const TOTAL_COLUMNS = ['debits', 'credits', 'debits_pending', 'credits_pending'] as const;
+type Totals = Record<(typeof TOTAL_COLUMNS)[number], bigint>;
 
 const ZERO_TOTALS: Totals = { debits: 0n, credits: 0n, debits_pending: 0n, credits_pending: 0n };
 
@@ -88,12 +88,12 @@ function checkRunningTotals(
     [`${side}s_pending`]: previousTotals[`${side}s_pending`] + pending,
   };
   const found = { ...ZERO_TOTALS };
-  for (const total of TOTALS) found[total] = parseUnits(row[`${party}_${total}`]);
+  for (const total of TOTAL_COLUMNS) found[total] = parseUnits(row[`${party}_${total}`]);
   sums.set(account.handle, found);
   // The rows of a cross-partition transfer do not show its temporary hold, so their pending totals cannot be derived.
   const isCrossTransfer =
     row['other_account'] !== null && row['debit_account'] !== null && row['credit_account'] !== null;
-  const mismatchedTotal = TOTALS.find(
+  const mismatchedTotal = TOTAL_COLUMNS.find(
     (total) => found[total] !== expected[total] && !(isCrossTransfer && total === `${side}s_pending`),
   );
   if (mismatchedTotal === undefined) return;
@@ -116,7 +116,7 @@ function compareWithState(sums: ReadonlyMap<number, Totals>, reader: LedgerReade
       credits_pending: units(balance.creditsPending),
     };
     const found = sums.get(handle) ?? ZERO_TOTALS;
-    const mismatchedTotal = TOTALS.find((total) => found[total] !== state[total]);
+    const mismatchedTotal = TOTAL_COLUMNS.find((total) => found[total] !== state[total]);
     if (mismatchedTotal !== undefined)
       differences.add(describeMismatch(account, mismatchedTotal, found[mismatchedTotal], state[mismatchedTotal]));
   }

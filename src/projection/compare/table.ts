@@ -1,5 +1,5 @@
 /** Compares the rows of one table with the expected rows, in offset order and one page at a time. */
-import { type Expected } from './text';
+import { type ExpectedValue } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
@@ -23,7 +23,7 @@ export interface ComparedTable {
 export interface ExpectedRow {
   readonly offset: number;
   /** The expected values, in the order of {@link ComparedTable.columns}. */
-  readonly values: readonly Expected[];
+  readonly values: readonly ExpectedValue[];
   /** True if the replay cannot tell whether the row should exist. */
   readonly isOptional?: boolean;
 }

@@ -3,7 +3,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type Labels } from '../../ledger/labels/labels';
 
 /** An expected column value. Null means that the column must be NULL; undefined means that it is not compared. */
-export type Expected = string | null | undefined;
+export type ExpectedValue = string | null | undefined;
 
 /** Output settings for a comparison. The idle timeout is off because replaying the log can take a long time. */
 export const OUTPUT_SETTINGS_SQL = `

@@ -13,7 +13,7 @@ import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type StepRow } from './cross-transfers';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable } from './table';
-import { amountOrNull, bytesText, type Expected, labelsText, numberOrNull, timeOrNull } from './text';
+import { amountOrNull, bytesText, type ExpectedValue, labelsText, numberOrNull, timeOrNull } from './text';
 import { releasedAmount, type SideTotals } from './totals';
 
 const TRANSFER_COLUMNS = [
@@ -58,7 +58,7 @@ const TRANSFER_COLUMNS = [
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
 /** SQL for the labels that the row `t` had before they were first changed. */
-const FIRST_LABELS = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
+const FIRST_LABELS_SQL = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
   WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels), '{}')`;
 
 export const TRANSFER_TABLE: ComparedTable = {
@@ -66,7 +66,7 @@ export const TRANSFER_TABLE: ComparedTable = {
   name: 'compared_transfers',
   columns: [...TRANSFER_COLUMNS, ...HOLD_COLUMNS.map((column) => `holds.${column}`), 'labels'],
   select: `SELECT t.log_offset, ${TRANSFER_COLUMNS.map((column) => `t.${column}`).join(', ')}, ${HOLD_COLUMNS.map((column) => `h.${column}`).join(', ')},
-                  ${FIRST_LABELS}
+                  ${FIRST_LABELS_SQL}
              FROM ledger.transfers t LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold`,
   partition: 't.partition',
   offset: 't.log_offset',
@@ -94,7 +94,7 @@ export function transferColumns(
   reader: LedgerReader,
   totals: readonly [SideTotals | undefined, SideTotals | undefined],
   step?: StepRow,
-): Expected[] {
+): ExpectedValue[] {
   const shown = step ? shownOutcome(step, outcome, reader) : outcome;
   const ledger = outcome.ledgerNumber === 0 ? undefined : reader.ledgerByNumber(outcome.ledgerNumber);
   const scale = ledger?.scale ?? 0;
@@ -125,7 +125,7 @@ export function transferColumns(
  * Returns the labels that a row should begin with. Returns undefined if they were inherited from another transfer of
  * this partition, because the record does not contain them. labels.ts compares inherited labels.
  */
-function firstLabels({ labels, inheritedLabels }: AnyTransfer, { inheritsLabels }: OutcomeRow): Expected {
+function firstLabels({ labels, inheritedLabels }: AnyTransfer, { inheritsLabels }: OutcomeRow): ExpectedValue {
   return inheritsLabels ? undefined : labelsText(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
 }
 
@@ -147,7 +147,7 @@ function identityColumns(
   result: ResultCode,
   isSpent: () => boolean,
   role: StepRow['role'] = 'own',
-): Expected[] {
+): ExpectedValue[] {
   const prefix = role === 'arrival' ? 'arrival_' : '';
   if (transfer === 'expiry') return [null, `${prefix}expiry`, 'ok', 'f'];
   const id = transfer.id.kind === 'uuid' ? formatUuid(transfer.id.bytes) : transfer.id.text;
@@ -173,18 +173,18 @@ function spendsId(
 }
 
 /** Returns the columns code, user_data, balancing, unknown_debit and unknown_credit. */
-function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle }: OutcomeRow): Expected[] {
+function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle }: OutcomeRow): ExpectedValue[] {
   if (transfer === 'expiry') return ['0', '0', 'f', null, null];
   const { code, credit, debit, kind, userData } = transfer;
   const isBalancing = kind === 'transfer' && (transfer.flags & TransferFlag.BALANCING) !== 0;
-  const unknown = (handle: number, accountRef: AccountRef | undefined): string | null =>
+  const unknownAccountText = (handle: number, accountRef: AccountRef | undefined): string | null =>
     handle !== 0 || accountRef === undefined ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
   return [
     String(code),
     String(userData),
     isBalancing ? 't' : 'f',
-    unknown(debitHandle, debit),
-    unknown(creditHandle, credit),
+    unknownAccountText(debitHandle, debit),
+    unknownAccountText(creditHandle, credit),
   ];
 }
 
@@ -212,7 +212,7 @@ function requestedAmount(
 }
 
 /** Returns the columns amount_held, amount_released, hold and expires_at. */
-function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerReader, step?: StepRow): Expected[] {
+function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerReader, step?: StepRow): ExpectedValue[] {
   const { amount, effect, hold, keepsHold } = outcome;
   if (effect !== 'held')
     return [
@@ -237,10 +237,10 @@ function wasChanged({ transferId }: HoldView, reader: LedgerReader): boolean {
   return id !== undefined && reader.transferById(id)?.hold?.changedBy !== undefined;
 }
 
-const NO_OPTIONAL_COLUMNS: readonly Expected[] = [null, null, null, null, null, null, null];
+const NO_OPTIONAL_COLUMNS: readonly ExpectedValue[] = [null, null, null, null, null, null, null];
 
 /** Returns the columns metadata, effective_time, imported_time, refers_to, group_id, group_index and group_size. */
-function optionalColumns(transfer: AnyTransfer): Expected[] {
+function optionalColumns(transfer: AnyTransfer): ExpectedValue[] {
   const { effectiveTime, group, importedTime, metadata } = transfer;
   return [
     metadata.length === 0 ? null : bytesText(metadata),
@@ -252,7 +252,7 @@ function optionalColumns(transfer: AnyTransfer): Expected[] {
 }
 
 /** Returns one party's columns debits, credits, debits_pending and credits_pending. */
-function totalsColumns(side: SideTotals | undefined): Expected[] {
+function totalsColumns(side: SideTotals | undefined): ExpectedValue[] {
   if (side === undefined) return [null, null, null, null];
   const { credits, creditsPending, debits, debitsPending, scale } = side;
   return [
@@ -267,9 +267,9 @@ function totalsColumns(side: SideTotals | undefined): Expected[] {
 function holdRowColumns(
   { effect, hold, keepsHold }: OutcomeRow,
   offset: string,
-  debit: Expected,
-  credit: Expected,
-): Expected[] {
+  debit: ExpectedValue,
+  credit: ExpectedValue,
+): ExpectedValue[] {
   if (hold === 0) return [null, null, null, null];
   if (effect === 'none') return [undefined, undefined, undefined, undefined];
   if (keepsHold) return [undefined, debit, credit, undefined];

@@ -5,13 +5,13 @@ import { postingsSql } from '../schema/name-groups';
 import { type GroupSelection } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';
 import { integersSql } from './sql-fragments';
-import { COLONS, type Parameters } from './sql-parameters';
+import { SEPARATOR_COUNT_SQL, type Parameters } from './sql-parameters';
 
 /**
  * How past balances are found. `lookup` costs a few index lookups for each account. `scan` reads all later transfers
  * once and subtracts them, which is faster for very many accounts.
  */
-export type PastBalances = 'lookup' | 'scan';
+export type PastBalanceMethod = 'lookup' | 'scan';
 
 /**
  * Returns SQL for the accounts that the query selects, with their current totals.
@@ -33,7 +33,7 @@ export function selectedAccountsSql(
   if (onlyOpen && end) conditions.push(`opened_offset <= ${end.offset}`);
   if (groups) {
     conditions.push(
-      `(name_group = ANY (${integersSql(groups.mixed)}) OR name_group > ${values.integer(groups.lastKnown)})`,
+      `(name_group = ANY (${integersSql(groups.mixedGroups)}) OR name_group > ${values.integer(groups.lastKnown)})`,
     );
   }
   return `SELECT handle, name, debits_posted, credits_posted, as_of_offset
@@ -44,7 +44,7 @@ export function selectedAccountsSql(
 export function accountSumsSql(
   query: SumsQuery,
   { start, end }: RangeEnds,
-  method: PastBalances,
+  method: PastBalanceMethod,
   values: Parameters,
 ): string {
   const { depth, chart = [] } = query;
@@ -52,7 +52,9 @@ export function accountSumsSql(
   const cases = chart.map((pattern, i) => `WHEN ${values.nameMatches(pattern)} THEN ${i}`);
   const segments = Array.from({ length: depth ?? 0 }, (_, i) => `split_part(name, '${SEPARATOR}', ${i + 1})`);
   const prefix =
-    depth === 0 ? `''` : `CASE WHEN ${COLONS} < ${depth} THEN name ELSE ${segments.join(` || ':' || `)} END`;
+    depth === 0
+      ? `''`
+      : `CASE WHEN ${SEPARATOR_COUNT_SQL} < ${depth} THEN name ELSE ${segments.join(` || ':' || `)} END`;
   const totalsBefore = method === 'lookup' ? lookedUpTotals : scannedTotals;
   const first = start ? totalsBefore(start, 's') : { debits: '0', credits: '0', join: '' };
   const last = end ? totalsBefore(end, 'e') : { debits: 'a.debits_posted', credits: 'a.credits_posted', join: '' };
@@ -81,32 +83,32 @@ interface PastTotals {
  * an explicit effective time are subtracted by posting time and added by effective time.
  */
 function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
-  const total = (side: string): string =>
+  const totalSql = (side: string): string =>
     `(CASE WHEN a.as_of_offset <= ${offset} THEN a.${side}_posted ELSE coalesce(${alias}.${side}_posted, 0) END` +
     `${effective === undefined ? '' : ` + coalesce(${alias}_dated.${side}, 0)`})`;
   const datedTotalsSql = (byEffective: boolean): string =>
     `ledger.dated_totals_until(a.handle, ${byEffective}, ${effective} - interval '1 microsecond')`;
   // OFFSET 0 keeps each condition in its subquery, where it is tested before the functions are called.
-  const posted = `LEFT JOIN LATERAL (
+  const postedJoin = `LEFT JOIN LATERAL (
     SELECT * FROM ledger.balance_at_offset(a.handle, ${offset}) WHERE a.as_of_offset > ${offset} OFFSET 0) ${alias} ON true`;
-  const moved = `LEFT JOIN LATERAL (
+  const movedJoin = `LEFT JOIN LATERAL (
     SELECT counted.debits - recorded.debits AS debits, counted.credits - recorded.credits AS credits
       FROM ${datedTotalsSql(true)} counted, ${datedTotalsSql(false)} recorded
      WHERE (SELECT true FROM ledger.dated_totals d WHERE d.account = a.handle LIMIT 1) OFFSET 0) ${alias}_dated ON true`;
   return {
-    debits: total('debits'),
-    credits: total('credits'),
-    join: effective === undefined ? posted : `${posted} ${moved}`,
+    debits: totalSql('debits'),
+    credits: totalSql('credits'),
+    join: effective === undefined ? postedJoin : `${postedJoin} ${movedJoin}`,
   };
 }
 
 function scannedTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
-  const isLater =
+  const isLaterSql =
     effective === undefined
       ? `t.log_offset > ${offset}`
       : `(t.effective_time IS NULL AND t.log_offset > ${offset} OR t.effective_time >= (SELECT ${effective}))`;
-  const total = (side: string): string => `(a.${side}_posted - coalesce(${alias}.${side}, 0))`;
+  const totalSql = (side: string): string => `(a.${side}_posted - coalesce(${alias}.${side}, 0))`;
   const join = `LEFT JOIN (SELECT account, sum(debits) AS debits, sum(credits) AS credits
-                             FROM (${postingsSql(isLater)}) p GROUP BY 1) ${alias} ON ${alias}.account = a.handle`;
-  return { debits: total('debits'), credits: total('credits'), join };
+                             FROM (${postingsSql(isLaterSql)}) p GROUP BY 1) ${alias} ON ${alias}.account = a.handle`;
+  return { debits: totalSql('debits'), credits: totalSql('credits'), join };
 }

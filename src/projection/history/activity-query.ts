@@ -7,19 +7,19 @@ import { timestampSql } from './sql-fragments';
 /** Maximum number of recent records that the query reads, so that its cost does not grow with the load. */
 const MAX_ACTIVITY_RECORDS = 250_000;
 
-const GROUP = '$1::text::integer';
-const FROM = timestampSql('$3');
-const FIRST_OFFSET = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})`;
+const GROUP_PARAMETER = '$1::text::integer';
+const FROM_TIME_SQL = timestampSql('$3');
+const FIRST_OFFSET_SQL = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP_PARAMETER})`;
 
 /**
  * The activity query. A cross-partition transfer is counted in its payer's partition. A refusal is counted even if its
  * ledger was not known.
  */
-const SQL = `
+const ACTIVITY_SQL = `
 SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text AS count, sum(amount_moved)::text AS amount
   FROM (SELECT (coalesce(t.effective_time, t.time) AT TIME ZONE 'UTC')::date AS day, t.result, t.amount_moved
           FROM ledger.transfers t
-         WHERE t.partition = ${GROUP} AND t.log_offset > ${FIRST_OFFSET} AND coalesce(t.effective_time, t.time) >= ${FROM}
+         WHERE t.partition = ${GROUP_PARAMETER} AND t.log_offset > ${FIRST_OFFSET_SQL} AND coalesce(t.effective_time, t.time) >= ${FROM_TIME_SQL}
            AND coalesce(t.ledger, (SELECT a.ledger FROM ledger.accounts a
                                     WHERE a.handle = coalesce(t.debit_account, t.credit_account))) = $2::text
            AND t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_')
@@ -28,19 +28,19 @@ SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text 
 UNION ALL
 SELECT 'holds', NULL, NULL, count(*)::text, coalesce(sum(h.amount), 0)::text
   FROM ledger.holds h JOIN ledger.transfers t ON t.partition = h.partition AND t.log_offset = h.log_offset
- WHERE h.partition = ${GROUP} AND h.status = 'pending' AND t.kind = 'pending' AND t.ledger = $2::text
+ WHERE h.partition = ${GROUP_PARAMETER} AND h.status = 'pending' AND t.kind = 'pending' AND t.ledger = $2::text
 UNION ALL
 SELECT 'older', NULL, NULL, count(*)::text, '0'
-  FROM (SELECT time FROM ledger.transfers WHERE partition = ${GROUP} AND log_offset <= ${FIRST_OFFSET}
+  FROM (SELECT time FROM ledger.transfers WHERE partition = ${GROUP_PARAMETER} AND log_offset <= ${FIRST_OFFSET_SQL}
          ORDER BY log_offset DESC LIMIT 1) skipped
- WHERE time >= ${FROM}`;
+ WHERE time >= ${FROM_TIME_SQL}`;
 
 export async function queryActivity(
   database: HistoryDatabase,
   group: number,
   { ledger, from }: ActivityQuery,
 ): Promise<ActivityResult> {
-  const rows = await database.scan(SQL, [String(group), ledger, String(from)]);
+  const rows = await database.scan(ACTIVITY_SQL, [String(group), ledger, String(from)]);
   const sums = rows.map((row) => ({
     part: row['part'],
     day: row['day'] ?? '',

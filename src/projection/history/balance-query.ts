@@ -10,7 +10,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { timestampSql, INFINITE_TIME, offsetAt, offsetBefore } from './sql-fragments';
+import { timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
 
 /** An offset that is greater than that of any record. */
 export const MAX_OFFSET = Number.MAX_SAFE_INTEGER;
@@ -42,7 +42,7 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.at_offset::text, a
  CROSS JOIN LATERAL (
     SELECT least(coalesce($5::text::bigint, c.log_offset),
                  CASE WHEN $3::text IS NULL THEN $4::text::bigint
-                      ELSE ${offsetAt(timestampSql('$3'), 'c.partition')} END) AS at_offset) p
+                      ELSE ${offsetAtSql(timestampSql('$3'), 'c.partition')} END) AS at_offset) p
   ${ACCOUNT_JOINS}
   LEFT JOIN LATERAL ledger.balance_at_offset(a.handle, p.at_offset) b ON true
   ${MIN_BALANCE_JOIN}
@@ -53,7 +53,7 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.at_offset::text, a
  * Returns SQL that corrects one side's total for transfers that the per-day, per-hour and per-moment sums cannot
  * separate.
  */
-function correction(side: 'debit' | 'credit'): string {
+function correctionSql(side: 'debit' | 'credit'): string {
   const accountFilter = `t.${side}_account = a.handle AND t.result = 'ok'`;
   return `
  CROSS JOIN LATERAL (
@@ -73,7 +73,7 @@ function correction(side: 'debit' | 'credit'): string {
 }
 
 /** Returns SQL for the time of the last batch that ends at or before an offset. */
-function timeAt(offset: string): string {
+function timeAtSql(offset: string): string {
   return `coalesce((SELECT r.time FROM ledger.batches r WHERE r.partition = c.partition AND r.last_offset <= ${offset}
                      ORDER BY r.last_offset DESC LIMIT 1), timestamptz '-infinity')`;
 }
@@ -97,17 +97,17 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS
        (coalesce(b.credits_posted, 0) + counted.credits - recorded.credits + credit.credits)::text AS credits_posted
   FROM ledger.checkpoint c
  CROSS JOIN LATERAL (
-    SELECT m.*, least(m.reflected, greatest(m.whole, least(${offsetAt('m.moment', 'c.partition')}, $4::text::bigint))) AS undated
-      FROM (SELECT n.*, least(n.reflected, ${offsetBefore('n.moment', 'c.partition')}) AS whole
+    SELECT m.*, least(m.reflected, greatest(m.whole, least(${offsetAtSql('m.moment', 'c.partition')}, $4::text::bigint))) AS undated
+      FROM (SELECT n.*, least(n.reflected, ${offsetBeforeSql('n.moment', 'c.partition')}) AS whole
               FROM (SELECT ${timestampSql('$3')} AS moment, coalesce($5::text::bigint, c.log_offset) AS reflected) n) m
     OFFSET 0) p
- CROSS JOIN LATERAL (SELECT ${timeAt('p.whole')} AS whole_time, ${timeAt('p.reflected')} AS reflected_time OFFSET 0) h
+ CROSS JOIN LATERAL (SELECT ${timeAtSql('p.whole')} AS whole_time, ${timeAtSql('p.reflected')} AS reflected_time OFFSET 0) h
   ${ACCOUNT_JOINS}
   LEFT JOIN LATERAL ledger.balance_at_offset(a.handle, p.undated) b ON true
  CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, true, p.moment - interval '1 microsecond') counted
  CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, false, h.whole_time) recorded
-  ${correction('debit')}
-  ${correction('credit')}
+  ${correctionSql('debit')}
+  ${correctionSql('credit')}
  WHERE c.partition = $1::text::integer`,
 };
 
@@ -194,8 +194,8 @@ function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   const offset = parseSafeInteger(row['at_offset']);
   const opened = row['opened_offset'] ?? null;
-  const minor = (column: string): bigint => parseMinorUnits(row[column], scale);
-  const posted = minor('credits_posted') - minor('debits_posted');
+  const minorUnitsOf = (column: string): bigint => parseMinorUnits(row[column], scale);
+  const posted = minorUnitsOf('credits_posted') - minorUnitsOf('debits_posted');
   const hasLimit = byPosting && (row['min_balance'] ?? null) !== null;
   const text = (amount: bigint): string => formatMinor(amount, scale);
   return {
@@ -205,12 +205,12 @@ function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
     posted,
     isOpen: opened !== null && parseSafeInteger(opened) <= offset,
     balance: {
-      debitsPosted: text(minor('debits_posted')),
-      creditsPosted: text(minor('credits_posted')),
-      debitsPending: byPosting ? text(minor('debits_pending')) : null,
-      creditsPending: byPosting ? text(minor('credits_pending')) : null,
+      debitsPosted: text(minorUnitsOf('debits_posted')),
+      creditsPosted: text(minorUnitsOf('credits_posted')),
+      debitsPending: byPosting ? text(minorUnitsOf('debits_pending')) : null,
+      creditsPending: byPosting ? text(minorUnitsOf('credits_pending')) : null,
       posted: text(posted),
-      available: hasLimit ? text(posted - minor('debits_pending') - minor('min_balance')) : null,
+      available: hasLimit ? text(posted - minorUnitsOf('debits_pending') - minorUnitsOf('min_balance')) : null,
     },
   };
 }

@@ -13,7 +13,7 @@ export interface WholeGroup {
 export interface GroupSelection {
   readonly wholeGroups: readonly WholeGroup[];
   /** The groups whose accounts may belong to different rows, or to none. */
-  readonly mixed: readonly number[];
+  readonly mixedGroups: readonly number[];
   /** Groups with a higher number were created after the selection, so they count as mixed. */
   readonly lastKnown: number;
 }
@@ -25,7 +25,7 @@ export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query
   const { pattern, prefix, inTransitPrefix, depth } = query;
   const chart = (query.chart ?? []).map((entry) => entry.split(SEPARATOR));
   const wholeGroups: WholeGroup[] = [];
-  const mixed = [NO_GROUP];
+  const mixedGroups = [NO_GROUP];
   for (const { number, pattern: own } of groups) {
     const segments = own.split(SEPARATOR);
     const filters = [
@@ -39,10 +39,10 @@ export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query
     const mayBeInTransit = inTransitPrefix !== undefined && prefixCoverage(segments, inTransitPrefix) !== 'none';
     const isMixed =
       filters.includes('some') || node.includes(WILDCARD) || coverages[entry] === 'some' || mayBeInTransit;
-    if (isMixed) mixed.push(number);
+    if (isMixed) mixedGroups.push(number);
     else wholeGroups.push({ number, node: node.join(SEPARATOR), entry });
   }
-  return { wholeGroups, mixed, lastKnown: Math.max(NO_GROUP, ...groups.map(({ number }) => number)) };
+  return { wholeGroups, mixedGroups, lastKnown: Math.max(NO_GROUP, ...groups.map(({ number }) => number)) };
 }
 
 function patternCoverage(group: readonly string[], pattern: readonly string[]): Coverage {

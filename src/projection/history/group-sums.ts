@@ -3,7 +3,7 @@
  * last partial span of offsets and the last partial hour.
  */
 import { type SumsQuery } from '../../ledger/history';
-import { postingsSql, SPAN_OFFSETS } from '../schema/name-groups';
+import { postingsSql, OFFSETS_PER_SPAN } from '../schema/name-groups';
 import { type WholeGroup } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';
 import { integersSql } from './sql-fragments';
@@ -47,11 +47,11 @@ function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string)
   }
   const opened = `SELECT name_group, sum(opened) FROM ledger.group_totals WHERE name_group = ANY (${numbers})`;
   if (!query.onlyOpen || !end) return [opened];
-  const span = `(${end.offset} + 1) / ${SPAN_OFFSETS}`;
+  const span = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
   return [
     `${opened} AND span < ${span}`,
-    `SELECT ${groupOf('handle')}, count(*) FROM ledger.accounts
-      WHERE opened_offset BETWEEN ${span} * ${SPAN_OFFSETS} AND ${end.offset}`,
+    `SELECT ${nameGroupSql('handle')}, count(*) FROM ledger.accounts
+      WHERE opened_offset BETWEEN ${span} * ${OFFSETS_PER_SPAN} AND ${end.offset}`,
   ];
 }
 
@@ -59,25 +59,26 @@ function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string)
  * Returns SQL for the name group of an account. It is a subquery, because with a join the planner may read all
  * balances.
  */
-function groupOf(account: string): string {
+function nameGroupSql(account: string): string {
   return `(SELECT b.name_group FROM ledger.balances b WHERE b.account = ${account})`;
 }
 
 /** Returns SQL for the first postings, debits and credits of each group before one end of the range. */
 function totalsBeforeSql(end: RangeEnd | undefined, numbers: string, partition: number): string {
   const sums = 'sum(first_postings) AS first_postings, sum(debits) AS debits, sum(credits) AS credits';
-  const stored = (condition: string): string =>
+  const storedTotalsSql = (condition: string): string =>
     `SELECT name_group, ${sums} FROM ledger.group_totals WHERE name_group = ANY (${numbers}) AND ${condition} GROUP BY 1`;
-  if (!end) return stored('true');
-  const single = (condition: string): string =>
-    `SELECT ${groupOf('p.account')}, ${sums} FROM (${postingsSql(condition)}) p GROUP BY account`;
-  const span = `(${end.offset} + 1) / ${SPAN_OFFSETS}`;
-  const isInSpan = `t.partition = ${partition} AND t.log_offset BETWEEN ${span} * ${SPAN_OFFSETS} AND ${end.offset}`;
-  if (end.effective === undefined) return `${stored(`span < ${span}`)} UNION ALL ${single(isInSpan)}`;
+  if (!end) return storedTotalsSql('true');
+  const postingTotalsSql = (condition: string): string =>
+    `SELECT ${nameGroupSql('p.account')}, ${sums} FROM (${postingsSql(condition)}) p GROUP BY account`;
+  const span = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
+  const spanCondition = `t.partition = ${partition} AND t.log_offset BETWEEN ${span} * ${OFFSETS_PER_SPAN} AND ${end.offset}`;
+  if (end.effective === undefined)
+    return `${storedTotalsSql(`span < ${span}`)} UNION ALL ${postingTotalsSql(spanCondition)}`;
   const hour = `(SELECT date_trunc('hour', ${end.effective}, 'UTC'))`;
   return [
-    stored(`CASE WHEN is_dated THEN hour < ${hour} ELSE span < ${span} END`),
-    single(`${isInSpan} AND t.effective_time IS NULL`),
-    single(`t.effective_time >= ${hour} AND t.effective_time < (SELECT ${end.effective})`),
+    storedTotalsSql(`CASE WHEN is_dated THEN hour < ${hour} ELSE span < ${span} END`),
+    postingTotalsSql(`${spanCondition} AND t.effective_time IS NULL`),
+    postingTotalsSql(`t.effective_time >= ${hour} AND t.effective_time < (SELECT ${end.effective})`),
   ].join(' UNION ALL ');
 }

@@ -9,7 +9,7 @@ import { querySearch } from './search-query';
 import { querySums } from './sums-query';
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
 import { type ProjectorIdentity } from '../checkpoint';
-import { type ProjectionStatus, STANDING_BY } from '../source';
+import { type ProjectionStatus, STANDBY_REASON } from '../source';
 import { queryBalance } from './balance-query';
 import { readProjectedPosition } from './query-range';
 import { type HistoryDatabase, HistoryNotReadyError } from './history-database';
@@ -57,12 +57,12 @@ export class HistoryService {
     private readonly owner: Pick<ProjectorIdentity, 'clusterId' | 'group'>,
     private readonly monotonic: () => number,
   ) {
-    const busy = (why: string) => (): Error => new HistoryRefusal('BUSY', `${why}; try again later.`);
+    const busyError = (why: string) => (): Error => new HistoryRefusal('BUSY', `${why}; try again later.`);
     this.slots = new SlotQueue({
       maxRunning: database.maxConcurrency,
       maxWaiting: MAX_WAITING,
-      queueFull: busy(`${MAX_WAITING} history queries are already waiting`),
-      abandoned: busy('This history query timed out while waiting for other queries to finish'),
+      queueFull: busyError(`${MAX_WAITING} history queries are already waiting`),
+      abandoned: busyError('This history query timed out while waiting for other queries to finish'),
     });
   }
 
@@ -70,7 +70,7 @@ export class HistoryService {
   onStatus({ state, why: pauseReason, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
     this.pauseReason = pauseReason;
     if (state === 'running') this.projected = { index: checkpointIndex, offset: checkpointOffset };
-    if (state === 'paused' && pauseReason !== STANDING_BY) this.pausedSince ??= this.monotonic();
+    if (state === 'paused' && pauseReason !== STANDBY_REASON) this.pausedSince ??= this.monotonic();
     else this.pausedSince = undefined;
     this.progress.notify();
   }
@@ -84,7 +84,7 @@ export class HistoryService {
   async execute<Q extends HistoryQuery>(query: Q, required: AsOf, timeoutMs: number): Promise<HistoryResultOf<Q>> {
     const startedAt = this.monotonic();
     const deadline = startedAt + timeoutMs;
-    const atDeadline = (): AbortSignal => AbortSignal.timeout(Math.max(0, Math.ceil(deadline - this.monotonic())));
+    const deadlineSignal = (): AbortSignal => AbortSignal.timeout(Math.max(0, Math.ceil(deadline - this.monotonic())));
     const isLate = (): boolean => this.monotonic() >= startedAt + timeoutMs * LIST_TIMEOUT_FRACTION;
     const onFailure = (error: unknown): undefined => {
       if (!(error instanceof HistoryNotReadyError)) throw queryFailedError(error);
@@ -92,7 +92,7 @@ export class HistoryService {
     };
     for (;;) {
       await this.waitFor(required, deadline);
-      const queryResult = await this.slots.run(atDeadline, () => this.queryResult(query, isLate).catch(onFailure));
+      const queryResult = await this.slots.run(deadlineSignal, () => this.queryResult(query, isLate).catch(onFailure));
       if (queryResult) return queryResult as HistoryResultOf<Q>;
       this.projected = { index: 0, offset: -1 };
       if (this.monotonic() >= deadline) throw this.behindError(required);

@@ -2,7 +2,7 @@
 import { type AsOf, type ListCursor, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { timestampSql, offsetAt, offsetBefore } from './sql-fragments';
+import { timestampSql, offsetAtSql, offsetBeforeSql } from './sql-fragments';
 
 export const CHECKPOINT_QUERY: HistoryStatement = {
   name: 'history reached',
@@ -32,9 +32,9 @@ const RANGE_QUERY: HistoryStatement = {
   sql: `
 SELECT raft_index::text, log_offset::text,
        (CASE WHEN $2::text IS NULL THEN -1
-             ELSE greatest(${offsetBefore(START, 'partition')}, least(${offsetAt(START, 'partition')}, $3::text::bigint))
+             ELSE greatest(${offsetBeforeSql(START, 'partition')}, least(${offsetAtSql(START, 'partition')}, $3::text::bigint))
         END)::text AS undated,
-       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBefore(END, 'partition')} END)::text AS until
+       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBeforeSql(END, 'partition')} END)::text AS until
   FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 

@@ -1,6 +1,6 @@
 /** The two ends of a sums query's range, as SQL expressions. */
 import { type SumsQuery } from '../../ledger/history';
-import { offsetBefore } from './sql-fragments';
+import { offsetBeforeSql } from './sql-fragments';
 import { type Parameters } from './sql-parameters';
 
 export interface RangeEnd {
@@ -23,7 +23,7 @@ export function rangeEnds({ from, to, lastOffset, by }: SumsQuery, partition: nu
   const at = (micros: number | undefined): RangeEnd | undefined => {
     if (micros === undefined) return undefined;
     const moment = values.time(micros);
-    const offset = `(SELECT ${offsetBefore(moment, String(partition))})`;
+    const offset = `(SELECT ${offsetBeforeSql(moment, String(partition))})`;
     return { offset, effective: by === 'effective' ? moment : undefined };
   };
   const end = lastOffset === undefined ? at(to) : { offset: values.integer(lastOffset), effective: undefined };

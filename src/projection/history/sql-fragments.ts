@@ -23,17 +23,17 @@ export function microsSql(moment: string): string {
 }
 
 /**
- * Returns SQL for the offset of the last record at or before a time, or -1 if there is none. {@link offsetBefore}
+ * Returns SQL for the offset of the last record at or before a time, or -1 if there is none. {@link offsetBeforeSql}
  * excludes the time itself.
  */
-export function offsetAt(moment: string, group: string): string {
+export function offsetAtSql(moment: string, group: string): string {
   return `ledger.offset_at(${moment}, ${group})`;
 }
 
-export function offsetBefore(moment: string, group: string): string {
+export function offsetBeforeSql(moment: string, group: string): string {
   return (
-    `(CASE WHEN ${moment} = 'infinity' THEN ${offsetAt(moment, group)} ` +
-    `ELSE ${offsetAt(`${moment} - interval '1 microsecond'`, group)} END)`
+    `(CASE WHEN ${moment} = 'infinity' THEN ${offsetAtSql(moment, group)} ` +
+    `ELSE ${offsetAtSql(`${moment} - interval '1 microsecond'`, group)} END)`
   );
 }
 

@@ -2,7 +2,7 @@ import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { timestampSql } from './sql-fragments';
 
 /** SQL for the number of separators in the column `name`. */
-export const COLONS = `octet_length(name) - octet_length(replace(name, '${SEPARATOR}', ''))`;
+export const SEPARATOR_COUNT_SQL = `octet_length(name) - octet_length(replace(name, '${SEPARATOR}', ''))`;
 
 /**
  * Collects the parameters of a statement whose text depends on the query. Values from callers never become part of the
@@ -33,8 +33,8 @@ export class Parameters {
    */
   nameMatches(pattern: string): string {
     const segments = pattern.split(SEPARATOR);
-    const like = segments.map((segment) => (segment === WILDCARD ? '_%' : likeLiteral(segment))).join(SEPARATOR);
-    return `(name LIKE ${this.text(like)} AND ${COLONS} = ${segments.length - 1})`;
+    const likePattern = segments.map((segment) => (segment === WILDCARD ? '_%' : likeLiteral(segment))).join(SEPARATOR);
+    return `(name LIKE ${this.text(likePattern)} AND ${SEPARATOR_COUNT_SQL} = ${segments.length - 1})`;
   }
 
   nameBeginsWith(prefix: string): string {

@@ -4,8 +4,8 @@
  */
 import { type SumRow, type SumsQuery, type SumsResult } from '../../ledger/history';
 import { type TextRow } from '../database';
-import { GROUPS_ARE_CURRENT } from '../schema/name-groups';
-import { accountSumsSql, type PastBalances, selectedAccountsSql } from './account-sums';
+import { GROUPS_ARE_CURRENT_SQL } from '../schema/name-groups';
+import { accountSumsSql, type PastBalanceMethod, selectedAccountsSql } from './account-sums';
 import { type GroupSelection, selectGroups } from './group-selection';
 import { groupSumsSql } from './group-sums';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
@@ -15,17 +15,17 @@ import { Parameters } from './sql-parameters';
 
 const MAX_LOOKED_UP_ACCOUNTS = 30_000;
 
-const GROUPS: HistoryStatement = {
+const NAME_GROUPS_QUERY: HistoryStatement = {
   name: 'history name groups',
   sql: `
 SELECT g.number::text, g.pattern FROM ledger.checkpoint c JOIN ledger.name_groups g ON g.ledger = $2::text
- WHERE c.partition = $1::text::integer AND ${GROUPS_ARE_CURRENT}`,
+ WHERE c.partition = $1::text::integer AND ${GROUPS_ARE_CURRENT_SQL}`,
 };
 
 interface Plan {
   /** The name groups to use, or undefined if every account is summed on its own. */
   readonly groups: GroupSelection | undefined;
-  readonly method: PastBalances;
+  readonly method: PastBalanceMethod;
 }
 
 /**
@@ -61,7 +61,7 @@ async function readGroups(
   query: SumsQuery,
 ): Promise<GroupSelection | undefined> {
   if (query.name !== undefined || query.afterName !== undefined) return undefined;
-  const rows = await database.rows(GROUPS, [String(partition), query.ledger]);
+  const rows = await database.rows(NAME_GROUPS_QUERY, [String(partition), query.ledger]);
   const groups = rows.map((row) => ({ number: parseSafeInteger(row['number']), pattern: row['pattern'] ?? '' }));
   return groups.length === 0 ? undefined : selectGroups(groups, query);
 }
@@ -98,7 +98,7 @@ function sumsSql(
   ];
   return `
 WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : page})
-SELECT c.raft_index::text, c.log_offset::text, ${GROUPS_ARE_CURRENT}::text AS groups_are_current,
+SELECT c.raft_index::text, c.log_offset::text, ${GROUPS_ARE_CURRENT_SQL}::text AS groups_are_current,
        ${mayBeTruncated ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text
   FROM ledger.checkpoint c

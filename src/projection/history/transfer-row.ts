@@ -2,7 +2,7 @@
 import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
-import { subjectOf } from '../schema/callers';
+import { subjectSql } from '../schema/callers';
 import { remoteAccountNameSql } from '../schema/cross-transfers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
@@ -12,18 +12,18 @@ import { type Labels } from '../../ledger/labels/labels';
 const MICROS_PER_MS = 1000;
 
 /** Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as at its source. */
-function kindOf(row: string): string {
+function kindSql(row: string): string {
   return `replace(${row}.kind, 'arrival_', '')`;
 }
 
-export const KIND = kindOf('t');
+export const KIND_SQL = kindSql('t');
 
 const ATTRIBUTE_COLUMNS = TRANSFER_ATTRIBUTES.map(({ name }) => `${microsSql(`t.${name}`)} AS ${name}`);
 
 /** The columns selected from `t` and {@link JOINS}. Anything after offset $6 is treated as if it had not happened. */
 export const COLUMNS = `
        t.log_offset::text AS log_offset, ${microsSql('t.time')} AS time, ${ATTRIBUTE_COLUMNS.join(', ')},
-       ${microsSql('t.expires_at')} AS expires_at, t.id, ${KIND} AS kind, t.result,
+       ${microsSql('t.expires_at')} AS expires_at, t.id, ${KIND_SQL} AS kind, t.result,
        t.debit_account::text AS debit_handle, t.credit_account::text AS credit_handle,
        coalesce(${remoteAccountNameSql('t', 'debit')}, d.name) AS debit_account,
        coalesce(${remoteAccountNameSql('t', 'credit')}, c.name) AS credit_account,
@@ -32,7 +32,7 @@ export const COLUMNS = `
        t.amount_moved::text AS amount_moved, t.amount_held::text AS amount_held,
        t.amount_released::text AS amount_released, t.code::text AS code, t.user_data::text AS user_data,
        encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.group_id, t.labels::text AS labels,
-       (CASE WHEN ${KIND} <> 'expiry' THEN t.refers_to ELSE (
+       (CASE WHEN ${KIND_SQL} <> 'expiry' THEN t.refers_to ELSE (
           SELECT p.id FROM ledger.holds e JOIN ledger.transfers p ON p.partition = e.partition AND p.log_offset = e.log_offset
            WHERE e.partition = t.partition AND e.number = t.hold) END) AS refers_to,
        t.payer_debits::text AS payer_debits, t.payer_credits::text AS payer_credits,
@@ -42,9 +42,9 @@ export const COLUMNS = `
        (SELECT r.id FROM ledger.transfers r WHERE r.partition = t.partition AND r.log_offset = h.ended_offset
            AND h.ended_offset <= $6::text::bigint) AS resolved_by,
        (SELECT json_agg(r.id ORDER BY r.log_offset)::text FROM ledger.transfers r
-         WHERE r.refers_to = t.id AND t.result = 'ok' AND ${kindOf('r')} = 'reversal' AND r.result = 'ok'
+         WHERE r.refers_to = t.id AND t.result = 'ok' AND ${kindSql('r')} = 'reversal' AND r.result = 'ok'
            AND r.log_offset <= $6::text::bigint) AS reversed_by,
-       ${subjectOf('t')} AS subject`;
+       ${subjectSql('t')} AS subject`;
 
 export const JOINS = `
       LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
@@ -52,7 +52,7 @@ export const JOINS = `
       LEFT JOIN ledger.ledgers l ON l.code = t.ledger
       LEFT JOIN ledger.ledgers dl ON dl.code = d.ledger
       LEFT JOIN ledger.ledgers cl ON cl.code = c.ledger
-      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold AND ${KIND} <> 'expiry'`;
+      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold AND ${KIND_SQL} <> 'expiry'`;
 
 export function transferOf(row: TextRow): PastTransfer {
   const text = (column: string): string => row[column] ?? '';
@@ -120,12 +120,12 @@ export function effectOn(row: TextRow, account: number): Effect {
   const side = isPayer ? 'payer' : 'payee';
   // Use the scale of the account's own ledger, since a refused transfer between two ledgers belongs to neither.
   const scale = parseSafeInteger(row[`${side}_scale`]);
-  const minor = (column: string): bigint => (row['result'] === 'ok' ? parseMinorUnits(row[column], scale) : 0n);
-  const moved = minor('amount_moved');
+  const minorUnitsOf = (column: string): bigint => (row['result'] === 'ok' ? parseMinorUnits(row[column], scale) : 0n);
+  const moved = minorUnitsOf('amount_moved');
   return {
     side: isPayer ? 'debit' : 'credit',
     change: isPayer ? -moved : moved,
-    pendingChange: minor('amount_held') - minor('amount_released'),
+    pendingChange: minorUnitsOf('amount_held') - minorUnitsOf('amount_released'),
     posted: parseMinorUnits(row[`${side}_credits`], scale) - parseMinorUnits(row[`${side}_debits`], scale),
     scale,
   };

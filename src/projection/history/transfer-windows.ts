@@ -5,11 +5,11 @@
  */
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
-import { IS_NOT_PLAIN, IS_REFUSED } from '../rows/transfer-parts';
+import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { microsSql, timestampSql } from './sql-fragments';
-import { COLUMNS, JOINS, KIND } from './transfer-row';
+import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
 
 /**
  * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective time, in
@@ -26,29 +26,29 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
-  refused: `$2::text IS NULL AND t.${IS_REFUSED}`,
-  notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN}`,
+  refused: `$2::text IS NULL AND t.${IS_REFUSED_SQL}`,
+  notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN_SQL}`,
 };
 
 /**
  * The query's filters, which use parameters $9 to $18. Parameters $1 to $8 select the index range and the window size.
  * An incoming cross-partition transfer appears only in lists for its payee.
  */
-const FILTERS = `
+const FILTERS_SQL = `
        t.kind <> 'crossing' AND ($9::text IS NOT NULL OR NOT starts_with(t.kind, 'arrival_')) AND
        ($9::text IS NULL OR t.debit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'credit'
           OR t.credit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'debit')
    AND ($11::text IS NULL OR t.ledger = $11::text)
-   AND ($12::text IS NULL OR ${KIND} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
+   AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
    AND ($13::text IS NULL OR t.result = ANY (ARRAY(SELECT jsonb_array_elements_text($13::text::jsonb))))
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
-   AND ($15::text IS NULL OR ${amount()} >= $15::text::numeric)
-   AND ($16::text IS NULL OR ${amount()} <= $16::text::numeric)
+   AND ($15::text IS NULL OR ${amountSql()} >= $15::text::numeric)
+   AND ($16::text IS NULL OR ${amountSql()} <= $16::text::numeric)
    AND ($17::text = 'all' OR t.effective_time IS NULL) AND
   ($18::text IS NULL OR t.labels @> $18::text::jsonb)`;
 
 /** Returns SQL for the requested amount or, for a successful balancing transfer, the actual amount. */
-function amount(): string {
+function amountSql(): string {
   return `(CASE WHEN t.balancing AND t.result = 'ok' THEN t.amount_moved + coalesce(t.amount_held, 0) ELSE t.amount END)`;
 }
 
@@ -93,7 +93,7 @@ SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'tim
   LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${order('w', !newestFirst)} LIMIT 1) z ON true
   LEFT JOIN LATERAL (
     SELECT ${COLUMNS}
-      FROM (SELECT t.* FROM w t WHERE ${FILTERS} ORDER BY ${order('t', newestFirst)} LIMIT $8::text::bigint) t
+      FROM (SELECT t.* FROM w t WHERE ${FILTERS_SQL} ORDER BY ${order('t', newestFirst)} LIMIT $8::text::bigint) t
       ${JOINS}) f ON true`,
   };
 }
@@ -117,13 +117,13 @@ function keyOf({ index, hasEffectiveTime, newestFirst }: IndexScan): string {
  * all matches for every window.
  */
 const COMMON_LABEL_ROWS = 2_000;
-const COUNT_LABELS: HistoryStatement = {
+const LABEL_COUNT_QUERY: HistoryStatement = {
   name: 'history label count',
   sql: `SELECT count(*)::text AS count FROM ledger.transfers_with_labels($1::text::jsonb, ${COMMON_LABEL_ROWS})`,
 };
 
 export async function areLabelsCommon(database: HistoryDatabase, labels: object): Promise<boolean> {
-  const [row] = await database.rows(COUNT_LABELS, [JSON.stringify(labels)]);
+  const [row] = await database.rows(LABEL_COUNT_QUERY, [JSON.stringify(labels)]);
   return parseSafeInteger(row?.['count']) >= COMMON_LABEL_ROWS;
 }
 
@@ -157,32 +157,33 @@ export async function readWindow(
   const statement = STATEMENTS.get(keyOf(scan));
   if (!statement) throw new Error(`There is no statement that scans the index ${scan.index}.`);
   const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = query;
-  const json = (values: object | undefined): string | null => (values === undefined ? null : JSON.stringify(values));
-  const number = (value: number | undefined): string | null => (value === undefined ? null : String(value));
+  const jsonParameter = (values: object | undefined): string | null =>
+    values === undefined ? null : JSON.stringify(values);
+  const numberParameter = (value: number | undefined): string | null => (value === undefined ? null : String(value));
   const keys = {
     all: null,
     refused: null,
     notPlain: null,
-    ids: json(query.ids),
-    labels: json(query.labels),
-    debit: number(account),
-    credit: number(account),
+    ids: jsonParameter(query.ids),
+    labels: jsonParameter(query.labels),
+    debit: numberParameter(account),
+    credit: numberParameter(account),
   };
   const found = await database.rows(statement, [
     String(group),
     keys[scan.index],
     String(bounds.after.time),
     String(bounds.after.offset),
-    number(bounds.until),
+    numberParameter(bounds.until),
     String(bounds.visible),
     String(size.scanLimit),
     String(size.resultLimit),
-    number(account),
+    numberParameter(account),
     side ?? null,
     ledger ?? null,
-    json(kinds),
-    json(results),
-    json(codes?.map(String)),
+    jsonParameter(kinds),
+    jsonParameter(results),
+    jsonParameter(codes?.map(String)),
     minAmount ?? null,
     maxAmount ?? null,
     by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',

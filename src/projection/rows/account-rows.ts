@@ -61,7 +61,7 @@ export class AccountRows {
    */
   addSystemLedger(command: CreateLedgerCommand, context: RecordContext): void {
     const { code, scale, rounding, defaultMinBalance: min = 0n, defaultMaxBalance: max = 0n } = command;
-    const valid =
+    const isValid =
       isLedgerCode(code) &&
       scale <= MAX_SCALE &&
       rounding <= 1 &&
@@ -69,7 +69,7 @@ export class AccountRows {
       min >= -MAX_MINOR &&
       max >= 0n &&
       max <= MAX_MINOR;
-    if (valid && !this.ledgers.find(code)) this.addLedger(command, this.ledgers.count + 1, context);
+    if (isValid && !this.ledgers.find(code)) this.addLedger(command, this.ledgers.count + 1, context);
   }
 
   addChart(command: SetChartCommand, { offset }: RecordContext): void {

@@ -42,18 +42,19 @@ export class BalanceUpdates {
    */
   arrays(): string[] {
     const sorted = [...this.changed.values()].sort((a, b) => a.handle - b.handle);
-    const array = (valueOf: (balance: ChangedBalance) => string | number): string => `{${sorted.map(valueOf).join()}}`;
+    const arrayLiteral = (valueOf: (balance: ChangedBalance) => string | number): string =>
+      `{${sorted.map(valueOf).join()}}`;
     const text = (quantity: Quantity, scale: number): string => formatMinor(BigInt(quantity), scale);
     return [
-      array(({ handle }) => handle),
-      array(({ versionBefore }) => versionBefore),
-      array(({ debits, scale }) => text(debits, scale)),
-      array(({ credits, scale }) => text(credits, scale)),
-      array(({ debitsPending, scale }) => text(debitsPending, scale)),
-      array(({ creditsPending, scale }) => text(creditsPending, scale)),
-      array(({ version }) => version),
-      array(({ lastOffset }) => lastOffset),
-      array(({ firstEffective }) => (Number.isSafeInteger(firstEffective) ? firstEffective : 'NULL')),
+      arrayLiteral(({ handle }) => handle),
+      arrayLiteral(({ versionBefore }) => versionBefore),
+      arrayLiteral(({ debits, scale }) => text(debits, scale)),
+      arrayLiteral(({ credits, scale }) => text(credits, scale)),
+      arrayLiteral(({ debitsPending, scale }) => text(debitsPending, scale)),
+      arrayLiteral(({ creditsPending, scale }) => text(creditsPending, scale)),
+      arrayLiteral(({ version }) => version),
+      arrayLiteral(({ lastOffset }) => lastOffset),
+      arrayLiteral(({ firstEffective }) => (Number.isSafeInteger(firstEffective) ? firstEffective : 'NULL')),
     ];
   }
 }

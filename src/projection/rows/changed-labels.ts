@@ -1,7 +1,7 @@
 /** Updates the `labels` columns of existing rows, which were first written with the labels of their requests. */
 import { type LabelChange, NO_LABELS, withChange } from '../../ledger/labels/labels';
 import { type Queries } from '../database';
-import { TRANSFERS } from './table-rows';
+import { TRANSFERS_TABLE } from './table-rows';
 
 /** Updates that do not depend on each other, so that one statement can make them. */
 interface Step {
@@ -18,7 +18,7 @@ interface Step {
   }[];
 }
 
-const UPDATES = `jsonb_to_recordset($1::text::jsonb) AS u (key bigint, at bigint, set jsonb, deleted text[])`;
+const UPDATES_SQL = `jsonb_to_recordset($1::text::jsonb) AS u (key bigint, at bigint, set jsonb, deleted text[])`;
 const APPLY_CHANGE_SQL = `labels = nullif((coalesce(t.labels, '{}') - u.deleted) || u.set, '{}')`;
 
 export class ChangedLabels {
@@ -49,7 +49,7 @@ export class ChangedLabels {
    * @param loadingPart a table part that has new rows but is not attached yet
    */
   async write(queries: Queries, group: number, loadingPart: string | undefined): Promise<void> {
-    const tables = loadingPart === undefined ? [TRANSFERS] : [TRANSFERS, loadingPart];
+    const tables = loadingPart === undefined ? [TRANSFERS_TABLE] : [TRANSFERS_TABLE, loadingPart];
     for (const { kind, updates } of this.steps) {
       let affected = 0;
       for (const sql of statementsOf(kind, tables, group)) {
@@ -74,18 +74,18 @@ function statementsOf(kind: Step['kind'], tables: readonly string[], group: numb
   // Both parts of the statement see the rows as they were before it.
   const changeSql = (table: string, condition: string): string => `
     WITH kept AS (INSERT INTO ledger.label_changes (log_offset, kind, key, labels_before)
-                  SELECT u.at, '${kind}', u.key, t.labels FROM ${UPDATES} JOIN ${table} t ON ${condition})
-    UPDATE ${table} t SET ${APPLY_CHANGE_SQL} FROM ${UPDATES} WHERE ${condition}`;
+                  SELECT u.at, '${kind}', u.key, t.labels FROM ${UPDATES_SQL} JOIN ${table} t ON ${condition})
+    UPDATE ${table} t SET ${APPLY_CHANGE_SQL} FROM ${UPDATES_SQL} WHERE ${condition}`;
   if (kind === 'account') return [changeSql('ledger.accounts', 't.handle = u.key')];
-  const isRow = `t.partition = ${group} AND t.log_offset = u.key`;
-  if (kind === 'transfer') return tables.map((table) => changeSql(table, isRow));
+  const rowCondition = `t.partition = ${group} AND t.log_offset = u.key`;
+  if (kind === 'transfer') return tables.map((table) => changeSql(table, rowCondition));
   const columns = 'id, log_offset, kind, result, debit_account, credit_account, labels';
   const candidates = tables.map((table) => `SELECT ${columns} FROM ${table}`).join(' UNION ALL ');
   // Payers in different partitions may have used the same id, so the accounts have to match too.
   return tables.map(
     (table) => `UPDATE ${table} t SET labels = d.labels || coalesce(t.labels, '{}')
        FROM (SELECT DISTINCT ON (u.key) u.key, p.labels
-               FROM ${UPDATES} JOIN ${table} t ON ${isRow} JOIN (${candidates}) p ON p.id = t.refers_to
+               FROM ${UPDATES_SQL} JOIN ${table} t ON ${rowCondition} JOIN (${candidates}) p ON p.id = t.refers_to
               WHERE p.result = 'ok' AND p.kind <> 'crossing' AND p.labels IS NOT NULL AND p.log_offset < t.log_offset
                 AND (p.debit_account, p.credit_account) IN ((t.debit_account, t.credit_account), (t.credit_account, t.debit_account))
               ORDER BY u.key, p.log_offset DESC) d

@@ -213,8 +213,8 @@ export class CrossTransferRows {
 function retainedAmount(
   { amount }: CachedCrossTransfer,
   { effect, hold, result }: OutcomeRow,
-): Pick<CrossTransferStep, 'stays'> {
-  return result === ResultCode.OK && effect === 'none' && hold !== 0 ? { stays: amount } : {};
+): Pick<CrossTransferStep, 'amountKeptOnHold'> {
+  return result === ResultCode.OK && effect === 'none' && hold !== 0 ? { amountKeptOnHold: amount } : {};
 }
 
 /** Returns the requested amount in minor units, or 0 if it is inherited from the transfer that this one refers to. */

@@ -4,12 +4,12 @@ import { type CachedAccount } from './cached-account';
 import type { UpdateRow } from './update-rows';
 
 /** Bucket width of each level in microseconds: an exact moment, an hour and a day. */
-const BUCKETS = [0, 3_600_000_000, 86_400_000_000] as const;
+const BUCKET_MICROS = [0, 3_600_000_000, 86_400_000_000] as const;
 
 interface Total {
   readonly account: CachedAccount;
   readonly byEffective: boolean;
-  /** Index in {@link BUCKETS}. */
+  /** Index in {@link BUCKET_MICROS}. */
   readonly level: number;
   /** Start of the bucket, in microseconds since the Unix epoch. */
   readonly at: number;
@@ -41,7 +41,7 @@ export class DatedTotals {
     ] as const) {
       // A time that is not a safe integer is stored as `infinity`, which no query can reach.
       if (!Number.isSafeInteger(time)) continue;
-      for (const [level, width] of BUCKETS.entries()) {
+      for (const [level, width] of BUCKET_MICROS.entries()) {
         const at = width === 0 ? time : Math.floor(time / width) * width;
         const from = this.totalFor(payer, byEffective, level, at);
         from.debits = plus(from.debits, amount);

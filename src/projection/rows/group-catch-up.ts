@@ -4,7 +4,7 @@
  */
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { yieldToEventLoop } from '../../platform/waiting';
-import { GROUPS_ARE_CURRENT, groupTotalsSql, postingsSql } from '../schema/name-groups';
+import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, postingsSql } from '../schema/name-groups';
 import { addGroupTotalsSql } from './group-totals';
 import { type NameGroup, NameGroups } from './name-groups';
 
@@ -27,7 +27,7 @@ const RESET_SQL = `
 export async function catchUpGroups(transaction: Transaction, partition: number): Promise<void> {
   const { rows } = await transaction.query(
     `SELECT log_offset, CASE WHEN grouped_cluster = cluster_id THEN grouped_offset END AS grouped
-       FROM ledger.checkpoint c WHERE partition = ${partition} AND NOT ${GROUPS_ARE_CURRENT}`,
+       FROM ledger.checkpoint c WHERE partition = ${partition} AND NOT ${GROUPS_ARE_CURRENT_SQL}`,
   );
   const [staleCheckpoint] = rows;
   if (!staleCheckpoint) return;
@@ -67,9 +67,9 @@ async function groupNewAccounts(transaction: Transaction): Promise<void> {
     first <= Number(oldest[0]?.['last']);
     first += ACCOUNTS_PER_STEP
   ) {
-    const isInStep = `BETWEEN ${first} AND ${first + ACCOUNTS_PER_STEP - 1}`;
+    const stepRangeSql = `BETWEEN ${first} AND ${first + ACCOUNTS_PER_STEP - 1}`;
     const { rows } = await transaction.table(
-      `SELECT handle, ledger, name FROM ledger.accounts WHERE handle ${isInStep} ORDER BY handle`,
+      `SELECT handle, ledger, name FROM ledger.accounts WHERE handle ${stepRangeSql} ORDER BY handle`,
     );
     const numbers = rows.map(([, ledger, name]) =>
       groups.groupOf(ledger ?? '', name ?? '', (group) => created.push(group)),
@@ -77,7 +77,7 @@ async function groupNewAccounts(transaction: Transaction): Promise<void> {
     await transaction.query(
       `UPDATE ledger.balances b SET name_group = d.number
          FROM unnest($1::text::bigint[], $2::text::integer[]) AS d (account, number)
-        WHERE b.account = d.account AND b.account ${isInStep}`,
+        WHERE b.account = d.account AND b.account ${stepRangeSql}`,
       [`{${rows.map(([handle]) => handle).join()}}`, `{${numbers.join()}}`],
     );
     await yieldToEventLoop();

@@ -1,7 +1,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Queries } from '../database';
 import { INFINITE_TIME, timestampSql } from '../history/sql-fragments';
-import { SPAN_OFFSETS } from '../schema/name-groups';
+import { OFFSETS_PER_SPAN } from '../schema/name-groups';
 import { type CachedAccount } from './cached-account';
 import { plus, type Quantity } from './exact-sum';
 import { NO_GROUP } from './name-groups';
@@ -72,17 +72,18 @@ export class GroupTotals {
   async write(queries: Queries): Promise<void> {
     if (this.size === 0) return;
     const totals = [...this.totals.values()];
-    const array = (valueOf: (total: Total) => string | number | boolean): string => `{${totals.map(valueOf).join()}}`;
+    const arrayLiteral = (valueOf: (total: Total) => string | number | boolean): string =>
+      `{${totals.map(valueOf).join()}}`;
     const text = (sum: Quantity, scale: number): string => (sum === 0 ? '0' : formatMinor(BigInt(sum), scale));
     await queries.query(ADD_SQL, [
-      array(({ span }) => span),
-      array(({ hour }) => hour),
-      array(({ group }) => group),
-      array(({ isDated }) => isDated),
-      array(({ opened }) => opened),
-      array(({ firstPostings }) => firstPostings),
-      array(({ debits, scale }) => text(debits, scale)),
-      array(({ credits, scale }) => text(credits, scale)),
+      arrayLiteral(({ span }) => span),
+      arrayLiteral(({ hour }) => hour),
+      arrayLiteral(({ group }) => group),
+      arrayLiteral(({ isDated }) => isDated),
+      arrayLiteral(({ opened }) => opened),
+      arrayLiteral(({ firstPostings }) => firstPostings),
+      arrayLiteral(({ debits, scale }) => text(debits, scale)),
+      arrayLiteral(({ credits, scale }) => text(credits, scale)),
     ]);
   }
 
@@ -96,7 +97,7 @@ export class GroupTotals {
 
   private totalFor(account: CachedAccount, { offset, time }: RecordContext, effectiveTime: number | undefined): Total {
     const group = account.nameGroup;
-    const span = Math.floor(offset / SPAN_OFFSETS);
+    const span = Math.floor(offset / OFFSETS_PER_SPAN);
     const moment = effectiveTime ?? time;
     const hour = moment < INFINITE_TIME ? Math.floor(moment / MICROS_PER_HOUR) * MICROS_PER_HOUR : INFINITE_TIME;
     const isDated = effectiveTime !== undefined;

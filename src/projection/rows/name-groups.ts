@@ -56,9 +56,9 @@ export class NameGroups {
     let branch = this.root.children.get(ledger);
     const patternSegments = segments.map((segment, i) => {
       const limit = i > 0 && /\d/.test(segment) ? MAX_BRANCHES.ids : MAX_BRANCHES.words;
-      const isKept = branch?.children.has(segment) === true || (!isFull && (branch?.children.size ?? 0) < limit);
-      branch = branch?.children.get(isKept ? segment : WILDCARD);
-      return isKept ? segment : WILDCARD;
+      const keepsSegment = branch?.children.has(segment) === true || (!isFull && (branch?.children.size ?? 0) < limit);
+      branch = branch?.children.get(keepsSegment ? segment : WILDCARD);
+      return keepsSegment ? segment : WILDCARD;
     });
     const existing = branch?.group ?? NO_GROUP;
     if (existing !== NO_GROUP || isFull) return existing;

@@ -8,8 +8,8 @@ const BASE = 10_000;
 const BASE_BIG = 10_000n;
 const BASE_SQUARED = 100_000_000;
 const DIGITS_PER_GROUP = 4;
-const POSITIVE = 0x0000;
-const NEGATIVE = 0x4000;
+const POSITIVE_SIGN = 0x0000;
+const NEGATIVE_SIGN = 0x4000;
 const HEAD_BYTES = 8;
 /** 2^127 has 39 decimal digits, so 64 groups leave ample space for up to 3 alignment digits and a large scale. */
 const MAX_GROUPS = 64;
@@ -20,7 +20,7 @@ export const NUMERIC_MAX_BYTES = HEAD_BYTES + 2 * MAX_GROUPS;
 const POWERS = [1, 10, 100, 1000] as const;
 const BIG_POWERS = [1n, 10n, 100n, 1000n] as const;
 /** Up to this limit, a value multiplied by 1,000 is still exact in a double. */
-const EXACT_IN_DOUBLE = Math.floor(Number.MAX_SAFE_INTEGER / 1000);
+const MAX_EXACT_MAGNITUDE = Math.floor(Number.MAX_SAFE_INTEGER / 1000);
 
 /**
  * Scratch space for the number being written, least significant group first. Sharing it is safe: nothing here is async.
@@ -44,13 +44,20 @@ export function writeNumeric(out: Buffer, at: number, minor: bigint | number, sc
   // The decimal point must fall between two groups, so the fraction is padded to a multiple of four digits.
   const fractionGroups = (scale + DIGITS_PER_GROUP - 1) >>> 2;
   const shift = fractionGroups * DIGITS_PER_GROUP - scale;
-  if (!negative && magnitude <= EXACT_IN_DOUBLE) {
+  if (!negative && magnitude <= MAX_EXACT_MAGNITUDE) {
     return writeDouble(out, at, Number(magnitude) * (POWERS[shift] as number), fractionGroups, scale);
   }
-  const used = splitBig(BigInt(magnitude), shift);
+  const used = splitBigInt(BigInt(magnitude), shift);
   let lowest = 0;
   while (lowest < used && groups[lowest] === 0) lowest++;
-  writeHead(out, at, used - lowest, used === 0 ? 0 : used - 1 - fractionGroups, negative ? NEGATIVE : POSITIVE, scale);
+  writeHead(
+    out,
+    at,
+    used - lowest,
+    used === 0 ? 0 : used - 1 - fractionGroups,
+    negative ? NEGATIVE_SIGN : POSITIVE_SIGN,
+    scale,
+  );
   let end = at + HEAD_BYTES;
   for (let i = used - 1; i >= lowest; i--, end += 2) put16(out, end, groups[i] as number);
   return end;
@@ -73,7 +80,7 @@ function writeDouble(out: Buffer, at: number, value: number, fractionGroups: num
   const zeroth = lower - first * BASE;
   const used = third !== 0 ? 4 : second !== 0 ? 3 : first !== 0 ? 2 : zeroth !== 0 ? 1 : 0;
   const lowest = zeroth !== 0 ? 0 : first !== 0 ? 1 : second !== 0 ? 2 : third !== 0 ? 3 : 0;
-  writeHead(out, at, used - lowest, used === 0 ? 0 : used - 1 - fractionGroups, POSITIVE, scale);
+  writeHead(out, at, used - lowest, used === 0 ? 0 : used - 1 - fractionGroups, POSITIVE_SIGN, scale);
   let end = at + HEAD_BYTES;
   if (used > 3) end = put16(out, end, third);
   if (used > 2 && lowest < 3) end = put16(out, end, second);
@@ -96,7 +103,7 @@ function put16(out: Uint8Array, at: number, value: number): number {
   return at + 2;
 }
 
-function splitBig(magnitude: bigint, shift: number): number {
+function splitBigInt(magnitude: bigint, shift: number): number {
   let rest = magnitude * (BIG_POWERS[shift] ?? 1n);
   let used = 0;
   while (rest > 0n) {

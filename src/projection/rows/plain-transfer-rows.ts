@@ -7,7 +7,7 @@ import { type RecordContext } from './record-context';
 const TWO_TO_32 = 2 ** 32;
 const UUID_CHARACTERS = 36;
 const HYPHEN = 0x2d;
-const HEXADECIMAL = Buffer.from('0123456789abcdef', 'latin1');
+const HEX_DIGITS = Buffer.from('0123456789abcdef', 'latin1');
 const FIELD_COUNT = 14;
 /** Upper bound on the size of a row, not counting its numeric fields and ledger code. */
 const FIXED_BYTES = 160;
@@ -94,8 +94,8 @@ function putUuid(buffer: Uint8Array, at: number, source: Uint8Array, from: numbe
   for (let i = 0; i < 16; i++) {
     if (i === 4 || i === 6 || i === 8 || i === 10) buffer[end++] = HYPHEN;
     const byte = source[from + i] as number;
-    buffer[end++] = HEXADECIMAL[byte >>> 4] as number;
-    buffer[end++] = HEXADECIMAL[byte & 15] as number;
+    buffer[end++] = HEX_DIGITS[byte >>> 4] as number;
+    buffer[end++] = HEX_DIGITS[byte & 15] as number;
   }
   return end;
 }

@@ -12,10 +12,10 @@ export interface TableRows {
 /** New rows of `ledger.transfers`. */
 export interface TransferTableRows extends TableRows {
   /** True if the rows are at or past the boundary of {@link NewRows}, where no table part exists yet. */
-  readonly isBeyond: boolean;
+  readonly isPastBoundary: boolean;
 }
 
-export const TRANSFERS = 'ledger.transfers';
+export const TRANSFERS_TABLE = 'ledger.transfers';
 
 /**
  * The columns written for a typical transfer; all others keep their defaults. If there is user data, its column goes
@@ -112,8 +112,8 @@ const COLUMNS = {
     'group_size',
     'labels',
   ],
-  usual: [...PLAIN_TRANSFER_COLUMNS, ...PLAIN_TOTAL_COLUMNS],
-  usualWithUserData: [...PLAIN_TRANSFER_COLUMNS, 'user_data', ...PLAIN_TOTAL_COLUMNS],
+  plain: [...PLAIN_TRANSFER_COLUMNS, ...PLAIN_TOTAL_COLUMNS],
+  plainWithUserData: [...PLAIN_TRANSFER_COLUMNS, 'user_data', ...PLAIN_TOTAL_COLUMNS],
   holds: [
     'partition',
     'number',
@@ -170,24 +170,24 @@ type TableName = keyof typeof COLUMNS;
 class NewTransfers {
   readonly general = rowsOf('transfers');
   /** Successful plain transfers between accounts that have nothing on hold. */
-  readonly usual = new PlainTransferRows(false);
+  readonly plain = new PlainTransferRows(false);
   /**
-   * Like `usual`, but with user data. Postgres checks `numeric(20, 0)` slowly, so zeros use the column default instead.
+   * Like `plain`, but with user data. Postgres checks `numeric(20, 0)` slowly, so zeros use the column default instead.
    */
-  readonly usualWithUserData = new PlainTransferRows(true);
+  readonly plainWithUserData = new PlainTransferRows(true);
 
   get count(): number {
-    return this.general.count + this.usual.count + this.usualWithUserData.count;
+    return this.general.count + this.plain.count + this.plainWithUserData.count;
   }
 
-  tables(isBeyond: boolean): readonly TransferTableRows[] {
-    const { general, usual, usualWithUserData } = this;
+  tables(isPastBoundary: boolean): readonly TransferTableRows[] {
+    const { general, plain, plainWithUserData } = this;
     const kinds = [
-      tableOf('usual', usual),
-      tableOf('usualWithUserData', usualWithUserData),
+      tableOf('plain', plain),
+      tableOf('plainWithUserData', plainWithUserData),
       tableOf('transfers', general),
     ];
-    return kinds.map((kind) => ({ ...kind, table: TRANSFERS, isBeyond }));
+    return kinds.map((kind) => ({ ...kind, table: TRANSFERS_TABLE, isPastBoundary }));
   }
 }
 

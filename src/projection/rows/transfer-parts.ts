@@ -7,10 +7,10 @@ import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } f
 import { LABEL_INDEX } from '../schema/labels';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger ones make writes slower. */
-const PART_OFFSETS = 2 ** 21;
+const OFFSETS_PER_PART = 2 ** 21;
 
 /** Partial indexes that cover few rows, and therefore cost little to maintain while a part is being loaded. */
-const SMALL_INDEXES = `
+const SMALL_INDEXES_SQL = `
 CREATE INDEX %_debit_effective ON ledger.% (debit_account, effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_credit_effective ON ledger.% (credit_account, effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_effective ON ledger.% (effective_time, log_offset) WHERE effective_time IS NOT NULL;
@@ -19,8 +19,8 @@ CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NU
 ${LABEL_INDEX}
 `;
 /** The conditions of two partial indexes, which let a list find rare transfers without reading the others. */
-export const IS_REFUSED = `result <> 'ok'`;
-export const IS_NOT_PLAIN = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
+export const IS_REFUSED_SQL = `result <> 'ok'`;
+export const IS_NOT_PLAIN_SQL = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
 /**
  * The indexes that are built after a bulk load, or later if a part lacks them, keyed by name suffix. The account indexes
  * also serve balance lookups: the balance at an offset is stored in the account's last row up to that offset.
@@ -30,8 +30,8 @@ const LARGE_INDEXES = {
   debit: '(debit_account, log_offset)',
   credit: '(credit_account, log_offset)',
   time: 'USING brin (time)',
-  refused: `(partition, log_offset) WHERE ${IS_REFUSED}`,
-  not_plain: `(partition, log_offset) WHERE ${IS_NOT_PLAIN}`,
+  refused: `(partition, log_offset) WHERE ${IS_REFUSED_SQL}`,
+  not_plain: `(partition, log_offset) WHERE ${IS_NOT_PLAIN_SQL}`,
 } as const;
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 
@@ -41,7 +41,7 @@ const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
  */
 const SORT_SETTINGS_SQL = `SET LOCAL maintenance_work_mem = '8MB'; SET LOCAL max_parallel_maintenance_workers = 0;`;
 /** The advisory lock that is held while a part's large indexes are built. Its two keys are arbitrary constants. */
-const INDEX_LOCK = `pg_advisory_xact_lock(1818517351, 1768842355)`;
+const INDEX_LOCK_SQL = `pg_advisory_xact_lock(1818517351, 1768842355)`;
 
 /** One part of `ledger.transfers`, with the offsets from `first` up to, but not including, `end`. */
 export class TransferPart {
@@ -60,7 +60,7 @@ export class TransferPart {
     const unlogged = persistence === 'UNLOGGED' ? 'UNLOGGED ' : '';
     await transaction.script(`
       CREATE ${unlogged}TABLE ledger.${this.name} (LIKE ledger.transfers INCLUDING DEFAULTS INCLUDING CONSTRAINTS);
-      ${SMALL_INDEXES.replaceAll('%', this.name)}`);
+      ${SMALL_INDEXES_SQL.replaceAll('%', this.name)}`);
   }
 
   /**
@@ -80,7 +80,7 @@ export class TransferPart {
     const key = `ALTER TABLE ledger.${name} ADD CONSTRAINT ${name}_pkey PRIMARY KEY (partition, log_offset)`;
     await transaction.script(`${SORT_SETTINGS_SQL} ${key}`, FULL_SCAN_TIMEOUT_MS);
     for (const [suffix, columns] of LARGE_INDEX_ENTRIES)
-      await transaction.script(largeIndex(name, suffix, columns), FULL_SCAN_TIMEOUT_MS);
+      await transaction.script(largeIndexSql(name, suffix, columns), FULL_SCAN_TIMEOUT_MS);
   }
 }
 
@@ -92,10 +92,10 @@ export async function createMissingIndexes(database: Database, part: string): Pr
   const key = `CREATE UNIQUE INDEX IF NOT EXISTS ${part}_pkey ON ledger.${part} (partition, log_offset);`;
   for (const index of [
     `${SORT_SETTINGS_SQL} ${key}`,
-    ...LARGE_INDEX_ENTRIES.map(([suffix, columns]) => largeIndex(part, suffix, columns)),
+    ...LARGE_INDEX_ENTRIES.map(([suffix, columns]) => largeIndexSql(part, suffix, columns)),
   ]) {
     await database.transaction((transaction) =>
-      transaction.script(`SELECT ${INDEX_LOCK}; ${index}`, FULL_SCAN_TIMEOUT_MS),
+      transaction.script(`SELECT ${INDEX_LOCK_SQL}; ${index}`, FULL_SCAN_TIMEOUT_MS),
     );
   }
   await database.transaction((transaction) => transaction.script(addPrimaryKeySql(part)));
@@ -107,7 +107,7 @@ export async function createMissingIndexes(database: Database, part: string): Pr
  */
 function addPrimaryKeySql(part: string): string {
   return `
-    SELECT ${INDEX_LOCK};
+    SELECT ${INDEX_LOCK_SQL};
     SET LOCAL lock_timeout = '500ms';
     DO $declare$ BEGIN
       IF NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = 'ledger.${part}'::regclass AND contype = 'p') THEN
@@ -142,7 +142,7 @@ export class TransferParts {
     readonly size: number,
   ) {}
 
-  static async load(queries: Queries, size = PART_OFFSETS): Promise<TransferParts> {
+  static async load(queries: Queries, size = OFFSETS_PER_PART): Promise<TransferParts> {
     const { rows } = await queries.query(
       `SELECT coalesce(max(substring(pg_get_expr(c.relpartbound, c.oid) FROM 'TO \\(''?(\\d+)''?\\)')::bigint), 0)::text AS "end"
          FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid WHERE i.inhparent = 'ledger.transfers'::regclass`,
@@ -183,6 +183,6 @@ function partName(first: number): string {
   return `transfers_${first}`;
 }
 
-function largeIndex(part: string, suffix: string, columns: string): string {
+function largeIndexSql(part: string, suffix: string, columns: string): string {
   return `${SORT_SETTINGS_SQL} CREATE INDEX IF NOT EXISTS ${part}_${suffix} ON ledger.${part} ${columns};`;
 }

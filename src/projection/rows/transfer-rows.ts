@@ -28,8 +28,8 @@ import { type ChangedLabels } from './changed-labels';
 const OK = resultName(ResultCode.OK);
 const TWO_TO_32 = 2 ** 32;
 /** An amount is a safe integer if its upper 32 bits are below this value. */
-const SAFE_HIGH = 2 ** 21;
-const MICROS_PER_MILLI = 1000;
+const SAFE_INTEGER_HIGH_WORD_LIMIT = 2 ** 21;
+const MICROS_PER_MS = 1000;
 const UUID_BYTES = 16;
 
 type AnyTransfer = TransferCommand | ReferringCommand;
@@ -49,7 +49,7 @@ export interface CrossTransferStep {
   /**
    * For an accepted pending transfer, the amount in minor units that an earlier step put on hold and that stays there.
    */
-  readonly stays?: bigint;
+  readonly amountKeptOnHold?: bigint;
 }
 
 /** The row buffers and caches that {@link TransferRows} works with. */
@@ -83,12 +83,14 @@ export class TransferRows {
     const payee = this.account(outcome.creditHandle);
     const effect = this.effectOf(outcome);
     const hasEffect = outcome.result === ResultCode.OK || outcome.effect !== 'none';
-    const stays = step?.stays;
-    if (hasEffect && stays === undefined) this.applyEffect(effect, payer, payee, context, command.effectiveTime);
-    const isHeld = outcome.effect === 'held' ? step?.kind !== 'crossing' : stays !== undefined;
-    const adjusts = outcome.keepsHold === true && command.kind === 'refer' && command.action === 'adjust';
-    const expiresAt = isHeld || adjusts ? expiryOf(command, context) : undefined;
-    const holds = stays === undefined ? outcome : ({ ...outcome, effect: 'held', amount: stays } as const);
+    const amountKeptOnHold = step?.amountKeptOnHold;
+    if (hasEffect && amountKeptOnHold === undefined)
+      this.applyEffect(effect, payer, payee, context, command.effectiveTime);
+    const isHeld = outcome.effect === 'held' ? step?.kind !== 'crossing' : amountKeptOnHold !== undefined;
+    const adjustsHold = outcome.keepsHold === true && command.kind === 'refer' && command.action === 'adjust';
+    const expiresAt = isHeld || adjustsHold ? expiryOf(command, context) : undefined;
+    const holds =
+      amountKeptOnHold === undefined ? outcome : ({ ...outcome, effect: 'held', amount: amountKeptOnHold } as const);
     this.changeHold(holds, 'voided', context.offset, expiresAt);
     if (outcome.inheritsLabels && command.kind === 'refer') {
       this.dependencies.labels.inherit(context.offset, formatId(command.id), formatId(command.to));
@@ -164,7 +166,11 @@ export class TransferRows {
   tryAddPacked(source: Buffer, from: number, outcomes: Buffer, at: number, context: RecordContext): boolean {
     const amountHigh = readUint32(outcomes, at + 36);
     if (readUint32(outcomes, at) !== PLAIN_OK_WORD || readUint32(source, from + 60) !== 0) return false;
-    if ((readUint32(outcomes, at + 40) | readUint32(outcomes, at + 44)) !== 0 || amountHigh >= SAFE_HIGH) return false;
+    if (
+      (readUint32(outcomes, at + 40) | readUint32(outcomes, at + 44)) !== 0 ||
+      amountHigh >= SAFE_INTEGER_HIGH_WORD_LIMIT
+    )
+      return false;
     const { accounts, changed, groups } = this.dependencies;
     const amount = amountHigh * TWO_TO_32 + readUint32(outcomes, at + 32);
     const payer = accounts.get(readUint32(outcomes, at + 12) * TWO_TO_32 + readUint32(outcomes, at + 8));
@@ -180,8 +186,8 @@ export class TransferRows {
     const transfer = { source, at: from, amount, code, userData };
     if (!hasNoHolds(payer) || !hasNoHolds(payee))
       this.addPackedWithPendingTotals(rows.general, transfer, context, payer, payee);
-    else if (userData === 0) rows.usual.add(transfer, context, payer, payee);
-    else rows.usualWithUserData.add(transfer, context, payer, payee);
+    else if (userData === 0) rows.plain.add(transfer, context, payer, payee);
+    else rows.plainWithUserData.add(transfer, context, payer, payee);
     return true;
   }
 
@@ -351,7 +357,7 @@ function kindOf(command: AnyTransfer): string {
 
 function expiryOf(command: AnyTransfer, { time }: RecordContext): number | undefined {
   if (command.timeoutMs === undefined) return undefined;
-  return time + command.timeoutMs * MICROS_PER_MILLI;
+  return time + command.timeoutMs * MICROS_PER_MS;
 }
 
 /** The requested amount, in units of 10^-scale, or in unscaled minor units if the ledger is unknown. */
@@ -444,10 +450,10 @@ function writeOptionalColumns(
   rows.numericOrNull(effect.held === 0 ? undefined : effect.held, scale);
   rows.numericOrNull(effect.released === 0 ? undefined : effect.released, scale);
   rows.int8OrNull(columns.hold || undefined);
-  timeOrNull(rows, columns.expiresAt);
+  writeTimeOrNull(rows, columns.expiresAt);
   if (command.metadata.length > 0) rows.bytes(command.metadata);
   else rows.null();
-  for (const { key } of TRANSFER_ATTRIBUTES) timeOrNull(rows, command[key]);
+  for (const { key } of TRANSFER_ATTRIBUTES) writeTimeOrNull(rows, command[key]);
   rows.textOrNull(command.kind === 'refer' ? formatId(command.to) : undefined);
   const { group } = command;
   if (group === undefined) {
@@ -465,7 +471,7 @@ function writeOptionalColumns(
  * Writes a time, or NULL if it is undefined. A time beyond the safe integer range (the year 2255 or later) is stored as
  * `infinity`.
  */
-function timeOrNull(rows: CopyRows, micros: number | undefined): void {
+function writeTimeOrNull(rows: CopyRows, micros: number | undefined): void {
   if (micros === undefined) rows.null();
   else if (Number.isSafeInteger(micros)) rows.timestamptz(micros);
   else rows.infinity();

@@ -21,8 +21,8 @@ export async function writeChangeSet(
     // Transfers before the boundary belong to the last existing part.
     const goesToLoadingPart =
       loadingPart !== undefined &&
-      'isBeyond' in tableRows &&
-      (tableRows.isBeyond || changeSet.firstOffset >= loadingPart.first);
+      'isPastBoundary' in tableRows &&
+      (tableRows.isPastBoundary || changeSet.firstOffset >= loadingPart.first);
     const target = goesToLoadingPart ? `ledger.${loadingPart.name}` : table;
     const written = await transaction.copy(target, columns, rows.finish());
     assertCount(target, written, rows.count);

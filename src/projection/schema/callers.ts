@@ -1,9 +1,9 @@
-import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './transfer-kind-views';
+import { ACCOUNT_STATEMENT_SQL, TRANSFER_HISTORY_SQL } from './transfer-kind-views';
 
 /**
  * Returns SQL for the subject that wrote the record of `row`. Each `callers` row covers a range of offsets in a batch.
  */
-export function subjectOf(row: string): string {
+export function subjectSql(row: string): string {
   return `(SELECT CASE WHEN w.first_offset <= ${row}.log_offset THEN w.subject END FROM ledger.callers w
          WHERE w.partition = ${row}.partition AND w.last_offset >= ${row}.log_offset ORDER BY w.last_offset LIMIT 1)`;
 }
@@ -12,14 +12,14 @@ export function subjectOf(row: string): string {
 function withSubject(view: string, row: string, lastColumn: string): string {
   return view
     .replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')
-    .replace(`${lastColumn}\n  FROM`, `${lastColumn},\n       ${subjectOf(row)} AS subject\n  FROM`);
+    .replace(`${lastColumn}\n  FROM`, `${lastColumn},\n       ${subjectSql(row)} AS subject\n  FROM`);
 }
 
-export const HISTORY_WITH_SUBJECT = withSubject(TRANSFER_HISTORY, 't', 't.group_size');
-export const STATEMENT_WITH_SUBJECT = withSubject(ACCOUNT_STATEMENT, 'e', 'e.user_data');
+export const HISTORY_WITH_SUBJECT = withSubject(TRANSFER_HISTORY_SQL, 't', 't.group_size');
+export const STATEMENT_WITH_SUBJECT = withSubject(ACCOUNT_STATEMENT_SQL, 'e', 'e.user_data');
 
 /** Schema migration 10: the subject that wrote each record. */
-export const CALLERS = `
+export const CALLERS_MIGRATION = `
 CREATE TABLE ledger.callers (
   partition integer NOT NULL,
   last_offset bigint NOT NULL,

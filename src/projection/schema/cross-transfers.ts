@@ -15,12 +15,12 @@ export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): str
 }
 
 /** The transfer history view. A cross-partition transfer appears only in the history of its payer's partition. */
-export const HISTORY = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
+export const HISTORY_VIEW_SQL = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
  WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
   .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${remoteAccountNameSql('t', 'debit')}, d.name)`)
   .replace('coalesce(c.name, t.unknown_credit)', `coalesce(${remoteAccountNameSql('t', 'credit')}, c.name)`);
 
-export const STATEMENT = STATEMENT_WITH_SUBJECT.replace(
+export const STATEMENT_VIEW_SQL = STATEMENT_WITH_SUBJECT.replace(
   '       e.kind,',
   `       replace(e.kind, 'arrival_', '') AS kind,`,
 )
@@ -47,7 +47,7 @@ function requirePartitionSql(partition: string): string {
   END IF;`;
 }
 
-export const CROSS_TRANSFERS = `
+export const CROSS_TRANSFERS_MIGRATION = `
 CREATE TABLE ledger.crossings (
   partition integer NOT NULL,
   side text COLLATE "C" NOT NULL,
@@ -74,8 +74,8 @@ COMMENT ON TABLE ledger.crossings IS 'This partition''s side of each cross-parti
 COMMENT ON COLUMN ledger.crossings.start_offset IS 'The offset of the record in the payer''s partition that started the transfer.';
 COMMENT ON COLUMN ledger.crossings.command IS 'Null once this side has ended.';
 
-${HISTORY}
-${STATEMENT}
+${HISTORY_VIEW_SQL}
+${STATEMENT_VIEW_SQL}
 
 -- A consistency token is base64url of: u8 1, the group in 3 bytes (the highest byte, then a u16), the u64 Raft index
 -- and the first 8 bytes of the cluster id, all little-endian. A token for several partitions has u8 2, those 8 bytes,

@@ -3,7 +3,7 @@
  * both. It also replaces the function for the balance at an offset with one that is planned once per session, instead
  * of for every table part on each call.
  */
-export const DATED_TOTALS_BY_SIDE = `
+export const DATED_TOTALS_BY_SIDE_MIGRATION = `
 ALTER TABLE ledger.dated_totals ADD COLUMN debits numeric, ADD COLUMN credits numeric;
 UPDATE ledger.dated_totals d SET debits = t.debits, credits = t.credits
   FROM (SELECT account, by_effective, level,

@@ -1,5 +1,5 @@
 /** Schema migration 5: balances as of an effective time. */
-export const EFFECTIVE_BALANCES = `
+export const EFFECTIVE_BALANCES_MIGRATION = `
 CREATE TABLE ledger.dated_totals (
   account bigint NOT NULL,
   by_effective boolean NOT NULL,

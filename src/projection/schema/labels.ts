@@ -1,24 +1,24 @@
 /** Schema migration 12: labels of transfers and accounts, and holds that change. */
-import { HISTORY, STATEMENT } from './cross-transfers';
-import { ACCOUNT_BALANCES } from './transfer-kind-views';
+import { HISTORY_VIEW_SQL, STATEMENT_VIEW_SQL } from './cross-transfers';
+import { ACCOUNT_BALANCES_SQL } from './transfer-kind-views';
 
 /** The index of one part of `ledger.transfers`, whose name replaces each `%`. Rows without labels cost nothing. */
 export const LABEL_INDEX =
   'CREATE INDEX %_labels ON ledger.% USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;';
 
-const HISTORY_WITH_LABELS = HISTORY.replace(' AS subject\n', ' AS subject, t.labels\n');
+const HISTORY_WITH_LABELS = HISTORY_VIEW_SQL.replace(' AS subject\n', ' AS subject, t.labels\n');
 
-const STATEMENT_WITH_LABELS = STATEMENT.replace(' AS subject\n', ' AS subject, e.labels\n').replaceAll(
+const STATEMENT_WITH_LABELS = STATEMENT_VIEW_SQL.replace(' AS subject\n', ' AS subject, e.labels\n').replaceAll(
   'code, user_data, result',
   'code, user_data, labels, result',
 );
 
-const BALANCES_WITH_LABELS = ACCOUNT_BALANCES.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
+const BALANCES_WITH_LABELS = ACCOUNT_BALANCES_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
   'a.handle\n',
   'a.handle, a.labels\n',
 );
 
-export const LABELS = `
+export const LABELS_MIGRATION = `
 ALTER TABLE ledger.transfers ADD COLUMN labels jsonb;
 ALTER TABLE ledger.accounts ADD COLUMN labels jsonb;
 COMMENT ON COLUMN ledger.transfers.labels IS 'The current labels, including inherited ones. Null: none. Search with @>.';

@@ -8,9 +8,9 @@ import { TRANSFERS_WITH_LABELS } from './labels';
  * The number of offsets that a row of `ledger.group_totals` covers. A report reads at most this many transfers at each
  * end of its range.
  */
-export const SPAN_OFFSETS = 16_384;
+export const OFFSETS_PER_SPAN = 16_384;
 
-export const NAME_GROUPS = `
+export const NAME_GROUPS_MIGRATION = `
 CREATE TABLE ledger.name_groups (
   number integer PRIMARY KEY,
   ledger text COLLATE "C" NOT NULL,
@@ -30,7 +30,7 @@ CREATE TABLE ledger.group_totals (
   PRIMARY KEY (span, hour, name_group, is_dated)
 ) WITH (fillfactor = 80);
 COMMENT ON TABLE ledger.group_totals IS 'What was posted to each group of accounts.';
-COMMENT ON COLUMN ledger.group_totals.span IS 'The offset of the records, divided by ${SPAN_OFFSETS}.';
+COMMENT ON COLUMN ledger.group_totals.span IS 'The offset of the records, divided by ${OFFSETS_PER_SPAN}.';
 COMMENT ON COLUMN ledger.group_totals.hour IS 'The hour (UTC) of the explicit effective time if is_dated is true, and otherwise of the posting time.';
 COMMENT ON COLUMN ledger.group_totals.opened IS 'The number of accounts that were opened.';
 COMMENT ON COLUMN ledger.group_totals.first_postings IS 'The number of accounts that got their first posting.';
@@ -49,11 +49,12 @@ CREATE INDEX holds_open ON ledger.holds (log_offset) WHERE status = 'pending';
 ${TRANSFERS_WITH_LABELS}`;
 
 /** An SQL condition on the checkpoint `c`: whether the name groups are up to date with the projected rows. */
-export const GROUPS_ARE_CURRENT = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;
+export const GROUPS_ARE_CURRENT_SQL = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;
 
 /**
- * Returns SQL for the two postings of each transfer `t` that moved money and meets a condition. A posting is an
- * account's first if the account's running totals equal its amount.
+ * Returns SQL for the two postings of each transfer `t` that moved money and meets a condition. `first_postings` is 1
+ * for an account's first posting, which is the one where the account's total debits plus credits equal the posting's
+ * amount.
  */
 export function postingsSql(condition: string): string {
   return `SELECT t.log_offset, t.time, t.effective_time, side.* FROM ledger.transfers t
@@ -66,7 +67,7 @@ export function postingsSql(condition: string): string {
 /** Returns SQL for what the records from `first` to `last` contribute to `ledger.group_totals`, in the order of its columns. */
 export function groupTotalsSql(partition: number, first: number, last: number): string {
   return `
-    SELECT log_offset / ${SPAN_OFFSETS} AS span, date_trunc('hour', coalesce(effective_time, time), 'UTC') AS hour, b.name_group,
+    SELECT log_offset / ${OFFSETS_PER_SPAN} AS span, date_trunc('hour', coalesce(effective_time, time), 'UTC') AS hour, b.name_group,
            effective_time IS NOT NULL AS is_dated, sum(opened) AS opened, sum(first_postings) AS first_postings,
            sum(debits) AS debits, sum(credits) AS credits
       FROM (SELECT p.*, 0 AS opened FROM (${postingsSql(`t.partition = ${partition} AND t.log_offset BETWEEN ${first} AND ${last}`)}) p

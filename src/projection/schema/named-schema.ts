@@ -1,9 +1,9 @@
 import { type Database, type Queries, type TableResult, type Transaction } from '../database';
 
 /** Matches function and procedure bodies. Postgres stores them as text, so they must use the schema's final name. */
-const ROUTINE_BODIES = /(\$(?:procedure|function)\$[\s\S]*?\$(?:procedure|function)\$)/;
+const ROUTINE_BODY_PATTERN = /(\$(?:procedure|function)\$[\s\S]*?\$(?:procedure|function)\$)/;
 /** Matches each use of the schema name: before a dot, in CREATE SCHEMA, and as a string in catalog lookups. */
-const SCHEMA_NAME = /\bledger(?=\.)|(?<=SCHEMA IF NOT EXISTS )ledger\b|'ledger'/g;
+const SCHEMA_NAME_PATTERN = /\bledger(?=\.)|(?<=SCHEMA IF NOT EXISTS )ledger\b|'ledger'/g;
 
 /** Wraps a database and rewrites every statement to use another schema name instead of `ledger`. */
 export class NamedSchema implements Database {
@@ -66,7 +66,9 @@ export class NamedSchema implements Database {
 export function inSchema(sql: string, name: string, finalName = name): string {
   if (name === 'ledger') return sql;
   return sql
-    .split(ROUTINE_BODIES)
-    .map((part, i) => part.replace(SCHEMA_NAME, (found) => found.replace('ledger', i % 2 === 1 ? finalName : name)))
+    .split(ROUTINE_BODY_PATTERN)
+    .map((part, i) =>
+      part.replace(SCHEMA_NAME_PATTERN, (found) => found.replace('ledger', i % 2 === 1 ? finalName : name)),
+    )
     .join('');
 }

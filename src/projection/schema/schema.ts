@@ -3,16 +3,16 @@
  * missing. A released migration is never changed: every change needs a new one.
  */
 import { type Database } from '../database';
-import { CALLERS } from './callers';
-import { CROSS_TRANSFERS } from './cross-transfers';
-import { DATED_TOTALS_BY_SIDE } from './dated-totals-by-side';
-import { EFFECTIVE_BALANCES } from './effective-balances';
-import { TRANSFER_KIND_TABLES } from './transfer-kind-tables';
-import { TRANSFER_KIND_VIEWS } from './transfer-kind-views';
-import { TRANSFER_PARTS } from './transfer-parts-tables';
-import { VIEWS } from './views';
-import { LABELS } from './labels';
-import { NAME_GROUPS } from './name-groups';
+import { CALLERS_MIGRATION } from './callers';
+import { CROSS_TRANSFERS_MIGRATION } from './cross-transfers';
+import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
+import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
+import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
+import { TRANSFER_KIND_VIEWS_SQL } from './transfer-kind-views';
+import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
+import { VIEWS_SQL } from './views';
+import { LABELS_MIGRATION } from './labels';
+import { NAME_GROUPS_MIGRATION } from './name-groups';
 
 interface SchemaStep {
   readonly name: string;
@@ -29,7 +29,7 @@ CREATE TABLE IF NOT EXISTS ledger.migrations (
 );
 `;
 
-const TABLES = `
+const TABLES_SQL = `
 CREATE TABLE ledger.checkpoint (
   partition integer PRIMARY KEY,
   cluster_id text NOT NULL,
@@ -134,18 +134,18 @@ COMMENT ON TABLE ledger.malformed_records IS 'Ledger records that could not be d
  * An index by effective time. Like the two per-account indexes, it covers only transfers with an explicit effective
  * time, so that other transfers cost nothing.
  */
-const EFFECTIVE_INDEX = `
+const EFFECTIVE_INDEX_MIGRATION = `
 CREATE INDEX transfers_effective ON ledger.transfers (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 `;
 
 /**
  * Makes 0 the default of `user_data`, so that this most common value need not be sent for each row; see table-rows.ts.
  */
-const USER_DATA_DEFAULT = `
+const USER_DATA_DEFAULT_MIGRATION = `
 ALTER TABLE ledger.transfers ALTER COLUMN user_data SET DEFAULT 0;
 `;
 
-const CHARTS = `
+const CHARTS_MIGRATION = `
 CREATE TABLE ledger.charts (
   log_offset bigint PRIMARY KEY,
   ledger text COLLATE "C" NOT NULL,
@@ -155,27 +155,27 @@ COMMENT ON TABLE ledger.charts IS 'Each chart of accounts as a ledger.v1.SetChar
 `;
 
 /** Matches every CREATE TABLE except that of the partitioned table, which stores no rows and cannot be UNLOGGED. */
-const TABLE_WITH_ROWS = /CREATE TABLE(?! ledger\.transfers \(LIKE)/g;
+const CREATE_TABLE_PATTERN = /CREATE TABLE(?! ledger\.transfers \(LIKE)/g;
 
 export function schemaSteps(persistence: Database['persistence']): readonly SchemaStep[] {
   const steps = [
-    { name: 'tables', sql: TABLES },
-    { name: 'views', sql: VIEWS },
-    { name: 'tables for transfers of every kind', sql: TRANSFER_KIND_TABLES },
-    { name: 'views for transfers of every kind', sql: TRANSFER_KIND_VIEWS },
-    { name: 'balances as of an effective time', sql: EFFECTIVE_BALANCES },
-    { name: 'an index for lists by effective time', sql: EFFECTIVE_INDEX },
-    { name: 'transfers in parts', sql: TRANSFER_PARTS },
-    { name: 'debits and credits as of an effective time', sql: DATED_TOTALS_BY_SIDE },
-    { name: 'no user data by default', sql: USER_DATA_DEFAULT },
-    { name: 'who wrote which records', sql: CALLERS },
-    { name: 'transfers between partitions, and tokens of several', sql: CROSS_TRANSFERS },
-    { name: 'labels', sql: LABELS },
-    { name: 'charts of accounts', sql: CHARTS },
-    { name: 'totals of name groups', sql: NAME_GROUPS },
+    { name: 'tables', sql: TABLES_SQL },
+    { name: 'views', sql: VIEWS_SQL },
+    { name: 'tables for transfers of every kind', sql: TRANSFER_KIND_TABLES_SQL },
+    { name: 'views for transfers of every kind', sql: TRANSFER_KIND_VIEWS_SQL },
+    { name: 'balances as of an effective time', sql: EFFECTIVE_BALANCES_MIGRATION },
+    { name: 'an index for lists by effective time', sql: EFFECTIVE_INDEX_MIGRATION },
+    { name: 'transfers in parts', sql: TRANSFER_PARTS_MIGRATION },
+    { name: 'debits and credits as of an effective time', sql: DATED_TOTALS_BY_SIDE_MIGRATION },
+    { name: 'no user data by default', sql: USER_DATA_DEFAULT_MIGRATION },
+    { name: 'who wrote which records', sql: CALLERS_MIGRATION },
+    { name: 'transfers between partitions, and tokens of several', sql: CROSS_TRANSFERS_MIGRATION },
+    { name: 'labels', sql: LABELS_MIGRATION },
+    { name: 'charts of accounts', sql: CHARTS_MIGRATION },
+    { name: 'totals of name groups', sql: NAME_GROUPS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
-  return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(TABLE_WITH_ROWS, 'CREATE UNLOGGED TABLE') }));
+  return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));
 }
 
 /** The number of the last migration. */

@@ -2,7 +2,7 @@
  * Schema migration 3: all kinds of transfers, holds, account changes, and running totals that give an account's balance
  * at any record. Existing rows are all plain transfers; they are copied over and their running totals are computed.
  */
-export const TRANSFER_KIND_TABLES = `
+export const TRANSFER_KIND_TABLES_SQL = `
 DROP VIEW ledger.account_statement, ledger.transfer_history, ledger.account_balances;
 DROP INDEX ledger.transfers_id, ledger.transfers_debit, ledger.transfers_credit, ledger.transfers_time;
 ALTER TABLE ledger.transfers RENAME TO plain_transfers;

@@ -1,5 +1,5 @@
 /** The transfer history view. It and the next two views are exported so that later migrations can recreate them. */
-export const TRANSFER_HISTORY = `\
+export const TRANSFER_HISTORY_SQL = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
        t.log_offset,
@@ -33,7 +33,7 @@ SELECT t.partition,
   LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold;
 `;
 
-export const ACCOUNT_STATEMENT = `\
+export const ACCOUNT_STATEMENT_SQL = `\
 CREATE VIEW ledger.account_statement AS
 SELECT a.name AS account,
        a.ledger,
@@ -69,7 +69,7 @@ SELECT a.name AS account,
  WHERE e.result = 'ok';
 `;
 
-export const ACCOUNT_BALANCES = `\
+export const ACCOUNT_BALANCES_SQL = `\
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,
        a.ledger,
@@ -90,14 +90,14 @@ SELECT a.name AS account,
 `;
 
 /** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
-export const TRANSFER_KIND_VIEWS = `
-${ACCOUNT_BALANCES}COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
+export const TRANSFER_KIND_VIEWS_SQL = `
+${ACCOUNT_BALANCES_SQL}COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
 
-${TRANSFER_HISTORY}COMMENT ON VIEW ledger.transfer_history IS 'Transfers with account names, including refused transfers (amount_moved 0) and expiries of holds.';
+${TRANSFER_HISTORY_SQL}COMMENT ON VIEW ledger.transfer_history IS 'Transfers with account names, including refused transfers (amount_moved 0) and expiries of holds.';
 COMMENT ON COLUMN ledger.transfer_history.hold_status IS 'The current status of the hold that the transfer created or refers to.';
 
 -- The two halves have no conditions of their own, so that each can use its index.
-${ACCOUNT_STATEMENT}COMMENT ON VIEW ledger.account_statement IS 'The movements and holds of an account, with the balance after each. Always filter by account.';
+${ACCOUNT_STATEMENT_SQL}COMMENT ON VIEW ledger.account_statement IS 'The movements and holds of an account, with the balance after each. Always filter by account.';
 COMMENT ON COLUMN ledger.account_statement.pending_change IS 'The change in pending debits (side debit) or pending credits (side credit).';
 
 CREATE FUNCTION ledger.offset_at(moment timestamptz, of_partition integer DEFAULT 0) RETURNS bigint

@@ -3,9 +3,9 @@
  * part, so no row is rewritten. The migration fails if a user's view depends on the table, because that view would then
  * see only the first part.
  */
-import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './transfer-kind-views';
+import { ACCOUNT_STATEMENT_SQL, TRANSFER_HISTORY_SQL } from './transfer-kind-views';
 
-export const TRANSFER_PARTS = `
+export const TRANSFER_PARTS_MIGRATION = `
 DO $check$
 DECLARE
   others text;
@@ -63,6 +63,6 @@ BEGIN
 END
 $carry$;
 
-${TRANSFER_HISTORY.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')}
-${ACCOUNT_STATEMENT.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')}
+${TRANSFER_HISTORY_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')}
+${ACCOUNT_STATEMENT_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')}
 `;

@@ -1,5 +1,5 @@
 /** Schema migration 2: views for people and reports, with names instead of handles and with derived values. */
-export const VIEWS = `
+export const VIEWS_SQL = `
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,
        a.ledger,

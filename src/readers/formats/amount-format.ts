@@ -10,27 +10,27 @@ interface Example {
 
 const THOUSANDS_SEPARATOR = `[ \\u00a0\\u202f'’]`;
 /** Matches plain numbers such as `1234`, `1234.5`, `.5` and `5.`. */
-const PLAIN = /^(?:\d+|\d*\.\d+|\d+\.)$/;
+const PLAIN_NUMBER_PATTERN = /^(?:\d+|\d*\.\d+|\d+\.)$/;
 /** Matches numbers such as 1.500 or 1,500, whose separator could be a decimal mark or a thousands separator. */
-const AMBIGUOUS = /^[1-9]\d{0,2}([.,])\d{3}$/;
-const WITH_DECIMAL_POINT = new RegExp(
+const AMBIGUOUS_NUMBER_PATTERN = /^[1-9]\d{0,2}([.,])\d{3}$/;
+const DECIMAL_POINT_PATTERN = new RegExp(
   `^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:\\.\\d*)?$`,
 );
 /**
  * Matches numbers with a decimal comma. A thousands group never starts with zero, so 0.500 does not match: it has a
  * decimal point.
  */
-const WITH_DECIMAL_COMMA = new RegExp(
+const DECIMAL_COMMA_PATTERN = new RegExp(
   `^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:,\\d*)?$`,
 );
-const CURRENCY = /^(?:([A-Z]{3}|[$€£¥])\s*)?([\d.,\s'’]*\d[\d.,\s'’]*?)(?:\s*([A-Z]{3}|[$€£¥]))?$/;
-const SYMBOLS: Readonly<Record<string, string>> = { $: 'USD', '€': 'EUR', '£': 'GBP', '¥': 'JPY' };
+const AMOUNT_WITH_CURRENCY_PATTERN = /^(?:([A-Z]{3}|[$€£¥])\s*)?([\d.,\s'’]*\d[\d.,\s'’]*?)(?:\s*([A-Z]{3}|[$€£¥]))?$/;
+const CURRENCY_BY_SYMBOL: Readonly<Record<string, string>> = { $: 'USD', '€': 'EUR', '£': 'GBP', '¥': 'JPY' };
 
 /** Matches a leading or trailing minus sign, including the Unicode variants that spreadsheets and documents use. */
-const MINUS = /^[-\u2212\u2012\u2013]|[-\u2212\u2012\u2013]$/;
+const MINUS_PATTERN = /^[-\u2212\u2012\u2013]|[-\u2212\u2012\u2013]$/;
 const SIGN_AFTER_CURRENCY = /^([A-Z]{3}|[$€£¥]) *([-\u2212])/;
 
-interface Signed {
+interface SignedText {
   readonly isNegative: boolean;
   /** The amount without its sign. */
   readonly text: string;
@@ -44,25 +44,28 @@ function withNarrowForms(text: string): string {
   return text.replace(/[\uff01-\uff5e\uffe5]+/g, (wide) => wide.normalize('NFKC'));
 }
 
-const EXPONENT = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
+const EXPONENT_PATTERN = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
 
 /**
  * Expands scientific notation: `1.23450E+03` becomes 1234.50. `1.23457E+09` is left unchanged, because a spreadsheet
  * has dropped digits from it.
  */
 function withoutExponent(input: string): string {
-  return input.replace(EXPONENT, (integerPart, first: string, point: string, digits: string, exponent: string) => {
-    const shift = Number(exponent);
-    return digits.length < shift ? integerPart : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
-  });
+  return input.replace(
+    EXPONENT_PATTERN,
+    (integerPart, first: string, point: string, digits: string, exponent: string) => {
+      const shift = Number(exponent);
+      return digits.length < shift ? integerPart : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
+    },
+  );
 }
 
 /** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */
-export function splitSign(input: string): Signed {
+export function splitSign(input: string): SignedText {
   const text = withoutExponent(withNarrowForms(input).trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
   const inner = /^\((.+)\)$/.exec(text)?.[1];
   if (inner !== undefined) return { isNegative: true, text: inner.trim() };
-  if (MINUS.test(text)) return { isNegative: true, text: text.replace(MINUS, '').trim() };
+  if (MINUS_PATTERN.test(text)) return { isNegative: true, text: text.replace(MINUS_PATTERN, '').trim() };
   return { isNegative: false, text: text.startsWith('+') ? text.slice(1).trim() : text };
 }
 
@@ -100,14 +103,16 @@ export class AmountFormat {
   constructor(private mark: DecimalMark | undefined) {}
 
   learn(input: string, line: number): void {
-    const text = PLAIN.test(input) ? input : (CURRENCY.exec(splitSign(input).text)?.[2] ?? '').trim();
+    const text = PLAIN_NUMBER_PATTERN.test(input)
+      ? input
+      : (AMOUNT_WITH_CURRENCY_PATTERN.exec(splitSign(input).text)?.[2] ?? '').trim();
     if (!/[.,]/.test(text)) return;
-    if (AMBIGUOUS.test(text)) {
+    if (AMBIGUOUS_NUMBER_PATTERN.test(text)) {
       this.ambiguous ??= { line, text };
       this.lastAmbiguousLine = line;
       this.hasAmbiguousComma ||= text.includes(',');
-    } else if (WITH_DECIMAL_COMMA.test(text)) this.comma ??= { line, text };
-    else if (WITH_DECIMAL_POINT.test(text)) this.point ??= { line, text };
+    } else if (DECIMAL_COMMA_PATTERN.test(text)) this.comma ??= { line, text };
+    else if (DECIMAL_POINT_PATTERN.test(text)) this.point ??= { line, text };
   }
 
   /**
@@ -156,11 +161,11 @@ export class AmountFormat {
   }
 
   read(input: string): Amount {
-    if (PLAIN.test(input) && this.mark !== 'comma') return { text: normalizeDecimal(input) };
+    if (PLAIN_NUMBER_PATTERN.test(input) && this.mark !== 'comma') return { text: normalizeDecimal(input) };
     const { isNegative, text: unsigned } = splitSign(input);
-    const [, before, number, after] = isNegative ? [] : (CURRENCY.exec(unsigned) ?? []);
-    const form = this.mark === 'comma' ? WITH_DECIMAL_COMMA : WITH_DECIMAL_POINT;
-    if (number === undefined || !form.test(number) || (before !== undefined && after !== undefined)) {
+    const [, before, number, after] = isNegative ? [] : (AMOUNT_WITH_CURRENCY_PATTERN.exec(unsigned) ?? []);
+    const pattern = this.mark === 'comma' ? DECIMAL_COMMA_PATTERN : DECIMAL_POINT_PATTERN;
+    if (number === undefined || !pattern.test(number) || (before !== undefined && after !== undefined)) {
       return { text: input.trim() };
     }
     const [integerPart = '', fraction = ''] = number.split(this.mark === 'comma' ? ',' : '.');
@@ -180,15 +185,15 @@ export class AmountFormat {
 /** Converts a currency such as `usd`, `EUR` or `$` to a ledger code. */
 export function currencyCode(text: string): string {
   const input = text.trim();
-  return SYMBOLS[input] ?? (/^[a-z]{3}$/i.test(input) ? input.toUpperCase() : input);
+  return CURRENCY_BY_SYMBOL[input] ?? (/^[a-z]{3}$/i.test(input) ? input.toUpperCase() : input);
 }
 
 /**
  * Normalizes `.5` and `5.`, which databases and spreadsheets produce, to `0.5` and `5`. Other numbers are unchanged.
  */
 function normalizeDecimal(text: string): string {
-  const full = text.startsWith('.') ? `0${text}` : text;
-  return full.endsWith('.') ? full.slice(0, -1) : full;
+  const withLeadingZero = text.startsWith('.') ? `0${text}` : text;
+  return withLeadingZero.endsWith('.') ? withLeadingZero.slice(0, -1) : withLeadingZero;
 }
 
 const symbols = new Map<string, string>();

@@ -11,13 +11,13 @@ const NUMERIC_DATE = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
 /** Matches dates with a month name, such as `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
 const DATE_WITH_MONTH_NAME =
   /^(?:(\d{1,2})\.?(?:st|nd|rd|th)?[ /-]?(?:de )?(\p{L}{3,})\.?,?[ /-]?(?:de )?|(\p{L}{3,})\.?[ /-](\d{1,2})(?:st|nd|rd|th)?,?[ /-])(\d{4}|\d\d)(?:[ ,]+(.+))?$/iu;
-const YEAR_FIRST = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
-const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
-const CLOCK = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d:\d\d)?$/i;
+const YEAR_FIRST_PATTERN = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
+const WEEKDAY_PATTERN = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
+const AM_PM_TIME_PATTERN = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d:\d\d)?$/i;
 
 /** Returns whether a cell looks like a date, in any field order, rather than free text. */
 export function looksLikeDate(text: string): boolean {
-  const withoutWeekday = text.replace(WEEKDAY, '');
+  const withoutWeekday = text.replace(WEEKDAY_PATTERN, '');
   return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(withoutWeekday) || DATE_WITH_MONTH_NAME.test(withoutWeekday);
 }
 
@@ -34,8 +34,8 @@ export class DateFormat {
   /** Whether any row has a date. */
   hasDates = false;
   /** Caches the last result, because consecutive rows often have the same date. */
-  private lastRead: { readonly explicit: string; readonly time: number | string } | undefined;
-  private lastLocal: { readonly explicit: string; readonly time: number } | undefined;
+  private lastRead: { readonly dateText: string; readonly time: number | string } | undefined;
+  private lastLocal: { readonly dateText: string; readonly time: number } | undefined;
 
   /**
    * @param order the value of `--dates`
@@ -49,8 +49,8 @@ export class DateFormat {
     private readonly acceptsCompactDates: boolean,
   ) {}
 
-  learn(explicit: string, line: number): void {
-    const text = explicit.trim().replace(WEEKDAY, '');
+  learn(dateText: string, line: number): void {
+    const text = dateText.trim().replace(WEEKDAY_PATTERN, '');
     this.hasDates ||= text !== '';
     const [, first = '', separator, second = '', year = ''] = NUMERIC_DATE.exec(text) ?? [];
     if (separator === undefined) return;
@@ -86,31 +86,31 @@ export class DateFormat {
   }
 
   /** Parses a date. Returns microseconds since the Unix epoch, or an error message. */
-  read(explicit: string): number | string {
-    if (this.lastRead?.explicit !== explicit) this.lastRead = { explicit, time: this.parse(explicit) };
+  read(dateText: string): number | string {
+    if (this.lastRead?.dateText !== dateText) this.lastRead = { dateText, time: this.parse(dateText) };
     return this.lastRead.time;
   }
 
-  private parse(explicit: string): number | string {
-    const { text, name, zone = this.zone } = splitZone(explicit.trim().replace(WEEKDAY, ''));
+  private parse(dateText: string): number | string {
+    const { text, name, zone = this.zone } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''));
     if (name !== undefined && !zone) {
-      return `${JSON.stringify(explicit)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
+      return `${JSON.stringify(dateText)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
     }
     const iso = this.iso(text) ?? text;
     return readTime(zone?.withOffset(iso) ?? iso);
   }
 
   /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
-  localTime(explicit: string): number {
-    if (this.lastLocal?.explicit === explicit) return this.lastLocal.time;
-    const { text } = splitZone(explicit.trim().replace(WEEKDAY, ''));
+  localTime(dateText: string): number {
+    if (this.lastLocal?.dateText === dateText) return this.lastLocal.time;
+    const { text } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''));
     const micros = readTime(this.iso(text) ?? text);
-    this.lastLocal = { explicit, time: typeof micros === 'number' ? micros : 0 };
+    this.lastLocal = { dateText, time: typeof micros === 'number' ? micros : 0 };
     return this.lastLocal.time;
   }
 
   private iso(text: string): string | undefined {
-    const digits = YEAR_FIRST.exec(text);
+    const digits = YEAR_FIRST_PATTERN.exec(text);
     if (digits && (this.order === 'ymd' || this.acceptsCompactDates || text.includes('.'))) {
       return toIsoText(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
     }
@@ -140,7 +140,7 @@ function toIsoText(year = '', month = '', day = '', clock?: string): string | un
   const date = `${year}-${month}-${day}`;
   if (calendarMicros(date) === undefined) return undefined;
   if (clock === undefined) return date;
-  const [, hour, rest = '', meridiem, zone = ''] = CLOCK.exec(clock) ?? [];
+  const [, hour, rest = '', meridiem, zone = ''] = AM_PM_TIME_PATTERN.exec(clock) ?? [];
   if (hour === undefined) return `${date} ${clock}`;
   return `${date} ${(Number(hour) % 12) + (meridiem?.toLowerCase() === 'p' ? 12 : 0)}${rest}${zone}`;
 }

@@ -40,9 +40,11 @@ export function headerOf(
   if (unknownField !== undefined) {
     throw new UsageError(`import: ${kind} have no field ${unknownField}; they have ${[...fields.keys()].join(', ')}`);
   }
-  const implicit = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
+  const implicitColumns = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
   const isStatement = statement && kind === 'transfers';
-  const byName = isStatement ? new Map([...implicit].filter(([name]) => !PARTY_FIELDS.has(name))) : implicit;
+  const byName = isStatement
+    ? new Map([...implicitColumns].filter(([name]) => !PARTY_FIELDS.has(name)))
+    : implicitColumns;
   const header = new HeaderMapping(titles, byName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };

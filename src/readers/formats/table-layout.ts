@@ -20,9 +20,9 @@ const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.ke
 /**
  * Matches the first line of a file of refused rows, which records the formats if those rows alone would be ambiguous.
  */
-const FORMAT_LINE = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
+const FORMAT_LINE_PATTERN = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
 
-/** Returns the line that `FORMAT_LINE` matches, or an empty string if none is needed. */
+/** Returns the line that `FORMAT_LINE_PATTERN` matches, or an empty string if none is needed. */
 export function formatLine({ amounts, dates }: TableOptions): string {
   const options = [amounts.inferredOption, dates.inferredOption].filter((option) => option !== undefined);
   return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
@@ -34,7 +34,7 @@ export function formatLine({ amounts, dates }: TableOptions): string {
  */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
   const explicitMapping = mappingOf(profile);
-  const [, decimal, dates] = FORMAT_LINE.exec(head.replace(/^\ufeff/, '')) ?? [];
+  const [, decimal, dates] = FORMAT_LINE_PATTERN.exec(head.replace(/^\ufeff/, '')) ?? [];
   const zone = profile['time-zone'];
   const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
   // Columns that have only a number and no name cannot be recognized, so unmapped ones are ignored.
@@ -77,14 +77,15 @@ function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: strin
   const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
   const first = lines.findIndex((line) => line.trim() !== '');
   if (first < 0) throw new UsageError('import: the file is empty');
-  const refused = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));
-  if (refused >= 0) return { separator: lines[refused]?.[4] ?? ',', headerLine: refused + 1 };
-  const hint = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
-  const separators = hint === undefined ? SEPARATORS : [hint];
+  const refusedHeaderIndex = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));
+  if (refusedHeaderIndex >= 0)
+    return { separator: lines[refusedHeaderIndex]?.[4] ?? ',', headerLine: refusedHeaderIndex + 1 };
+  const declaredSeparator = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
+  const separators = declaredSeparator === undefined ? SEPARATORS : [declaredSeparator];
   const header = headerIn(lines, separators, mappedNames);
   const hasNumbers = [...mappedNames].some((name) => /^\d+$/.test(name));
   if (columns !== undefined || (hasNumbers && (!header || header.looksLikeData))) {
-    return headerlessLayout(lines, hint === undefined ? first : 1, separators, columns?.split(','));
+    return headerlessLayout(lines, declaredSeparator === undefined ? first : 1, separators, columns?.split(','));
   }
   if (header && !(header.looksLikeData && header.knownColumnCount === 1)) return header;
   const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));

@@ -28,8 +28,8 @@ const MAX_NOTES = 20;
  * total.
  */
 export class TableTotals {
-  private readonly whole = new Map<string, Decimal>();
-  private readonly section = new Map<string, Decimal>();
+  private readonly fileSums = new Map<string, Decimal>();
+  private readonly sectionSums = new Map<string, Decimal>();
   /**
    * Lines that look like a total but define an account, such as one named "Total". A line counts as an account if its
    * limits differ from the sums of the rows above it.
@@ -52,13 +52,13 @@ export class TableTotals {
     for (const [field, text] of Object.entries(moneyValues)) {
       const figure = parseExact(text ?? '');
       if (!figure) continue;
-      for (const sums of [this.whole, this.section]) sums.set(field, figure.plus(sums.get(field) ?? 0));
+      for (const sums of [this.fileSums, this.sectionSums]) sums.set(field, figure.plus(sums.get(field) ?? 0));
     }
   }
 
   total({ line, entries }: TotalRow): void {
-    const mismatch = this.mismatch(entries, this.section) && this.mismatch(entries, this.whole);
-    this.section.clear();
+    const mismatch = this.mismatch(entries, this.sectionSums) && this.mismatch(entries, this.fileSums);
+    this.sectionSums.clear();
     const name = entries.find(([field]) => field === 'name')?.[1].trim();
     if (mismatch !== undefined && name && this.errors) {
       this.dataLines.add(line);

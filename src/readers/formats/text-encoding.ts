@@ -43,13 +43,13 @@ export async function detectEncoding(file: string, requested: string | undefined
   const unsupported = BINARY_SIGNATURES.find(([magic]) => hex.startsWith(magic));
   if (unsupported) throw new UsageError(`import: ${file} ${unsupported[1]}`);
   if (requested !== undefined) return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : labelOf(requested) };
-  const marked = utf16In(firstBytes);
-  if (marked !== undefined) return { isGzip, encoding: marked };
-  return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredIn(firstBytes)) };
+  const utf16Encoding = detectUtf16(firstBytes);
+  if (utf16Encoding !== undefined) return { isGzip, encoding: utf16Encoding };
+  return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredEncodingOf(firstBytes)) };
 }
 
 /** Returns the encoding named by an XML declaration or an OFX header, unless it is UTF-8. */
-function declaredIn(firstBytes: Buffer): string | undefined {
+function declaredEncodingOf(firstBytes: Buffer): string | undefined {
   const head = firstBytes.subarray(0, 512).toString('latin1');
   const [, xml, ofx] = /^<\?xml[^>]*encoding=["']([\w-]+)|^\s*OFXHEADER[^<]*CHARSET:\s*([\w-]+)/i.exec(head) ?? [];
   const [, page, part] = /^(?:windows-|cp)?(125\d)$|8859-(\d+)$/i.exec(xml ?? ofx ?? '') ?? [];
@@ -71,15 +71,16 @@ function labelOf(name: string): string {
 }
 
 /** Detects UTF-16 by its byte-order mark, or by a zero byte in each of the first characters. */
-function utf16In(firstBytes: Buffer): string | undefined {
+function detectUtf16(firstBytes: Buffer): string | undefined {
   const mark = firstBytes.subarray(0, 2).toString('hex');
   if (mark === 'fffe') return 'utf-16le';
   if (mark === 'feff') return 'utf-16be';
   const pairs = Math.min(8, Math.floor(firstBytes.length / 2));
   if (pairs < 4) return undefined;
-  const zeros = (odd: 0 | 1): boolean => Array.from({ length: pairs }).every((_, i) => firstBytes[2 * i + odd] === 0);
-  if (zeros(1) && !zeros(0)) return 'utf-16le';
-  return zeros(0) && !zeros(1) ? 'utf-16be' : undefined;
+  const hasZerosAt = (odd: 0 | 1): boolean =>
+    Array.from({ length: pairs }).every((_, i) => firstBytes[2 * i + odd] === 0);
+  if (hasZerosAt(1) && !hasZerosAt(0)) return 'utf-16le';
+  return hasZerosAt(0) && !hasZerosAt(1) ? 'utf-16be' : undefined;
 }
 
 /**
@@ -164,7 +165,7 @@ export async function headOf(file: string, encoding: FileEncoding): Promise<stri
 
 /** Opens the file as a UTF-8 stream. A file that is already UTF-8 is passed through unchanged. */
 export function openAsUtf8(file: string, options: FileEncoding, hasMacLines = false): Readable {
-  const text = decoded(file, options);
+  const text = openDecoded(file, options);
   if (!hasMacLines) return text;
   const lines = new Transform({
     transform: (part: Buffer, _, done) =>
@@ -173,7 +174,7 @@ export function openAsUtf8(file: string, options: FileEncoding, hasMacLines = fa
   return pipeline(text, lines, () => undefined);
 }
 
-function decoded(file: string, { encoding, isGzip }: FileEncoding): Readable {
+function openDecoded(file: string, { encoding, isGzip }: FileEncoding): Readable {
   const bytes = rawBytes(file, isGzip);
   if (encoding === UTF8) return bytes;
   const decoder = new TextDecoder(encoding);

@@ -2,7 +2,7 @@
 import { calendarMicros } from '../../text/time-text';
 import { UsageError } from '../../errors/command-errors';
 
-const FIXED_OFFSET = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
+const FIXED_OFFSET_PATTERN = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 const MS_PER_HOUR = 3_600_000;
 
 /** Zone abbreviations. RFC 5322 defines the American ones, and the others are unambiguous worldwide. */
@@ -78,19 +78,19 @@ function zoneNamed(name: string): TimeZone | undefined {
 
 /** A time zone as given to `--time-zone`, such as `Europe/Paris`, `UTC` or `+02:00`. */
 export class TimeZone {
-  private readonly fixed: string | undefined;
-  private readonly names: Intl.DateTimeFormat | undefined;
+  private readonly fixedOffset: string | undefined;
+  private readonly offsetFormat: Intl.DateTimeFormat | undefined;
   /** Caches the offset of the most recently used hour, because consecutive rows have similar times. */
   private last = { hour: Number.NaN, offset: '' };
 
   constructor(name: string) {
-    const [, sign, hours = '', minutes = '00'] = FIXED_OFFSET.exec(name.trim()) ?? [];
+    const [, sign, hours = '', minutes = '00'] = FIXED_OFFSET_PATTERN.exec(name.trim()) ?? [];
     if (sign !== undefined && Number(hours) <= 14 && Number(minutes) < 60) {
-      this.fixed = `${sign}${hours.padStart(2, '0')}:${minutes}`;
+      this.fixedOffset = `${sign}${hours.padStart(2, '0')}:${minutes}`;
       return;
     }
     try {
-      this.names = new Intl.DateTimeFormat('en-US', { timeZone: name.trim(), timeZoneName: 'longOffset' });
+      this.offsetFormat = new Intl.DateTimeFormat('en-US', { timeZone: name.trim(), timeZoneName: 'longOffset' });
     } catch {
       throw new UsageError(`--time-zone: "${name}" is unknown: write a name such as Europe/Paris, or +02:00`);
     }
@@ -109,7 +109,7 @@ export class TimeZone {
    * @param local the local wall-clock time, in milliseconds as if it were UTC
    */
   private offsetAt(local: number): string {
-    if (this.fixed !== undefined) return this.fixed;
+    if (this.fixedOffset !== undefined) return this.fixedOffset;
     const hour = Math.floor(local / MS_PER_HOUR);
     if (hour !== this.last.hour) {
       // Look up the offset twice: near a daylight saving change, the first guess may be from the wrong side of the
@@ -121,7 +121,7 @@ export class TimeZone {
   }
 
   private offsetOf(instant: number): string {
-    const parts = this.names?.formatToParts(instant) ?? [];
+    const parts = this.offsetFormat?.formatToParts(instant) ?? [];
     const name = parts.find(({ type }) => type === 'timeZoneName')?.value ?? '';
     return name.replace('GMT', '') || '+00:00';
   }

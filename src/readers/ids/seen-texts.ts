@@ -57,13 +57,13 @@ export class SeenTexts {
     let high = 0x811c9dc5;
     let low = 0x9e3779b9;
     for (let i = 0; i < text.length; i++) {
-      let unit = text.charCodeAt(i);
+      let codeUnit = text.charCodeAt(i);
       if (isUuid) {
-        if (unit === HYPHEN || unit === OPENING_BRACE || unit === CLOSING_BRACE) continue;
-        if (unit >= CAPITAL_A && unit <= CAPITAL_Z) unit |= 0x20;
+        if (codeUnit === HYPHEN || codeUnit === OPENING_BRACE || codeUnit === CLOSING_BRACE) continue;
+        if (codeUnit >= CAPITAL_A && codeUnit <= CAPITAL_Z) codeUnit |= 0x20;
       }
-      high = Math.imul(high ^ unit, 0x01000193);
-      low = Math.imul(low ^ unit, 0x85ebca6b);
+      high = Math.imul(high ^ codeUnit, 0x01000193);
+      low = Math.imul(low ^ codeUnit, 0x85ebca6b);
       low ^= low >>> 13;
     }
     this.lastHigh = Math.imul(high ^ (high >>> 16), 0xc2b2ae35) >>> 0;

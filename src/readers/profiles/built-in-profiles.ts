@@ -11,11 +11,11 @@ import { type ImportProfile } from './import-profile';
 const UNMAPPED_FIELDS = { transaction: '', code: '', kind: '', metadata: '' };
 
 /** Splits a comma-separated list of column names. A trailing comma makes the column optional. */
-function names(list: string): string[] {
+function splitNames(list: string): string[] {
   return list.split(',').map((name) => name.trim());
 }
 
-const STRIPE: ImportProfile = {
+const STRIPE_PROFILE: ImportProfile = {
   description: "Stripe's itemised balance report, and its export of balance transactions",
   kind: 'transfers',
   'ignore-columns': true,
@@ -39,30 +39,30 @@ const STRIPE: ImportProfile = {
   status: { pending: 'take' },
 };
 
-const CURRENCY = 'Currency|Währung|Devise|Divisa|Moneda|Moeda|Valuta';
-const DATE = '{Date|Datum|Fecha|Data} {Time|Uhrzeit|Heure|Hora|Orario|Ora|Tijd}';
-const ZONE = '{TimeZone|Time Zone|Zeitzone|Fuseau horaire|Zona horaria|Fuso orario|Fuso horário|Tijdzone}';
+const CURRENCY_COLUMNS = 'Currency|Währung|Devise|Divisa|Moneda|Moeda|Valuta';
+const DATE_TEMPLATE = '{Date|Datum|Fecha|Data} {Time|Uhrzeit|Heure|Hora|Orario|Ora|Tijd}';
+const ZONE_TEMPLATE = '{TimeZone|Time Zone|Zeitzone|Fuseau horaire|Zona horaria|Fuso orario|Fuso horário|Tijdzone}';
 
-const PAYPAL: ImportProfile = {
+const PAYPAL_PROFILE: ImportProfile = {
   description: "PayPal's activity report and monthly statement",
   kind: 'transfers',
   'ignore-columns': true,
-  'own-account': `paypal:{${CURRENCY}}`,
+  'own-account': `paypal:{${CURRENCY_COLUMNS}}`,
   map: {
-    id: names(`Transaction ID, Transaktionscode, Numéro de transaction, Id. de transacción, Codice transazione,
+    id: splitNames(`Transaction ID, Transaktionscode, Numéro de transaction, Id. de transacción, Codice transazione,
       Transactiereferentie, ID da transação`),
-    currency: CURRENCY.split('|'),
-    amount: names('Gross, Brutto, Avant commission, Brut, Bruto, Lordo'),
-    fee: names('Fee, Gebühr, Entgelt, Commission, Frais, Comisión, Tarifa, Tariffa, Kosten'),
-    net: names('Net, Netto, Neto, Líquido'),
-    metadata_text: names(
+    currency: CURRENCY_COLUMNS.split('|'),
+    amount: splitNames('Gross, Brutto, Avant commission, Brut, Bruto, Lordo'),
+    fee: splitNames('Fee, Gebühr, Entgelt, Commission, Frais, Comisión, Tarifa, Tariffa, Kosten'),
+    net: splitNames('Net, Netto, Neto, Líquido'),
+    metadata_text: splitNames(
       'Subject, Item Title, Name, Betreff, Objet, Asunto, Oggetto, Onderwerp, Nom, Nombre, Nome, Naam,',
     ),
   },
   set: {
-    counter_account: `paypal:{${CURRENCY}}:{Type|Description|Typ|Beschreibung|Tipo|Descripción|Descrizione|Omschrijving}`,
-    fee_account: `paypal:{${CURRENCY}}:fees`,
-    effective_time: `${DATE} ${ZONE}`,
+    counter_account: `paypal:{${CURRENCY_COLUMNS}}:{Type|Description|Typ|Beschreibung|Tipo|Descripción|Descrizione|Omschrijving}`,
+    fee_account: `paypal:{${CURRENCY_COLUMNS}}:fees`,
+    effective_time: `${DATE_TEMPLATE} ${ZONE_TEMPLATE}`,
     direction: '',
     ...UNMAPPED_FIELDS,
   },
@@ -73,25 +73,26 @@ const PAYPAL: ImportProfile = {
  * first in the list is used. These three fields identify rows that were imported before, so append new names at the end
  * of a list, and never add to the list of ids.
  */
-const BANK: ImportProfile = {
+const BANK_PROFILE: ImportProfile = {
   description:
     'a bank statement with signed amounts or with debit and credit columns; add --own-account and the counter account',
   kind: 'transfers',
   'ignore-columns': true,
   map: {
-    id: names("Transaction ID, Transaction Reference, Numéro d'opération, Référence de l'opération,"),
-    effective_time: names(`Date, Booking Date, Transaction Date, Posting Date, Buchungstag, Buchungsdatum, Datum,
+    id: splitNames("Transaction ID, Transaction Reference, Numéro d'opération, Référence de l'opération,"),
+    effective_time: splitNames(`Date, Booking Date, Transaction Date, Posting Date, Buchungstag, Buchungsdatum, Datum,
       Date d'opération, Date de l'opération, Date de comptabilisation, Fecha, Data, Completed Date, Posted Date, Post Date,
       Trans. Date, Txn Date, Buchung, Date opération, Fecha operación, Fecha de operación, Data contabile, Data operazione,
       Boekingsdatum, Transactiedatum, Value Date, Valutadatum, Wertstellung, Date de valeur, Fecha valor, Data valuta,`),
-    amount: names(`Amount, Amount Currency, Betrag, Umsatz, Montant, Importe, Importo, Bedrag, Transaction Amount,
+    amount: splitNames(`Amount, Amount Currency, Betrag, Umsatz, Montant, Importe, Importo, Bedrag, Transaction Amount,
       Transactiebedrag, Valor, Kwota, Belopp,`),
-    debit: names(`Debit, Debit Amount, Paid Out, Money Out, Soll, Belastung, Débit, Cargo, Dare, Addebito, Debits,
+    debit: splitNames(`Debit, Debit Amount, Paid Out, Money Out, Soll, Belastung, Débit, Cargo, Dare, Addebito, Debits,
       Withdrawal, Withdrawals, Withdrawal Amount, Withdrawal Amt., Outflow, Ausgang, Debe, Débito, Addebiti, Uscite, Debet,`),
-    credit: names(`Credit, Credit Amount, Paid In, Money In, Haben, Gutschrift, Crédit, Abono, Avere, Credits, Deposit,
+    credit:
+      splitNames(`Credit, Credit Amount, Paid In, Money In, Haben, Gutschrift, Crédit, Abono, Avere, Credits, Deposit,
       Deposits, Deposit Amount, Deposit Amt., Inflow, Eingang, Haber, Crédito, Accredito, Accrediti, Entrate,`),
-    currency: names('Currency, Währung, Devise, Moneda, Divisa, Munt, Waehrung, Moeda, Muntsoort, Waluta,'),
-    metadata_text: names(`Description, Label, Memo, Details, Verwendungszweck, Libellé, Concepto, Causale,
+    currency: splitNames('Currency, Währung, Devise, Moneda, Divisa, Munt, Waehrung, Moeda, Muntsoort, Waluta,'),
+    metadata_text: splitNames(`Description, Label, Memo, Details, Verwendungszweck, Libellé, Concepto, Causale,
       Transaction Description, Narrative, Narration, Particulars, Payee, Name, Buchungstext, Beschreibung, Omschrijving,
       Naam / Omschrijving, Descripción, Descrizione, Descrição, Histórico, Text, Reference,`),
   },
@@ -99,7 +100,7 @@ const BANK: ImportProfile = {
 };
 
 export const BUILT_IN_PROFILES: ReadonlyMap<string, ImportProfile> = new Map([
-  ['stripe', STRIPE],
-  ['paypal', PAYPAL],
-  ['bank', BANK],
+  ['stripe', STRIPE_PROFILE],
+  ['paypal', PAYPAL_PROFILE],
+  ['bank', BANK_PROFILE],
 ]);

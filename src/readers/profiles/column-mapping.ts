@@ -33,12 +33,12 @@ export interface MappingRules {
 }
 
 /** Fields whose column is never guessed among several candidates, because a wrong choice would move wrong amounts. */
-const NEVER_GUESSED = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
+const NEVER_GUESSED_FIELDS = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
 /** Fields that hold money. Their header may include a currency, as in `Amount (EUR)` or `Betrag in €`. */
 const MONEY_FIELDS = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
-const WITH_CURRENCY = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
+const CURRENCY_SUFFIX_PATTERN = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
 const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
-const OCCURRENCE = / \(occurrence (\d+)\)$/;
+const OCCURRENCE_PATTERN = / \(occurrence (\d+)\)$/;
 /** Columns prepended to a row in the file of refused rows, once for each time the row was refused. */
 export const REFUSED_ROW_COLUMNS = ['line', 'result', 'message'];
 
@@ -71,14 +71,14 @@ export class HeaderMapping {
   private readonly sources: { readonly field: string; readonly column: number }[] = [];
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
-  private readonly unnamed: readonly number[];
+  private readonly unnamedColumns: readonly number[];
   /** The currency named in the header of the amount column, if any. */
   currency: string | undefined;
 
-  /** @param implicit fields that are mapped automatically to a column of the same name */
+  /** @param implicitColumns fields that are mapped automatically to a column of the same name */
   constructor(
     private readonly given: readonly string[],
-    private readonly implicit: Columns,
+    private readonly implicitColumns: Columns,
     private readonly rules: MappingRules,
   ) {
     this.names = given.map(columnName);
@@ -93,7 +93,7 @@ export class HeaderMapping {
       ...this.conditionsOf('--skip', rules.skip, false),
     ];
     this.addImplicitSources();
-    this.unnamed = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => this.names[i] === '');
+    this.unnamedColumns = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => this.names[i] === '');
   }
 
   get width(): number {
@@ -125,7 +125,9 @@ export class HeaderMapping {
 
   /** Returns whether a filter on the column of this field excludes the row. */
   isExcludedBy(field: string, cells: readonly string[]): boolean {
-    return this.conditions.some((condition) => condition.column === this.columnOf(field) && !passes(condition, cells));
+    return this.conditions.some(
+      (condition) => condition.column === this.columnOf(field) && !meetsCondition(condition, cells),
+    );
   }
 
   /** Returns the columns that are neither mapped to a field nor used by `--skip`. */
@@ -148,7 +150,9 @@ export class HeaderMapping {
 
   /** For a refused row, returns its occurrence number among the identical rows of the original statement. */
   occurrenceIn(cells: readonly string[]): number | undefined {
-    return this.firstColumn === 0 ? undefined : Number(OCCURRENCE.exec(cells[this.firstColumn - 1] ?? '')?.[1] ?? 1);
+    return this.firstColumn === 0
+      ? undefined
+      : Number(OCCURRENCE_PATTERN.exec(cells[this.firstColumn - 1] ?? '')?.[1] ?? 1);
   }
 
   /** For a refused row, returns its line number in the original file. */
@@ -162,7 +166,7 @@ export class HeaderMapping {
    * its error is reported.
    */
   accepts(cells: readonly string[]): boolean {
-    return this.conditions.every((condition) => passes(condition, cells));
+    return this.conditions.every((condition) => meetsCondition(condition, cells));
   }
 
   /** Returns the cells of the given fields exactly as they appear in the file. */
@@ -177,7 +181,7 @@ export class HeaderMapping {
     const entries: [string, string][] = [];
     for (const { field, column } of this.sources) entries.push([field, textOf(cells, column)]);
     for (const { field, column, parts } of this.templates) {
-      if ((cells[column] ?? '').trim() === '') entries.push([field, fill(parts, cells)]);
+      if ((cells[column] ?? '').trim() === '') entries.push([field, fillTemplate(parts, cells)]);
     }
     return entries;
   }
@@ -187,7 +191,7 @@ export class HeaderMapping {
     if (cells.length < this.width || !isBlank(cells.slice(this.width))) {
       throw new RowError(`the row has ${cells.length} fields, the header ${this.width}`);
     }
-    const unnamedColumn = this.unnamed.find((column) => (cells[column] ?? '').trim() !== '');
+    const unnamedColumn = this.unnamedColumns.find((column) => (cells[column] ?? '').trim() !== '');
     if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
   }
 
@@ -207,7 +211,7 @@ export class HeaderMapping {
         `import: the file has no column ${columns.join(' or ')} for ${field}; ${this.describeColumns()}`,
       );
     }
-    if (found.length > 1 && NEVER_GUESSED.has(field)) {
+    if (found.length > 1 && NEVER_GUESSED_FIELDS.has(field)) {
       const names = found.map((name) => this.given[this.indexOf(name)]?.trim()).join(' or ');
       throw new UsageError(`import: ${field} could be in column ${names}: say which with --map ${field}=COLUMN`);
     }
@@ -255,13 +259,13 @@ export class HeaderMapping {
       if (column < this.firstColumn || name === '') continue;
       // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
       if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
-      if (this.implicit.has(name) && !map.has(name) && !set.has(name)) {
+      if (this.implicitColumns.has(name) && !map.has(name) && !set.has(name)) {
         if (this.names.indexOf(name, this.firstColumn) !== column) {
           throw new UsageError('import: a column name appears in the header twice');
         }
         this.sources.push({ field: name, column });
       } else if (!used.has(column) && !ignoresColumns) {
-        const columnNames = [...this.implicit.keys()].join(', ');
+        const columnNames = [...this.implicitColumns.keys()].join(', ');
         const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
         throw new UsageError(
           `${problem}; the known columns are ${columnNames}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
@@ -302,14 +306,14 @@ export function isBlank(cells: readonly string[]): boolean {
  * @param name a name normalized by `columnName`
  */
 export function splitCurrency(name: string): { readonly name: string; readonly currency: string } | undefined {
-  const [, bare, given = ''] = WITH_CURRENCY.exec(name) ?? [];
+  const [, bare, given = ''] = CURRENCY_SUFFIX_PATTERN.exec(name) ?? [];
   const currency = given.startsWith('euro') ? 'EUR' : given.toUpperCase();
   return bare !== undefined && (currency.length === 1 || CURRENCIES.has(currency))
     ? { name: bare, currency }
     : undefined;
 }
 
-function passes({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
+function meetsCondition({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
   if (column >= cells.length) return true;
   const text = textOf(cells, column).trim();
   return texts.some((pattern) => pattern.test(text)) === isIncluded;
@@ -321,7 +325,7 @@ function textOf(cells: readonly string[], column: number): string {
 }
 
 /** Fills in a template. Returns an empty string if all the columns it refers to are empty. */
-function fill(parts: Template, cells: readonly string[]): string {
+function fillTemplate(parts: Template, cells: readonly string[]): string {
   const isEmpty =
     parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');
   if (isEmpty) return '';

@@ -9,7 +9,7 @@ import { ROW_ORDERS } from '../statement/row-order';
 import { DIRECTIONS, STATUS_CHOICES } from '../statement/words';
 
 const texts = z.record(z.string(), z.union([z.string(), z.array(z.string()).min(1)]));
-const flag = z.stringbool({ truthy: ['true'], falsy: ['false'] });
+const booleanSchema = z.stringbool({ truthy: ['true'], falsy: ['false'] });
 
 /**
  * Schema of a profile. Its keys are the flag names. `derive-ids` is excluded, because a namespace applies to only one
@@ -28,8 +28,8 @@ export const PROFILE_SCHEMA = z.strictObject({
   credits: z.enum(SIGNS).optional(),
   order: z.enum(ROW_ORDERS).optional(),
   columns: z.string().optional(),
-  'ignore-columns': flag.optional(),
-  'ignore-balances': flag.optional(),
+  'ignore-columns': booleanSchema.optional(),
+  'ignore-balances': booleanSchema.optional(),
   'own-account': z.string().optional(),
   map: texts.optional(),
   set: z.record(z.string(), z.string()).optional(),
@@ -46,7 +46,7 @@ type Texts = NonNullable<ImportProfile['map']>;
  * Fields that express the same information in different ways. Mapping one with a flag removes the profile's mapping of
  * its alternatives.
  */
-const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
+const ALTERNATIVE_FIELDS: Readonly<Record<string, readonly string[]>> = {
   amount: ['debit', 'credit'],
   debit: ['amount'],
   credit: ['amount'],
@@ -59,14 +59,16 @@ function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlyS
   const mapped = new Map(
     Object.entries(flags.map ?? {}).map(([field, names]) => [columnName(field), listOf(names).map(columnName)]),
   );
-  const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVES[field] ?? [])]);
+  const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVE_FIELDS[field] ?? [])]);
   // If the amount is mapped to the net column, the fee has already been deducted from it.
-  const isNet = listOf(profile.map?.['net'] ?? []).some((name) => mapped.get('amount')?.includes(columnName(name)));
+  const isAmountNet = listOf(profile.map?.['net'] ?? []).some((name) =>
+    mapped.get('amount')?.includes(columnName(name)),
+  );
   const ownAccountFields = flags['own-account'] === undefined ? [] : ['own_account'];
   return new Set([
     ...replaced,
     ...Object.keys(flags.set ?? {}).map(columnName),
-    ...(isNet ? ['fee'] : []),
+    ...(isAmountNet ? ['fee'] : []),
     ...ownAccountFields,
   ]);
 }
@@ -77,20 +79,23 @@ function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlyS
  */
 export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportProfile {
   const replaced = replacedFields(profile, flags);
-  const rest = <T>(record: Readonly<Record<string, T>> = {}): Record<string, T> =>
+  const withoutReplaced = <T>(record: Readonly<Record<string, T>> = {}): Record<string, T> =>
     Object.fromEntries(Object.entries(record).filter(([field]) => !replaced.has(columnName(field))));
   // The same column cannot provide both the debits and the credits.
-  const claimed = ['debit', 'credit'].flatMap((field) => listOf(flags.map?.[field] ?? [])).map(columnName);
-  const map = Object.entries(rest(profile.map)).map(([field, names]) => {
-    const isShared = (field === 'debit' || field === 'credit') && claimed.length > 0;
-    return [field, isShared ? listOf(names).filter((name) => !claimed.includes(columnName(name))) : names] as const;
+  const claimedColumns = ['debit', 'credit'].flatMap((field) => listOf(flags.map?.[field] ?? [])).map(columnName);
+  const map = Object.entries(withoutReplaced(profile.map)).map(([field, names]) => {
+    const mayConflict = (field === 'debit' || field === 'credit') && claimedColumns.length > 0;
+    return [
+      field,
+      mayConflict ? listOf(names).filter((name) => !claimedColumns.includes(columnName(name))) : names,
+    ] as const;
   });
   const merged = {
     ...profile,
     ...flags,
     'own-account': flags['own-account'] ?? (replaced.has('own_account') ? undefined : profile['own-account']),
     map: { ...Object.fromEntries(map), ...flags.map },
-    set: { ...rest(profile.set), ...flags.set },
+    set: { ...withoutReplaced(profile.set), ...flags.set },
     direction: { ...profile.direction, ...flags.direction },
     status: { ...profile.status, ...flags.status },
     only: { ...profile.only, ...flags.only },
@@ -111,12 +116,12 @@ export function profileForBankFile(table: ImportProfile, named: ImportProfile, f
   );
   if (unsupportedFlag !== undefined)
     throw new UsageError(`import: --${unsupportedFlag} is for CSV; the format of this file decides that`);
-  const kept = Object.entries(named).filter(([key]) =>
+  const keptOptions = Object.entries(named).filter(([key]) =>
     ['ledger', 'time-zone', 'own-account', 'ignore-balances'].includes(key),
   );
-  const counter = named.set?.['counter_account'];
-  const set = { ...table.set, ...(counter === undefined ? {} : { counter_account: counter }) };
-  return withFlags({ ...table, ...Object.fromEntries(kept), set }, flags);
+  const counterAccount = named.set?.['counter_account'];
+  const set = { ...table.set, ...(counterAccount === undefined ? {} : { counter_account: counterAccount }) };
+  return withFlags({ ...table, ...Object.fromEntries(keptOptions), set }, flags);
 }
 
 export function mappingOf(profile: ImportProfile): MappingRules {
@@ -164,8 +169,10 @@ export function rejectTableOptions(profile: ImportProfile): void {
 
 /** Returns every column that the rules refer to, including those in `{Column}` placeholders. */
 export function namedColumns({ map, set, only, skip }: MappingRules): ReadonlySet<string> {
-  const inTexts = [...set.values()].flatMap((text) => [...text.matchAll(/\{([^{}]*)\}/g)].map(([, name = '']) => name));
-  const named = inTexts.flatMap((names) => names.split('|')).map(columnName);
+  const placeholders = [...set.values()].flatMap((text) =>
+    [...text.matchAll(/\{([^{}]*)\}/g)].map(([, name = '']) => name),
+  );
+  const named = placeholders.flatMap((names) => names.split('|')).map(columnName);
   return new Set([...[...map.values()].flat(), ...only.keys(), ...skip.keys(), ...named]);
 }
 

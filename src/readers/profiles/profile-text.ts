@@ -15,9 +15,9 @@ export function parseProfile(text: string, source: string): ImportProfile {
   } catch (error) {
     throw new UsageError(`${source} is not valid YAML: ${messageOf(error)}`);
   }
-  const read = PROFILE_SCHEMA.safeParse(value);
-  if (read.success) return read.data;
-  const [issue] = read.error.issues;
+  const parsed = PROFILE_SCHEMA.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
   const at = issue?.path.join('.') ?? '';
   throw new UsageError(`${source}: ${at === '' ? '' : `${at}: `}${issue?.message ?? 'is not a valid profile'}`);
 }

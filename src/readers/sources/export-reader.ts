@@ -20,7 +20,7 @@ const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'me
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
 );
-const IN_TRANSIT = /^in-transit:\d+:\d+:[\w.-]+$/;
+const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+$/;
 /**
  * Maximum number of remembered transaction ids. This is enough, because the rows of a multi-partition transaction are
  * at most seconds apart.
@@ -120,7 +120,7 @@ class ExportConverter {
  */
 function accountOf(row: Row): Row | undefined {
   const { account: name = '' } = row;
-  return IN_TRANSIT.test(name) ? undefined : { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
+  return IN_TRANSIT_PATTERN.test(name) ? undefined : { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
 }
 
 function pickNonEmpty(row: Row, names: readonly string[]): Row {

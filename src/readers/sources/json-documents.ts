@@ -8,7 +8,7 @@ const OPENING_BRACKETS: ReadonlySet<number> = new Set([0x7b, 0x5b]);
 const CLOSING_BRACKETS: ReadonlySet<number> = new Set([0x7d, 0x5d]);
 /** Bytes allowed between objects: space, tab, line breaks, commas, and the bytes of a byte-order mark. */
 const SEPARATOR_BYTES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d, 0x2c, 0xef, 0xbb, 0xbf]);
-const BRACE = 0x7b;
+const OPENING_BRACE = 0x7b;
 const ARRAY_START = 0x5b;
 const ARRAY_END = 0x5d;
 
@@ -63,7 +63,7 @@ export class JsonDocuments implements RecordSource {
 
   private scanBetweenObjects(byte: number, at: number): void {
     if (SEPARATOR_BYTES.has(byte)) return;
-    if (byte === BRACE && this.array !== 'closed') {
+    if (byte === OPENING_BRACE && this.array !== 'closed') {
       this.start = { at, line: this.line };
       this.depth = 1;
     } else if (byte === ARRAY_START && this.array === 'none') this.array = 'open';

@@ -41,13 +41,13 @@ export async function withReversedRows(
   } finally {
     await handle.close();
   }
-  const top = Buffer.concat(head);
-  const stream = (): Readable => Readable.from(blocksOf(path, top, blocks), { objectMode: false });
-  return { ...file, records: 'numbered', open: () => ({ stream: stream(), bytes: bytes + top.length }) };
+  const headerBytes = Buffer.concat(head);
+  const stream = (): Readable => Readable.from(blocksOf(path, headerBytes, blocks), { objectMode: false });
+  return { ...file, records: 'numbered', open: () => ({ stream: stream(), bytes: bytes + headerBytes.length }) };
 }
 
-async function* blocksOf(path: string, top: Buffer, blocks: readonly Block[]): AsyncGenerator<Buffer> {
-  yield top;
+async function* blocksOf(path: string, headerBytes: Buffer, blocks: readonly Block[]): AsyncGenerator<Buffer> {
+  yield headerBytes;
   const handle = await open(path, 'r');
   try {
     for (const { position, length } of blocks) {

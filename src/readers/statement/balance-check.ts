@@ -85,12 +85,12 @@ export class BalanceCheck {
    */
   private compare(line: number, value: Decimal, check: string, opening?: StatedBalance): void {
     const { impliedOpening, sum, anchor } = this;
-    const implied = value.minus(sum);
-    this.impliedOpening = implied;
+    const impliedBalance = value.minus(sum);
+    this.impliedOpening = impliedBalance;
     this.anchor = { line, sum };
     if (impliedOpening === undefined) return;
     this.checks.add(check);
-    if (implied.equals(impliedOpening)) return;
+    if (impliedBalance.equals(impliedOpening)) return;
     if (opening) {
       return this.report(
         line,
@@ -99,11 +99,11 @@ export class BalanceCheck {
     }
     const balanceBefore = impliedOpening.plus(anchor.sum);
     const moved = sum.minus(anchor.sum);
-    const sums = `${formatDecimal(balanceBefore)} in line ${anchor.line} and ${formatDecimal(moved)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
-    const isMirrored = value.equals(balanceBefore.minus(moved));
-    const hint = isMirrored
+    const sumsText = `${formatDecimal(balanceBefore)} in line ${anchor.line} and ${formatDecimal(moved)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
+    const hasOppositeSign = value.equals(balanceBefore.minus(moved));
+    const hint = hasOppositeSign
       ? '. Either the direction is wrong, or the column has what you owe (--map owed=COLUMN)'
       : '';
-    this.report(line, `the balance is ${formatDecimal(value)}, but ${sums}${hint}`);
+    this.report(line, `the balance is ${formatDecimal(value)}, but ${sumsText}${hint}`);
   }
 }

@@ -6,7 +6,7 @@ export type Sign = (typeof SIGNS)[number];
 
 export class ColumnSign {
   /** The first line with each sign. */
-  private readonly seen = new Map<Sign, number>();
+  private readonly lineBySign = new Map<Sign, number>();
 
   /** @param sign the value of `--charges` or `--credits` */
   constructor(
@@ -15,26 +15,28 @@ export class ColumnSign {
   ) {}
 
   learn(sign: Sign | undefined, line: number): void {
-    if (sign !== undefined && !this.seen.has(sign)) this.seen.set(sign, line);
+    if (sign !== undefined && !this.lineBySign.has(sign)) this.lineBySign.set(sign, line);
   }
 
   /** Chooses the sign. Throws a UsageError if it is unclear which amounts are refunds. */
   decide(): void {
     if (this.sign !== undefined) return;
-    const minus = this.seen.get('minus');
-    const plus = this.seen.get('plus');
+    const minusLine = this.lineBySign.get('minus');
+    const plusLine = this.lineBySign.get('plus');
     if (this.field === 'credit') {
       this.sign = 'plus';
-      if (minus === undefined || plus !== undefined) return;
+      if (minusLine === undefined || plusLine !== undefined) return;
       const advice = 'add --credits minus if that money came in, or --credits plus if it was taken back';
-      throw new UsageError(`import: every credit has a minus, as in line ${minus}: ${advice}`);
+      throw new UsageError(`import: every credit has a minus, as in line ${minusLine}: ${advice}`);
     }
-    if (minus !== undefined && plus !== undefined) {
-      const problem = `the ${this.field} has a minus in line ${minus} and none in line ${plus}`;
-      const net = this.field === 'fee' ? ', or name the column of the net amount with --map net=COLUMN' : '';
-      throw new UsageError(`import: ${problem}: add --charges minus or plus, the sign of money that was taken${net}`);
+    if (minusLine !== undefined && plusLine !== undefined) {
+      const problem = `the ${this.field} has a minus in line ${minusLine} and none in line ${plusLine}`;
+      const netAdvice = this.field === 'fee' ? ', or name the column of the net amount with --map net=COLUMN' : '';
+      throw new UsageError(
+        `import: ${problem}: add --charges minus or plus, the sign of money that was taken${netAdvice}`,
+      );
     }
-    this.sign = minus === undefined ? 'plus' : 'minus';
+    this.sign = minusLine === undefined ? 'plus' : 'minus';
   }
 
   /**

@@ -12,19 +12,19 @@ import { type Direction, foldText, type Status, type Vocabulary } from './words'
 const MAX_WORDS = 40;
 const MAX_WORD_LENGTH = 40;
 
-const DIRECTION_NAME = new RegExp(
+const DIRECTION_NAME_PATTERN = new RegExp(
   '^(?:direction|sign|sens|signo|segno|richtung|[dc]r?\\W?[dc]r?|s\\W?h|in\\W+out|af\\W*bij|cdtdbtind)$|' +
     'deb[ie]t.*[ck]redit|[ck]redit.*deb[ie]t|soll.*haben|dare.*avere|cargo.*abono|indicator|^debit|^withdrawal',
 );
-const TYPE_NAME = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
-const FEE_NAME =
+const TYPE_NAME_PATTERN = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
+const FEE_NAME_PATTERN =
   /\b(?:fees?|charges?|commissions?|commission[ei]|comision(?:es)?|frais|kosten|spesen|withholding)\b|gebuhr|entgelt/;
-const STATUS_FLAG_COLUMN =
+const STATUS_FLAG_PATTERN =
   /^(?:is )?(?:pending|void(?:ed)?|cancell?ed|reversed|reversal|deleted|failed|declined|storno|storniert)\??$/;
-const POSTED_NAME = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
-const STATUS_NAME = /status|^(?:state|info|result|etat)$/;
-const FOREIGN_NAME = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
-const FALSE_VALUE = /^(?:|no?|false|0|nein|non|nee|-)$/;
+const POSTED_NAME_PATTERN = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
+const STATUS_NAME_PATTERN = /status|^(?:state|info|result|etat)$/;
+const FOREIGN_NAME_PATTERN = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
+const FALSE_VALUE_PATTERN = /^(?:|no?|false|0|nein|non|nee|-)$/;
 
 /** An ambiguity in the file that the user must resolve with an option. */
 export interface Ambiguity {
@@ -105,12 +105,16 @@ export class ColumnSurvey {
     if (header.has('amount') && !header.isDecided('direction') && !header.has('debit')) {
       const column = this.directionColumn();
       if (column) inferredColumns.set('direction', header.numberOf(column.index));
-      else ambiguities.push(...this.columns.flatMap((each) => this.directionAmbiguity(each) ?? []));
+      else ambiguities.push(...this.columns.flatMap((candidate) => this.directionAmbiguity(candidate) ?? []));
     }
     if (!header.isDecided('status')) {
-      const column = this.columns.find((each) => STATUS_NAME.test(each.name) && this.findUnbookedStatus(each));
+      const column = this.columns.find(
+        (candidate) => STATUS_NAME_PATTERN.test(candidate.name) && this.findUnbookedStatus(candidate),
+      );
       if (column) inferredColumns.set('status', header.numberOf(column.index));
-      ambiguities.push(...this.columns.flatMap((each) => (each === column ? [] : (this.statusAmbiguity(each) ?? []))));
+      ambiguities.push(
+        ...this.columns.flatMap((candidate) => (candidate === column ? [] : (this.statusAmbiguity(candidate) ?? []))),
+      );
     }
     if (!header.isDecided('fee') && !header.has('net')) ambiguities.push(...this.feeAmbiguities());
     if (!header.isDecided('currency')) ambiguities.push(...this.currencyAmbiguities());
@@ -125,9 +129,9 @@ export class ColumnSurvey {
       const meanings = texts.map((text) => this.directions.meaningOf(text));
       if (texts.some((text) => this.directions.isUserDefined(text))) return true;
       if (isFreeText || meanings.includes(undefined)) return false;
-      if (DIRECTION_NAME.test(name)) return true;
+      if (DIRECTION_NAME_PATTERN.test(name)) return true;
       // If the column name gives no hint, a single value such as "D" or "Deposit" could mean anything.
-      return new Set(meanings).size === 2 || (TYPE_NAME.test(name) && texts.every((text) => text.length > 1));
+      return new Set(meanings).size === 2 || (TYPE_NAME_PATTERN.test(name) && texts.every((text) => text.length > 1));
     });
     const outgoingColumns = found.filter(({ words }) => [...words.keys()].some((text) => this.isOutgoing(text)));
     if (outgoingColumns.length > 0) return outgoingColumns.length === 1 ? outgoingColumns[0] : undefined;
@@ -140,19 +144,19 @@ export class ColumnSurvey {
   }
 
   private directionAmbiguity({ name, title, words, isFreeText }: Column): Ambiguity | undefined {
-    const positive = [...words].filter(([text, { signs }]) => text !== '' && signs.has('plus'));
-    const isNamed = DIRECTION_NAME.test(name) || TYPE_NAME.test(name);
+    const wordsOfPositiveRows = [...words].filter(([text, { signs }]) => text !== '' && signs.has('plus'));
+    const isNamed = DIRECTION_NAME_PATTERN.test(name) || TYPE_NAME_PATTERN.test(name);
     if (this.hasMinus) {
       const hasOnlyDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
-      const [text, word] = positive.find(([each]) => this.isOutgoing(each)) ?? [];
-      if (!word || !(hasOnlyDirections || DIRECTION_NAME.test(name))) return undefined;
+      const [text, word] = wordsOfPositiveRows.find(([candidate]) => this.isOutgoing(candidate)) ?? [];
+      if (!word || !(hasOnlyDirections || DIRECTION_NAME_PATTERN.test(name))) return undefined;
       const advice = `add --map 'direction=${title}' if that column decides, --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right`;
       return { lines: word.lines, message: `column ${title} says ${text}, but the amount has no minus: ${advice}` };
     }
     const isPairOfMarks = words.size === 2 && [...words.keys()].every((text) => /^\D{1,2}$/.test(text));
-    const unknown = positive.find(([each]) => this.directions.meaningOf(each) !== 'in');
-    const suspect = positive.find(([each]) => each !== '-' && this.isOutgoing(each));
-    const [text, word] = suspect ?? (isNamed || isPairOfMarks ? unknown : undefined) ?? [];
+    const unknownWord = wordsOfPositiveRows.find(([candidate]) => this.directions.meaningOf(candidate) !== 'in');
+    const outgoingWord = wordsOfPositiveRows.find(([candidate]) => candidate !== '-' && this.isOutgoing(candidate));
+    const [text, word] = outgoingWord ?? (isNamed || isPairOfMarks ? unknownWord : undefined) ?? [];
     if (!word) return undefined;
     const advice = `add --map 'direction=${title}', with --direction '${text}=out' or =in for each word, or --set direction=in if all money came in`;
     return { lines: word.lines, message: `no amount has a minus, and column ${title} says ${text}: ${advice}` };
@@ -166,8 +170,8 @@ export class ColumnSurvey {
     const { name, title, words } = column;
     const entries = [...words];
     let found = column.isFreeText ? undefined : this.findUnbookedStatus(column);
-    if (STATUS_FLAG_COLUMN.test(name)) found = entries.find(([text]) => !FALSE_VALUE.test(foldText(text)));
-    else if (POSTED_NAME.test(name)) found = entries.find(([text]) => FALSE_VALUE.test(foldText(text)));
+    if (STATUS_FLAG_PATTERN.test(name)) found = entries.find(([text]) => !FALSE_VALUE_PATTERN.test(foldText(text)));
+    else if (POSTED_NAME_PATTERN.test(name)) found = entries.find(([text]) => FALSE_VALUE_PATTERN.test(foldText(text)));
     if (!found) return undefined;
     const [text, { lines }] = found;
     const advice = `add --skip '${title}=${text}' to leave such rows out, or --set status= if all rows count`;
@@ -176,7 +180,7 @@ export class ColumnSurvey {
 
   private feeAmbiguities(): Ambiguity[] {
     return this.columns
-      .filter(({ name, numbers }) => FEE_NAME.test(name) && numbers.length > 0)
+      .filter(({ name, numbers }) => FEE_NAME_PATTERN.test(name) && numbers.length > 0)
       .map(({ title, numbers }) => {
         const advice = `add --map 'fee=${title}' --set fee_account=NAME, or --set fee= if the amount includes it`;
         return { lines: numbers, message: `column ${title} has a fee: ${advice}` };
@@ -187,7 +191,7 @@ export class ColumnSurvey {
     const codes = new Set(Intl.supportedValuesOf('currency'));
     return this.columns.flatMap(({ name, title, words }) => {
       const [first, second, ...others] = [...words].filter(([text]) => text !== '');
-      if (!first || !second || FOREIGN_NAME.test(name)) return [];
+      if (!first || !second || FOREIGN_NAME_PATTERN.test(name)) return [];
       if (![first, second, ...others].every(([text]) => codes.has(text.toUpperCase()))) return [];
       const advice = `add --map 'currency=${title}', or --set currency= if all amounts are in one currency`;
       return { lines: second[1].lines, message: `column ${title} has ${first[0]} and ${second[0]}: ${advice}` };

@@ -24,7 +24,7 @@ export interface SignOptions {
 }
 
 /** Matches a credit/debit marker after an amount, as in `80.00 DR` and `80,00 H`. OD means overdrawn. */
-const MARKER = /(?<=[\d\s])(CR|DR|OD|[CDSH])\.?$/i;
+const DIRECTION_MARKER_PATTERN = /(?<=[\d\s])(CR|DR|OD|[CDSH])\.?$/i;
 const LEARNED_FIELDS = [...MONEY_FIELDS, 'balance', 'owed'];
 
 interface Figure {
@@ -41,7 +41,7 @@ export function signOf(text: string | undefined): Sign | undefined {
 }
 
 function splitMarker(text: string): { readonly number: string; readonly marker: Direction | undefined } {
-  const found = MARKER.exec(text);
+  const found = DIRECTION_MARKER_PATTERN.exec(text);
   if (!found) return { number: text, marker: undefined };
   return { number: text.slice(0, found.index).trim(), marker: /^[CH]/i.test(found[0]) ? 'in' : 'out' };
 }

@@ -25,13 +25,13 @@ export class RowOrder implements StatementObserver {
    * Number of opening balances. Several statements in one file are in date order regardless of the order within each,
    * so dates are then not used.
    */
-  private openings = 0;
+  private openingCount = 0;
   private last: { readonly text: string; readonly time: number } | undefined;
 
   constructor(private readonly dates: DateFormat) {}
 
   get isNewestFirst(): boolean {
-    return (this.balanceVotes || (this.openings > 1 ? 0 : this.dateVotes)) < 0;
+    return (this.balanceVotes || (this.openingCount > 1 ? 0 : this.dateVotes)) < 0;
   }
 
   entry({ account, net, balance, isCounted, texts }: StatementEntry): void {
@@ -50,7 +50,7 @@ export class RowOrder implements StatementObserver {
   }
 
   summary({ kind }: SummaryRow): void {
-    if (kind === 'opening') this.openings++;
+    if (kind === 'opening') this.openingCount++;
   }
 
   private date(text: string | undefined): void {

@@ -118,10 +118,13 @@ export class StatementAudit implements StatementObserver {
 
   get figures(): AccountFigures[] {
     const isChecked = this.checksSums && this.isConsistent;
-    const shared = [...(this.totals.isUsed ? ['totals'] : [])];
+    const fileChecks = [...(this.totals.isUsed ? ['totals'] : [])];
     return [...this.accountAudits.values()].flatMap(({ first, moneyIn, moneyOut, balances, isPartial, openingRow }) => {
       if (!first) return [];
-      const checks = [...(isChecked ? [...balances.checks, ...shared] : []), ...(this.hasNet ? ['net amounts'] : [])];
+      const checks = [
+        ...(isChecked ? [...balances.checks, ...fileChecks] : []),
+        ...(this.hasNet ? ['net amounts'] : []),
+      ];
       const opening = isChecked ? balances.opening : undefined;
       const closing = isChecked && !isPartial ? balances.closing : undefined;
       return { account: first.ownAccount, moneyIn, moneyOut, opening, closing, checks, openingRow };

@@ -1,7 +1,7 @@
 /** The fields that only statements have, and the column names that are recognized for them in every statement. */
 import { currencyCode } from '../formats/amount-format';
 import { columnName, type MappingRules } from '../profiles/column-mapping';
-import { type Columns, text, trimmedText } from '../row-values';
+import { type Columns, readText, readTrimmedText } from '../row-values';
 
 /** The text of each field in a row. Blank fields are omitted. */
 export type FieldTexts = ReadonlyMap<string, string>;
@@ -28,10 +28,10 @@ export const INTERPRETED_FIELDS: ReadonlySet<string> = new Set([
 
 /** Fields that `--map` and `--set` accept in addition to those of a transfer. */
 export const STATEMENT_COLUMNS: Columns = new Map([
-  ['currency', ['currency', (value: unknown) => currencyCode(text(value))]],
+  ['currency', ['currency', (value: unknown) => currencyCode(readText(value))]],
   ...[...INTERPRETED_FIELDS]
     .filter((field) => field !== 'amount' && field !== 'transaction')
-    .map((field) => [field, [field, trimmedText]] as const),
+    .map((field) => [field, [field, readTrimmedText]] as const),
 ]);
 
 const DEFAULT_COLUMNS: Readonly<Record<string, readonly string[]>> = {

@@ -172,8 +172,9 @@ export class StatementReader {
     const evidence = { texts, net: amounts.net, balance, before, hasBalances: this.hasBalances };
     const word = texts.get('status') ?? '';
     const omission = filter ?? (rules.statuses.meaningOf(word) === 'skip' ? 'by-status' : undefined);
-    const isChosen = omission === undefined && this.header.isFiltered('status') && !texts.has('balance_impact');
-    const booked = isChosen || isBooked(evidence, rules.statuses);
+    const isSelectedByFilter =
+      omission === undefined && this.header.isFiltered('status') && !texts.has('balance_impact');
+    const booked = isSelectedByFilter || isBooked(evidence, rules.statuses);
     const isCounted = omission
       ? (isInBalance(evidence) ?? (omission === 'by-filter' && booked === true))
       : booked !== false;

@@ -32,9 +32,9 @@ export async function scanStatement(first: FilePasses, context: StatementContext
     );
   }
   const columns = [...inferredColumns].map(([field, number]) => [field, [`#${number}`]] as const);
-  const decided = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
-  let passes = first.with({ ...first.file, table: decided });
-  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, decided, profile));
+  const resolvedTable = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
+  let passes = first.with({ ...first.file, table: resolvedTable });
+  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, resolvedTable, profile));
   if (isReversed) passes = passes.with(await withReversedRows(passes.file, passes.records(), join(folder, 'reversed')));
   const errors = new ValidationErrors();
   const check = new FileCheck(passes.reader, errors);

@@ -16,48 +16,48 @@ export interface SummaryLabel {
   readonly isWholeCell: boolean;
 }
 
-const OPENING = `(?:opening|beginning|starting|start|initial|previous|old) balance|(?:balance )?brought forward|balance b/f|
+const OPENING_LABELS = `(?:opening|beginning|starting|start|initial|previous|old) balance|(?:balance )?brought forward|balance b/f|
   balance forward|anfangssaldo|anfangsbestand|eroffnungssaldo|startsaldo|saldovortrag|alter (?:saldo|kontostand)|
   solde (?:initial|precedent|d.ouverture|(?:en |de )?debut(?: de periode)?)|ancien solde|
   saldo (?:inicial|anterior|iniziale|precedente|contabile iniziale|poczatkowe)|beginsaldo|vorig saldo|ingaende saldo`;
-const CLOSING = `(?:closing|ending|end|final|new|daily|end of day) balance|(?:balance )?carried forward|balance c/f|
+const CLOSING_LABELS = `(?:closing|ending|end|final|new|daily|end of day) balance|(?:balance )?carried forward|balance c/f|
   endsaldo|endbestand|schlusssaldo|tagessaldo|neuer (?:saldo|kontostand)|
   solde (?:final|de cloture|(?:en |de )?fin(?: de periode)?)|nouveau solde|
   saldo (?:finale?|contabile finale|do dia|koncowe)|eindsaldo|nieuw saldo|utgaende saldo`;
 const UNCHECKED_LABELS = 'available balance|solde disponible|saldo disponi[bv][a-z]+|number of|anzahl';
-const BALANCE = 'balance|saldo|solde|kontostand';
-const TOTAL = `(?:grand |sub-? ?|sous-|net )?totals?|sum|(?:gesamt|zwischen|end)?summen?|gesamt(?:betrag|ergebnis)?|
+const BALANCE_LABELS = 'balance|saldo|solde|kontostand';
+const TOTAL_LABELS = `(?:grand |sub-? ?|sous-|net )?totals?|sum|(?:gesamt|zwischen|end)?summen?|gesamt(?:betrag|ergebnis)?|
   insgesamt|totaux|total general|totale?s?|totali|(?:sub|eind)?totaal|somme|suma|summa|soma|razem|итого|合计|合計`;
 
 const LABELS = (
   [
-    ['opening', OPENING],
-    ['closing', CLOSING],
+    ['opening', OPENING_LABELS],
+    ['closing', CLOSING_LABELS],
     ['other', UNCHECKED_LABELS],
-    ['balance', BALANCE],
-    ['total', TOTAL],
+    ['balance', BALANCE_LABELS],
+    ['total', TOTAL_LABELS],
   ] as const
 ).map(([kind, words]) => [kind, new RegExp(`^(?:${words.replace(/\n */g, '')})(?![\\p{L}])`, 'u')] as const);
 
 /** Cheap pre-filter: most rows contain none of these words, so the full patterns don't need to run. */
-const HINT = /balance|sald|solde|stand|forward|tota|sum|som|gesamt|number of|anzahl|razem|итого|合/i;
-const ONLY_A_DATE = /^(?: (?:as of|as at|as on|at|on|per|am|vom|zum|au|al|a|em|op))?[\d .,/:*-]*$/;
+const KEYWORD_PATTERN = /balance|sald|solde|stand|forward|tota|sum|som|gesamt|number of|anzahl|razem|итого|合/i;
+const DATE_ONLY_PATTERN = /^(?: (?:as of|as at|as on|at|on|per|am|vom|zum|au|al|a|em|op))?[\d .,/:*-]*$/;
 const MONEY_IN_WORDS = /\b(?:credit|deposit|in\b|income|haben|gutschrift|eingang|abono|ingreso|entra|accredit|bij\b)/;
 const MONEY_OUT_WORDS = /\b(?:debit|withdraw|out\b|expense|soll|belastung|ausgang|cargo|gasto|uscit|addebit|af\b)/;
 const OTHER_TOTAL_WORDS = /\b(?:count|number|rows|records|fees?|interest|pending)\b/;
 
 export function mayHaveLabel(row: string): boolean {
-  return HINT.test(row);
+  return KEYWORD_PATTERN.test(row);
 }
 
 export function labelOf(cell: string): SummaryLabel | undefined {
-  if (!HINT.test(cell)) return undefined;
+  if (!KEYWORD_PATTERN.test(cell)) return undefined;
   const text = foldText(cell).replace(/^[*#=\- ]+/, '');
   for (const [kind, pattern] of LABELS) {
     const found = pattern.exec(text);
     if (!found) continue;
     const rest = text.slice(found[0].length);
-    return { kind: kind === 'total' ? kindOfTotal(rest) : kind, isWholeCell: ONLY_A_DATE.test(rest) };
+    return { kind: kind === 'total' ? kindOfTotal(rest) : kind, isWholeCell: DATE_ONLY_PATTERN.test(rest) };
   }
   return undefined;
 }

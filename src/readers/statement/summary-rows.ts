@@ -33,10 +33,10 @@ export interface TableRow {
 export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: boolean): SummaryKind | undefined {
   const type = texts.get('row_type');
   if (type !== undefined) return type === 'opening' || type === 'closing' ? type : undefined;
-  const money = MONEY_FIELDS.flatMap((field) => texts.get(field) ?? []);
+  const moneyTexts = MONEY_FIELDS.flatMap((field) => texts.get(field) ?? []);
   const labels = cells.some(mayHaveLabel) ? cells.flatMap((cell) => labelOf(cell) ?? []) : [];
   const hasBalance = texts.has('balance') || texts.has('owed');
-  if (labels.length === 0 && money.length > 0 && /^\d/.test(texts.get('effective_time') ?? '')) return undefined;
+  if (labels.length === 0 && moneyTexts.length > 0 && /^\d/.test(texts.get('effective_time') ?? '')) return undefined;
   const id = texts.get('id');
   const hasId = id !== undefined && labelOf(id) === undefined;
   const [label] = labels;
@@ -45,12 +45,12 @@ export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: bool
     const hasLabelInDateColumn = labelOf(texts.get('effective_time') ?? '') !== undefined;
     const isPayment = !hasLabelInDateColumn && label?.isWholeCell === false && (hasId || texts.has('effective_time'));
     if (label && !isPayment) return label.kind;
-    if (money.length === 0 || (!isFull && !money.some((text) => /\d/.test(text)))) return 'other';
+    if (moneyTexts.length === 0 || (!isFull && !moneyTexts.some((text) => /\d/.test(text)))) return 'other';
     const hasOnlyNumbers = !texts.has('effective_time') && cells.every((cell) => !/\p{L}{4}/u.test(cell));
     return hasOnlyNumbers && !hasId && !hasBalance && !texts.has('metadata_text') ? 'total' : undefined;
   }
   const wholeCellKind = labels.find(({ isWholeCell }) => isWholeCell)?.kind;
-  if (money.length === 0 && isFull && hasBalance) return wholeCellKind ?? 'balance';
+  if (moneyTexts.length === 0 && isFull && hasBalance) return wholeCellKind ?? 'balance';
   if (hasId || wholeCellKind === undefined) return undefined;
   return !hasDates || wholeCellKind === 'opening' || wholeCellKind === 'closing' ? wholeCellKind : undefined;
 }

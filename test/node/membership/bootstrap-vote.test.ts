@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { firstConfiguration, type BootstrapPlan } from '../../../src/node/membership/bootstrap-plan';
 import {
-  VOTE_RECORD,
+  VOTE_RECORD_SCHEMA,
   BootstrapVote,
   NO_BALLOT,
   proposeBootstrap,
@@ -44,7 +44,7 @@ class SimulatedVoters {
   /** A write in progress may or may not have reached the disk, and responses in flight are lost. */
   restart(node: number): void {
     const life = (this.lives[node]! += 1);
-    const record = VOTE_RECORD.parse(JSON.parse(JSON.stringify(this.disks[node])));
+    const record = VOTE_RECORD_SCHEMA.parse(JSON.parse(JSON.stringify(this.disks[node])));
     this.votes[node] = new BootstrapVote(record, (fresh) => {
       return new Promise((done) => {
         this.events.push(() => {

@@ -38,38 +38,38 @@ describe('PeerAddresses', () => {
 
   test('prefers the latest address that a member advertises itself', () => {
     const moved = gossiped(2, { incarnation: 2, gossipAddr: '127.0.0.1:5', tags: { rpcAddr: '127.0.0.1:7' } });
-    addresses.follow(servers, [gossiped(1), gossiped(2), moved, gossiped(3, { state: 'failed' })], CLUSTER);
+    addresses.refresh(servers, [gossiped(1), gossiped(2), moved, gossiped(3, { state: 'failed' })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: '127.0.0.1:7', [idOf(3)]: rpcOf(3) });
     addresses.addIfUnknown(server(2));
     expect(links.open.get(idOf(2))).toBe('127.0.0.1:7');
   });
 
   test('a newcomer finds the members before its log names them', () => {
-    addresses.follow([], [gossiped(1), gossiped(2), gossiped(3, { tags: { clusterId: '' } })], CLUSTER);
+    addresses.refresh([], [gossiped(1), gossiped(2), gossiped(3, { tags: { clusterId: '' } })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2) });
-    addresses.follow([], [gossiped(2)], 'd'.repeat(32));
+    addresses.refresh([], [gossiped(2)], 'd'.repeat(32));
     expect(links.now()).toEqual({});
   });
 
   test('a replaced disk is forgotten, also where the new one answers at its address', () => {
-    addresses.follow(servers, [gossiped(1), gossiped(2), gossiped(3)], CLUSTER);
+    addresses.refresh(servers, [gossiped(1), gossiped(2), gossiped(3)], CLUSTER);
     const wiped = gossiped(9, { tags: { name: nameOf(3), rpcAddr: rpcOf(3) } });
     addresses.set(idOf(9), rpcOf(3));
-    addresses.follow(servers, [gossiped(1), gossiped(2), wiped], CLUSTER);
+    addresses.refresh(servers, [gossiped(1), gossiped(2), wiped], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(9)]: rpcOf(3) });
-    addresses.follow([...servers.slice(0, 2), server(9, rpcOf(3))], [gossiped(2), wiped], CLUSTER);
+    addresses.refresh([...servers.slice(0, 2), server(9, rpcOf(3))], [gossiped(2), wiped], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(9)]: rpcOf(3) });
   });
 
   test('a member that returns is added again', () => {
-    addresses.follow(servers, [gossiped(2, { tags: { rpcAddr: rpcOf(3) } })], CLUSTER);
+    addresses.refresh(servers, [gossiped(2, { tags: { rpcAddr: rpcOf(3) } })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(3) });
-    addresses.follow(servers, [gossiped(2), gossiped(3)], CLUSTER);
+    addresses.refresh(servers, [gossiped(2), gossiped(3)], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(3)]: rpcOf(3) });
   });
 
   test('the transport is not notified if nothing changed', () => {
-    for (let round = 0; round < 3; round += 1) addresses.follow(servers, [gossiped(2), gossiped(3)], CLUSTER);
+    for (let round = 0; round < 3; round += 1) addresses.refresh(servers, [gossiped(2), gossiped(3)], CLUSTER);
     expect(links.told).toEqual([idOf(2), idOf(3)]);
   });
 });

@@ -8,7 +8,7 @@ import { EmbeddedHistory } from '../../../src/projection/history/embedded-histor
 import { parseMinorUnits } from '../../../src/projection/history/number-parsing';
 import { querySums } from '../../../src/projection/history/sums-query';
 import { MAX_NAME_GROUPS, NameGroups, NO_GROUP } from '../../../src/projection/rows/name-groups';
-import { SPAN_OFFSETS } from '../../../src/projection/schema/name-groups';
+import { OFFSETS_PER_SPAN } from '../../../src/projection/schema/name-groups';
 import { testSeed } from '../../support/test-seed';
 import { makeWarmTestDatabase, type TestDatabase } from '../databases';
 import { account, ledger, RandomHistory, uuid } from '../random-history';
@@ -83,7 +83,7 @@ class Books {
       };
     });
     // Retries take offsets without making rows, so they reach further spans cheaply.
-    const { baseOffset, time } = this.append([...transfers, ...Array(SPAN_OFFSETS / 4).fill(transfers[0])]);
+    const { baseOffset, time } = this.append([...transfers, ...Array(OFFSETS_PER_SPAN / 4).fill(transfers[0])]);
     for (const [i, { debit, credit, amount, effectiveTime: effective = time }] of transfers.entries()) {
       const moment = { offset: baseOffset + i, time, effective };
       this.postings.push({ ...moment, name: debit.name, debit: amount.minor, credit: 0n });

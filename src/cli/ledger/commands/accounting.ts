@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type Command } from 'commander';
 import { type ClosedPeriod, type JournalOptions, sealJson } from '../../../client';
-import { timeMicros, wholeNumber } from '../arguments';
+import { timeParser, wholeNumberParser } from '../arguments';
 import { addReadingOptions } from '../import/import-options';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { timeText } from '../output';
@@ -36,7 +36,7 @@ export function addAccountingCommands(program: Command, session: () => Session):
   period
     .command('close')
     .description('refuse transfers that are dated before a time, and seal the closing balances; this cannot be undone')
-    .requiredOption('--before <time>', 'end of the period, such as 2026-12-01 for November', timeMicros('--before'))
+    .requiredOption('--before <time>', 'end of the period, such as 2026-12-01 for November', timeParser('--before'))
     .option(...LEDGER_OPTION)
     .action(({ ledger, before }: LedgerFlag & { before: number }) => closePeriod(session(), ledger, before));
   period
@@ -58,8 +58,8 @@ function addExportCommand(program: Command, session: () => Session): void {
       oneOf('--format', ['hledger', 'beancount']),
     )
     .option(...LEDGER_OPTION)
-    .option('--from <time>', 'first effective time; earlier transfers become opening balances', timeMicros('--from'))
-    .option('--to <time>', 'effective time before which the journal ends', timeMicros('--to'))
+    .option('--from <time>', 'first effective time; earlier transfers become opening balances', timeParser('--from'))
+    .option('--to <time>', 'effective time before which the journal ends', timeParser('--to'))
     .action((flags: ExportFlags) => exportJournal(session(), flags));
 }
 
@@ -86,7 +86,7 @@ function addReconcileCommand(program: Command, session: () => Session): void {
     .option(
       '--days <number>',
       'how many days apart a line and a transfer may be to match by amount',
-      wholeNumber('--days', 0, 366),
+      wholeNumberParser('--days', 0, 366),
       3,
     )
     .option(

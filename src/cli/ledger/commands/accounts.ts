@@ -14,10 +14,10 @@ import {
   addUserDataOptions,
   type LimitOptions,
   limitOrNone,
-  timeMicros,
+  timeParser,
   userDataInput,
   type UserDataOptions,
-  wholeNumber,
+  wholeNumberParser,
 } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { accountExportRow, accountListRow } from '../export-rows';
@@ -54,7 +54,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .command('create-ledger')
     .description('create a ledger, which represents one currency or other asset')
     .argument('<code>', 'ledger code, such as EUR')
-    .option('--scale <digits>', 'decimal places, 0 to 18', wholeNumber('--scale', 0, 18), 2)
+    .option('--scale <digits>', 'decimal places, 0 to 18', wholeNumberParser('--scale', 0, 18), 2)
     .option('--auto-open', 'open accounts automatically on first use', false)
     .option(
       '--rounding <rule>',
@@ -77,7 +77,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option(
       '--imported-time <time>',
       'for imported history: when the account was opened in the previous system',
-      timeMicros('--imported-time'),
+      timeParser('--imported-time'),
     )
     .action((names: string[], options: OpenOptions) => openAccounts(session(), names, options));
   addConsistencyOptions(
@@ -90,7 +90,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option(
       '--limit <count>',
       'accounts per page (default: 100, or all for CSV output)',
-      wholeNumber('--limit', 1, MAX_PAGE_SIZE),
+      wholeNumberParser('--limit', 1, MAX_PAGE_SIZE),
     )
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => listAccounts(session(), options));

@@ -1,7 +1,7 @@
 /** The `bench` command: runs the load generator of scripts/bench against a running cluster. */
 import { type Command } from 'commander';
 import { runSuite, type SuiteStep, STEP_NAMES } from '../../../bench/load/suite';
-import { wholeNumber } from '../arguments';
+import { wholeNumberParser } from '../arguments';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 
@@ -15,18 +15,18 @@ export function addBenchCommand(program: Command, session: () => Session): void 
   program
     .command('bench')
     .description('benchmark a running cluster, using a ledger named BENCH')
-    .option('--seconds <n>', 'duration of each step', wholeNumber('--seconds', 1, 3600), 5)
-    .option('--accounts <n>', 'number of accounts to use', wholeNumber('--accounts', 2, 1_000_000), 1_000)
+    .option('--seconds <n>', 'duration of each step', wholeNumberParser('--seconds', 1, 3600), 5)
+    .option('--accounts <n>', 'number of accounts to use', wholeNumberParser('--accounts', 2, 1_000_000), 1_000)
     .option('--only <step,...>', `steps to run: ${STEP_NAMES.join(', ')} (default: all)`)
-    .action((options: BenchOptions) => bench(session(), options));
+    .action((options: BenchOptions) => runBench(session(), options));
 }
 
-async function bench(session: Session, options: BenchOptions): Promise<void> {
+async function runBench(session: Session, options: BenchOptions): Promise<void> {
   const { output, terminal, timeoutMs } = session;
   const { addresses, ...credentials } = session.settings;
   const only = options.only?.split(',').map((name) => name.trim());
-  const unknown = only?.find((name) => !STEP_NAMES.includes(name));
-  if (unknown !== undefined) throw new UsageError(`--only: "${unknown}" is none of ${STEP_NAMES.join(', ')}`);
+  const unknownStep = only?.find((name) => !STEP_NAMES.includes(name));
+  if (unknownStep !== undefined) throw new UsageError(`--only: "${unknownStep}" is none of ${STEP_NAMES.join(', ')}`);
   const { seconds, accounts } = options;
   const steps: SuiteStep[] = await runSuite({
     addresses,

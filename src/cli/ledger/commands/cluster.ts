@@ -47,7 +47,7 @@ export function addClusterCommands(program: Command, session: () => Session): vo
     .command('snapshot')
     .description('take a snapshot of every ledger partition on one node now')
     .argument('[node]', 'node name or address (default: the first address in --addr)')
-    .action((node?: string) => snapshot(session(), node ?? ''));
+    .action((node?: string) => runSnapshot(session(), node ?? ''));
 }
 
 async function changeMember(session: Session, action: 'added' | 'removed', node: string): Promise<void> {
@@ -74,7 +74,7 @@ async function setReplicas(session: Session, replicas: PartitionReplicas): Promi
   session.output.record({ replicas }, [['nodes for each partition', replicas]]);
 }
 
-async function snapshot(session: Session, node: string): Promise<void> {
+async function runSnapshot(session: Session, node: string): Promise<void> {
   const index = await session.whileWaiting('taking a snapshot', (client) => client.takeSnapshot(node));
   session.output.record({ index }, [['snapshot at entry', index]]);
 }
@@ -143,8 +143,8 @@ function statusRows(server: ServerStatus, options: StatusOptions, hasArchive: bo
   const { nodeName, groups, projection, projectionLagRecords, diskFull, diskFreeBytes } = server.status;
   const { archive, archiveLagMs } = server.status;
   const archiveText = archiveLagMs >= 1_000 ? `${Math.floor(archiveLagMs / 1_000)} s behind, ${archive}` : archive;
-  const shown = options.groups ? groups : groups.slice(0, 1);
-  return shown.map((group) => [
+  const shownGroups = options.groups ? groups : groups.slice(0, 1);
+  return shownGroups.map((group) => [
     nodeName,
     server.address,
     ...(options.groups ? [group.group] : []),
@@ -159,12 +159,12 @@ function statusRows(server: ServerStatus, options: StatusOptions, hasArchive: bo
     `${group.rulesVersion} of ${group.rulesKnown}`,
     projectionLagRecords > 0 ? `${projection}, ${projectionLagRecords} behind` : projection,
     ...(hasArchive ? [archiveText] : []),
-    diskFull ? `FULL, ${mebibytes(diskFreeBytes)}` : mebibytes(diskFreeBytes),
+    diskFull ? `FULL, ${formatMebibytes(diskFreeBytes)}` : formatMebibytes(diskFreeBytes),
     ...(stateHash ? [group.stateHash] : []),
   ]);
 }
 
-function mebibytes(bytes: number): string {
+function formatMebibytes(bytes: number): string {
   return `${Math.floor(bytes / (1 << 20))} MiB`;
 }
 

@@ -8,7 +8,7 @@ import { type ConnectOptions, contextFromOptions } from '../connect';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 
-const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export function addContextCommands(program: Command, session: () => Session): void {
   const context = program
@@ -33,7 +33,7 @@ export function addContextCommands(program: Command, session: () => Session): vo
 }
 
 function add(session: Session, name: string, options: ConnectOptions): void {
-  if (!NAME.test(name))
+  if (!NAME_PATTERN.test(name))
     throw new UsageError(`"${name}" is not a valid name: use 1 to 63 letters, digits, ".", "_" or "-"`);
   const settings = contextFromOptions(options);
   if (settings.addr === undefined)
@@ -49,11 +49,11 @@ function add(session: Session, name: string, options: ConnectOptions): void {
 
 /** Makes file paths absolute, because the context will also be used from other directories. */
 function withAbsolutePaths(context: Context): Context {
-  const absolute = (file: string): string => (file === 'system' ? file : resolve(file));
+  const toAbsolutePath = (file: string): string => (file === 'system' ? file : resolve(file));
   return Object.fromEntries(
     Object.entries(context).map(([key, value]: [string, string]) => [
       key,
-      key.endsWith('File') ? absolute(value) : value,
+      key.endsWith('File') ? toAbsolutePath(value) : value,
     ]),
   );
 }

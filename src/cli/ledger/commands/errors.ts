@@ -9,10 +9,10 @@ export function addErrorsCommand(program: Command, session: () => Session): void
     .command('errors')
     .description('explain a result or an error reason, and what to do about it')
     .argument('[name]', 'such as insufficient_funds or OUTCOME_UNKNOWN (default: list all)')
-    .action((name?: string) => (name === undefined ? list(session()) : explainOne(session(), name)));
+    .action((name?: string) => (name === undefined ? list(session()) : printExplanation(session(), name)));
 }
 
-function explainOne(session: Session, name: string): void {
+function printExplanation(session: Session, name: string): void {
   const explanation = explain(name);
   if (!explanation)
     throw new UsageError(`errors: there is no result or reason "${name}"; \`ledger errors\` lists them`);

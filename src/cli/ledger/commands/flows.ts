@@ -28,7 +28,7 @@ interface SendOptions extends CommonOptions {
   readonly ledger?: string;
 }
 
-const FOLLOW_UPS = {
+const ACTION_DESCRIPTIONS = {
   post: 'post the holds of a transaction, fully or in part',
   void: 'release the holds of a transaction, fully or in part',
   reverse: 'refund a transaction, fully or in part',
@@ -54,14 +54,14 @@ export function addFlowCommands(program: Command, session: () => Session): void 
     .option('--ledger <code>', 'ledger of the send (default: that of its accounts)');
   addFlowOptions(send).action((amount: string, options: SendOptions) => {
     const { from, to, hold: pending, ledger } = options;
-    const order = {
+    const sendFields = {
       amount,
       from: from.map(sourceOf),
       to: to.map(destinationOf),
       pending,
       ...definedFields({ ledger }),
     };
-    const input = { ...flowInput(options), ...order, ...timeoutOf(options) };
+    const input = { ...flowInput(options), ...sendFields, ...timeoutOf(options) };
     return runFlow(session(), input, (client) => client.send(input));
   });
   addConsistencyOptions(
@@ -73,7 +73,7 @@ export function addFlowCommands(program: Command, session: () => Session): void 
   for (const action of ['post', 'void', 'reverse'] as const) {
     const command = program
       .command(`${action}-transaction`)
-      .description(FOLLOW_UPS[action])
+      .description(ACTION_DESCRIPTIONS[action])
       .argument('<transaction>', 'id of the transaction or send')
       .argument('[amount]', 'partial amount, divided in proportion (default: everything that is left)');
     if (action === 'post') command.option('--keep-rest', 'leave the rest on hold, for further posts');

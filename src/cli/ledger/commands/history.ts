@@ -11,7 +11,7 @@ import { type TimeBasis } from '../../../client/types';
 import { definedFields } from '../../../platform/values';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Point } from '../../../text/time-text';
-import { rangeEnd, rejectTimesParsedAsOffsets, wholeNumber } from '../arguments';
+import { rangeEndParser, rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { kindOf, transferExportRow, transferListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
@@ -70,7 +70,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
     .option(
       '--limit <n>',
       'transfers per page (default: 100, or all for CSV output)',
-      wholeNumber('--limit', 1, MAX_PAGE_SIZE),
+      wholeNumberParser('--limit', 1, MAX_PAGE_SIZE),
     )
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => transfers(session(), options));
@@ -78,8 +78,8 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
 
 function addRangeOptions(command: Command): Command {
   return addConsistencyOptions(command)
-    .option('--from <time|offset>', 'start of the range', rangeEnd('from'))
-    .option('--to <time|offset>', 'end of the range (exclusive)', rangeEnd('to'))
+    .option('--from <time|offset>', 'start of the range', rangeEndParser('from'))
+    .option('--to <time|offset>', 'end of the range (exclusive)', rangeEndParser('to'))
     .option(
       '--by <basis>',
       `which time to filter and sort by: ${TIME_BASES.join(', ')}`,
@@ -236,7 +236,7 @@ function printStatement(
 
 function buildTransferQuery(options: ListOptions): ListTransfersOptions {
   const { account, side, ledger, id, kind, result, code, minAmount, maxAmount, pageToken } = options;
-  const codes = code?.map(wholeNumber('--code', 0, 2 ** 32 - 1));
+  const codes = code?.map(wholeNumberParser('--code', 0, 2 ** 32 - 1));
   const kinds = kind?.map(oneOf('--kind', KINDS)) as ListTransfersOptions['kinds'];
   return {
     ...rangeOf(options),

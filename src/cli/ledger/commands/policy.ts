@@ -10,19 +10,19 @@ export function addPolicyCommands(program: Command, session: () => Session): voi
   policy
     .command('get')
     .description('print the policy')
-    .action(() => get(session()));
+    .action(() => showPolicy(session()));
   policy
     .command('set')
     .description('replace the policy; a policy that would lock out all administrators is refused')
     .argument('<file>', 'policy file, with lines such as "p, root, *, admin"')
-    .action((file: string) => set(session(), file));
+    .action((file: string) => setPolicy(session(), file));
   policy
     .command('remove')
     .description('remove the policy, which gives every authenticated caller all permissions')
-    .action(() => remove(session()));
+    .action(() => removePolicy(session()));
 }
 
-async function get(session: Session): Promise<void> {
+async function showPolicy(session: Session): Promise<void> {
   const policy = await session.withClient((client) => client.accessPolicy());
   if (session.output.json) return session.output.document({ policy });
   if (policy === '') session.output.note('There is no policy.');
@@ -30,7 +30,7 @@ async function get(session: Session): Promise<void> {
   else session.output.line(policy.replace(/\n$/, ''));
 }
 
-async function set(session: Session, file: string): Promise<void> {
+async function setPolicy(session: Session, file: string): Promise<void> {
   const policy = await readFile(file, 'utf8').catch((error: unknown) => {
     throw new UsageError(`${file}: ${(error as Error).message}`);
   });
@@ -39,7 +39,7 @@ async function set(session: Session, file: string): Promise<void> {
   session.output.record({ set: true }, [['set', file]]);
 }
 
-async function remove(session: Session): Promise<void> {
+async function removePolicy(session: Session): Promise<void> {
   await session.withClient((client) => client.setAccessPolicy(''));
   session.output.record({ removed: true }, [['removed', 'the policy']]);
 }

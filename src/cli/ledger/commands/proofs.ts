@@ -26,7 +26,7 @@ import {
   witnessRequest,
 } from '../../../client';
 import { reasonOf } from '../../../platform/error-text';
-import { timeMicros, wholeNumber } from '../arguments';
+import { timeParser, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { timeText } from '../output';
 import { type Session } from '../session';
@@ -36,7 +36,7 @@ import { Refused, UsageError } from '../terminal';
 const PARTITION_OPTION = [
   '--partition <number>',
   'ledger partition to use',
-  wholeNumber('--partition', 0, 63),
+  wholeNumberParser('--partition', 0, 63),
   0,
 ] as const;
 
@@ -60,7 +60,7 @@ export function addProofCommands(program: Command, session: () => Session): void
     .option(
       '--close <time>',
       'time before which the period was closed (default: the newest close)',
-      timeMicros('--close'),
+      timeParser('--close'),
     )
     .action((name: string, { close }: { close?: number }) => proveBalance(session(), name, close));
   proof
@@ -91,7 +91,7 @@ export function addProofCommands(program: Command, session: () => Session): void
     .option(
       '--old <size>',
       'size of the last checkpoint that the witness signed',
-      wholeNumber('--old', 0, Number.MAX_SAFE_INTEGER),
+      wholeNumberParser('--old', 0, Number.MAX_SAFE_INTEGER),
       0,
     )
     .option(...PARTITION_OPTION)
@@ -152,8 +152,10 @@ async function printWitnessRequest(
   const note = readText(file);
   const size = refuseOnProofError(() => checkpointSize(note));
   // No proof is needed in these cases: every log is consistent with the empty log and with itself.
-  const isTrivial = old === 0 || old === size;
-  const path = isTrivial ? [] : await session.withClient((client) => client.consistencyPath(old, size, { partition }));
+  const needsNoProof = old === 0 || old === size;
+  const path = needsNoProof
+    ? []
+    : await session.withClient((client) => client.consistencyPath(old, size, { partition }));
   session.output.bytes(Buffer.from(witnessRequest(old, path, note)));
 }
 

@@ -10,8 +10,8 @@ import {
   type Value,
 } from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { wholeNumber } from '../arguments';
-import { LEDGER_RECORD, recordJson } from '../../record-json';
+import { wholeNumberParser } from '../arguments';
+import { LEDGER_RECORD_TYPE, recordJson } from '../../record-json';
 import { ConsumerEndWatcher } from '../consumer-end-watcher';
 import { linesOf } from '../line-splitter';
 import { type Session } from '../session';
@@ -40,7 +40,7 @@ interface ConsumeFlags extends RecordFilterFlags {
   readonly follow: boolean;
 }
 
-const parsePartition = wholeNumber('--partition', 0, 2 ** 32 - 1);
+const parsePartition = wholeNumberParser('--partition', 0, 2 ** 32 - 1);
 
 export function addRecordCommands(program: Command, session: () => Session): void {
   program
@@ -67,14 +67,14 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .option(
       '--from <offset>',
       'first offset (default: the oldest retained offset)',
-      wholeNumber('--from', 0, 2 ** 53 - 1),
+      wholeNumberParser('--from', 0, 2 ** 53 - 1),
     )
     .option('--follow', 'keep waiting for new records until Ctrl-C', false);
   addFilterOptions(command)
     .option(
       '--type <number>',
       'only records of this type: 0 for values, 1 for ledger records',
-      wholeNumber('--type', 0, 1),
+      wholeNumberParser('--type', 0, 1),
     )
     .action((options: ConsumeFlags) => {
       if (options.group !== undefined) return consumeInGroup(session(), options.group, options);
@@ -194,14 +194,15 @@ async function consumeOptions(
   logRange: LedgerClient['logRange'],
 ): Promise<ConsumeOptions & { readonly from: number }> {
   const filter = filterOf(options);
-  const common = { signal: session.terminal.signal, ...(filter && { filter }) };
-  if (options.follow) return { ...common, from: options.from ?? (await logRange()).firstOffset, until: Infinity };
+  const commonOptions = { signal: session.terminal.signal, ...(filter && { filter }) };
+  if (options.follow)
+    return { ...commonOptions, from: options.from ?? (await logRange()).firstOffset, until: Infinity };
   const { firstOffset, nextOffset } = await logRange();
   const { from = firstOffset } = options;
   // A filter may match no records for a long time, so the progress counts the records that were read.
   const onProgress = (next: number): void =>
     filter ? session.progress.showText(`${next - from} records read`) : session.reportPrinted(next - from, 'records');
-  return { ...common, from, until: nextOffset, onProgress };
+  return { ...commonOptions, from, until: nextOffset, onProgress };
 }
 
 /**
@@ -215,7 +216,7 @@ function print(session: Session, record: RecordView, partition?: number): void {
   if (output.json) {
     const header = { partition, offset, term, timestamp, type, subject: subject || undefined };
     output.document({ ...header, ...recordJson(type, value, key) });
-  } else if (type === LEDGER_RECORD) {
+  } else if (type === LEDGER_RECORD_TYPE) {
     output.document({ offset, ...decodeLedgerRecord(value) });
   } else {
     output.bytes(Buffer.concat([value, Buffer.from('\n')]));

@@ -8,7 +8,7 @@ import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
 
 const SASL_MECHANISMS: readonly BrokerSettings['sasl'][] = ['plain', 'scram-sha-256', 'scram-sha-512'];
-const TO_VARIABLE = 'LEDGER_RELAY_TO';
+const DESTINATION_ENV_VARIABLE = 'LEDGER_RELAY_TO';
 
 interface RelayFlags {
   readonly to?: string;
@@ -29,7 +29,7 @@ export function addRelayCommand(program: Command, session: () => Session): void 
     .description('forward records to Kafka or NATS continuously, until Ctrl-C')
     .option(
       '--to <url>',
-      `kafka://host:port,... or nats://host:port,... (use ${TO_VARIABLE} instead if the URL has a password)`,
+      `kafka://host:port,... or nats://host:port,... (use ${DESTINATION_ENV_VARIABLE} instead if the URL has a password)`,
     )
     .option('--topic <name>', 'Kafka topic')
     .option('--subject <name>', 'NATS subject, which must be bound to a JetStream stream')
@@ -55,7 +55,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
   const { output, terminal } = session;
   const { signal } = terminal;
   const { group, stream } = flags;
-  const open = destinationOf(flags, flags.to ?? terminal.environment[TO_VARIABLE]);
+  const open = destinationOf(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
   const { progress } = session;
   let sent = 0;
   await session.connected(async (client) => {

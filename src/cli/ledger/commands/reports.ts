@@ -3,7 +3,7 @@ import { type Command } from 'commander';
 import { type Accounting, type Report, type ReportOptions, type TimeBasis } from '../../../client';
 import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
-import { point, timeMicros, wholeNumber } from '../arguments';
+import { pointParser, timeParser, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { type Cell, type Output } from '../output';
@@ -45,20 +45,24 @@ export function addReportCommands(program: Command, session: () => Session): voi
       .description('sum the balances of the accounts whose names match a pattern')
       .argument('<pattern>', "account name in which * stands for one segment, such as 'sellers:*:payable'")
       .option(...LEDGER_OPTION)
-      .option('--at <time|offset>', 'point in the past (default: now)', point('--at'))
+      .option('--at <time|offset>', 'point in the past (default: now)', pointParser('--at'))
       .option(BY_OPTION, 'which time of a transfer --at refers to (default: posting)', parseBy),
   ).action((pattern: string, flags: TotalsFlags) => totals(session(), pattern, flags));
-  const parent = program.command('report').description('print financial reports');
+  const reportCommand = program.command('report').description('print financial reports');
   for (const [name, definition] of Object.entries(REPORTS)) {
-    const command = parent
+    const command = reportCommand
       .command(name)
       .description(definition.description)
       .option(...LEDGER_OPTION);
-    if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range', timeMicros('--from'));
+    if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range', timeParser('--from'));
     command
-      .option('--to <time>', 'time before which the range ends', timeMicros('--to'))
+      .option('--to <time>', 'time before which the range ends', timeParser('--to'))
       .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseBy)
-      .option('--depth <number>', 'group accounts by this many segments of their names', wholeNumber('--depth', 1, 64))
+      .option(
+        '--depth <number>',
+        'group accounts by this many segments of their names',
+        wholeNumberParser('--depth', 1, 64),
+      )
       .option('--prefix <text>', 'only accounts whose names begin with this text');
     addConsistencyOptions(command).action((flags: ReportFlags) => report(session(), definition, flags));
   }

@@ -1,7 +1,7 @@
 /** The `saga list` and `saga show` commands, which inspect cross-partition transfers. */
 import { type Command } from 'commander';
 import { type Saga } from '../../../client';
-import { wholeNumber } from '../arguments';
+import { wholeNumberParser } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { Refused } from '../terminal';
@@ -13,7 +13,7 @@ export function addSagaCommands(program: Command, session: () => Session): void 
   saga
     .command('list')
     .description('list the cross-partition transfers in progress on one partition, oldest first')
-    .option('--partition <number>', 'partition to query', wholeNumber('--partition', 0, MAX_PARTITION), 0)
+    .option('--partition <number>', 'partition to query', wholeNumberParser('--partition', 0, MAX_PARTITION), 0)
     .action(({ partition }: { partition: number }) => list(session(), partition));
   saga
     .command('show')
@@ -54,7 +54,7 @@ async function show(session: Session, id: string): Promise<void> {
 }
 
 function rowsOf(saga: Saga): [string, string | number | undefined][] {
-  const payer: [string, string | number | undefined][] = [
+  const payerRows: [string, string | number | undefined][] = [
     ['to partition', saga.to],
     ['started', timeText(saga.startedAt)],
     ['subject', saga.subject || undefined],
@@ -69,6 +69,6 @@ function rowsOf(saga: Saga): [string, string | number | undefined][] {
     ['amount', `${saga.amount} ${saga.ledger}`],
     ['from partition', saga.from],
     ['start', saga.start],
-    ...(saga.side === 'payer' ? payer : []),
+    ...(saga.side === 'payer' ? payerRows : []),
   ];
 }

@@ -12,12 +12,12 @@ import { Interpreter, type StepResult } from '../shell/interpreter';
 import { StatementReader } from '../shell/statement-reader';
 import { Refused, type Terminal } from '../terminal';
 
-const NOT_COMMITTED = 'the transaction was not committed: nothing happened';
+const NOT_COMMITTED_MESSAGE = 'the transaction was not committed: nothing happened';
 
 /** Runs one `ledger` command line and resolves to its exit status. */
-type Run = (args: readonly string[], terminal: Terminal) => Promise<number>;
+type CommandRunner = (args: readonly string[], terminal: Terminal) => Promise<number>;
 
-export function addShellCommand(program: Command, terminal: Terminal, run: Run): void {
+export function addShellCommand(program: Command, terminal: Terminal, run: CommandRunner): void {
   program
     .command('shell')
     .description('start an interactive shell, or run a script from stdin; type "help" in it for details')
@@ -37,7 +37,7 @@ class Shell {
   constructor(
     private readonly program: Command,
     private readonly terminal: Terminal,
-    private readonly runCommand: Run,
+    private readonly runCommand: CommandRunner,
   ) {
     this.isInteractive = 'isTTY' in terminal.stdin && terminal.stdin.isTTY === true;
     this.lines = this.open();
@@ -55,11 +55,11 @@ class Shell {
     this.lines.close();
     const { isInTransaction } = this.interpreter;
     if (this.isInteractive) {
-      if (isInTransaction) this.printError(NOT_COMMITTED);
+      if (isInTransaction) this.printError(NOT_COMMITTED_MESSAGE);
     } else if (result === 'failed') {
-      const stopped = `the script stopped at line ${this.reader.line}`;
-      throw new Refused('script_failed', isInTransaction ? `${stopped}; ${NOT_COMMITTED}` : stopped);
-    } else if (isInTransaction) throw new Refused('script_failed', NOT_COMMITTED);
+      const stopMessage = `the script stopped at line ${this.reader.line}`;
+      throw new Refused('script_failed', isInTransaction ? `${stopMessage}; ${NOT_COMMITTED_MESSAGE}` : stopMessage);
+    } else if (isInTransaction) throw new Refused('script_failed', NOT_COMMITTED_MESSAGE);
   }
 
   private async step(): Promise<StepResult> {

@@ -25,7 +25,7 @@ async function signUp(session: Session, names: readonly string[], options: Signu
   if (options.requestId !== undefined && names.length !== 1) {
     throw new UsageError('--request-id is for exactly one name.');
   }
-  const taken = await session.connected(async (client) => {
+  const takenCount = await session.connected(async (client) => {
     let [count, processed] = [0, 0];
     for await (const name of names.length > 0 ? names : linesFrom(session)) {
       if (name.trim() === '') continue;
@@ -34,7 +34,8 @@ async function signUp(session: Session, names: readonly string[], options: Signu
     }
     return count;
   });
-  if (taken > 0) throw new Refused('name_taken', `${taken === 1 ? 'one name is' : `${taken} names are`} taken`);
+  if (takenCount > 0)
+    throw new Refused('name_taken', `${takenCount === 1 ? 'one name is' : `${takenCount} names are`} taken`);
 }
 
 async function* linesFrom({ terminal }: Session): AsyncGenerator<string> {

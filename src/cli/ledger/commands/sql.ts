@@ -1,6 +1,6 @@
 /** The `sql` command: queries a node's projection. */
 import { type Command } from 'commander';
-import { collectRepeated, wholeNumber } from '../arguments';
+import { collectRepeated, wholeNumberParser } from '../arguments';
 import { csvLines } from '../output';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
@@ -25,7 +25,7 @@ export function addSqlCommand(program: Command, session: () => Session): void {
     .option(
       '--max-rows <n>',
       'maximum number of rows (default: 1000; for CSV 10000)',
-      wholeNumber('--max-rows', 1, MAX_ROWS),
+      wholeNumberParser('--max-rows', 1, MAX_ROWS),
     )
     .option('--param <value>', 'the value of $1; repeat it for $2, …', collectRepeated)
     .option('--token <token>', 'wait until the projection has caught up with this consistency token')

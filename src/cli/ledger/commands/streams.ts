@@ -1,7 +1,7 @@
 /** The `stream` subcommands: create, list, describe, delete, reset-consumer and delete-consumer. */
 import { type Command } from 'commander';
 import { type StreamDescription } from '../../../client';
-import { wholeNumber } from '../arguments';
+import { wholeNumberParser } from '../arguments';
 import { type Output, timeText } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -26,7 +26,7 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     .option(
       '--partitions <number>',
       'number of partitions, which cannot be changed later; records with the same key go to the same partition',
-      wholeNumber('--partitions', 1, 1024),
+      wholeNumberParser('--partitions', 1, 1024),
       1,
     )
     .action((name: string, { partitions }: { partitions: number }) => create(session(), name, partitions));
@@ -55,7 +55,7 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     'reset a consumer that has no members, so that it reads records again or skips them',
   )
     .requiredOption('--to <position>', 'earliest, latest, or the offset of the next record to read', resetTarget)
-    .option('--partition <number>', 'only in this partition', wholeNumber('--partition', 0, 2 ** 32 - 1))
+    .option('--partition <number>', 'only in this partition', wholeNumberParser('--partition', 0, 2 ** 32 - 1))
     .action((consumer: string, flags: ResetFlags) => resetConsumer(session(), consumer, flags));
   consumerCommand('delete-consumer', 'delete a consumer that has no members').action(
     (consumer: string, flags: ConsumerFlags) => deleteConsumer(session(), consumer, flags),

@@ -2,12 +2,12 @@
 import { type Command } from 'commander';
 import { type LedgerClient, type ServerStatus } from '../../../client';
 import { sleep } from '../../../platform/waiting';
-import { durationMs, wholeNumber } from '../arguments';
+import { durationMs, wholeNumberParser } from '../arguments';
 import { type Cell } from '../output';
 import { type Session } from '../session';
 
 /** ANSI sequence that moves the cursor to the top left and clears the screen. */
-const CLEAR = '\u001b[H\u001b[J';
+const CLEAR_SCREEN = '\u001b[H\u001b[J';
 const MIN_MS_WITHOUT_UNIT = 100;
 const GIBIBYTE = 2 ** 30;
 
@@ -26,21 +26,21 @@ export function addTopCommand(program: Command, session: () => Session): void {
     .command('top')
     .description('show a live view of all nodes, until Ctrl-C')
     .option('--interval <duration>', 'time between refreshes', '1s')
-    .option('--count <n>', 'exit after this many refreshes', wholeNumber('--count', 1, 2 ** 31 - 1))
+    .option('--count <n>', 'exit after this many refreshes', wholeNumberParser('--count', 1, 2 ** 31 - 1))
     .action((options: TopOptions) => top(session(), options));
 }
 
 async function top(session: Session, { interval, count = Infinity }: TopOptions): Promise<void> {
   const { signal, stdout } = session.terminal;
   const intervalMs = durationMs('--interval', interval, MIN_MS_WITHOUT_UNIT);
-  const isScreen = 'isTTY' in stdout && stdout.isTTY === true;
+  const isTerminal = 'isTTY' in stdout && stdout.isTTY === true;
   await session.connected(async (client) => {
     let previous: Sample | undefined;
     for (let refreshes = 0; refreshes < count && !signal.aborted; refreshes++) {
       if (refreshes > 0) await sleep(intervalMs, signal);
       if (signal.aborted) return;
       const now = { at: performance.now(), servers: await fetchStatus(client) };
-      if (isScreen && session.output.format === 'table') stdout.write(CLEAR);
+      if (isTerminal && session.output.format === 'table') stdout.write(CLEAR_SCREEN);
       print(session, now, previous);
       previous = now;
     }
@@ -82,7 +82,7 @@ function quorumWarning(nodes: number, unreachable: number): string {
 function rowOf({ address, status, error }: ServerStatus, committed: number): Cell[] {
   if (!status) return [address, error.reason.toLowerCase()];
   const [group] = status.groups;
-  const free = `${(status.diskFreeBytes / GIBIBYTE).toFixed(1)} GiB`;
+  const freeDiskText = `${(status.diskFreeBytes / GIBIBYTE).toFixed(1)} GiB`;
   return [
     status.nodeName,
     group?.role,
@@ -90,14 +90,14 @@ function rowOf({ address, status, error }: ServerStatus, committed: number): Cel
     group?.nextOffset,
     Math.max(0, committed - (group?.appliedIndex ?? 0)),
     status.projectionLagRecords,
-    status.diskFull ? `FULL, ${free}` : free,
+    status.diskFull ? `FULL, ${freeDiskText}` : freeDiskText,
   ];
 }
 
 /** Returns the records per second appended to the ledger log since the previous sample. */
 function rateOf(now: Sample, previous: Sample | undefined): number | undefined {
-  const newest = ({ servers }: Sample): number =>
+  const newestOffsetOf = ({ servers }: Sample): number =>
     Math.max(-1, ...servers.map(({ status }) => status?.groups[0]?.nextOffset ?? -1));
-  if (!previous || newest(previous) < 0 || newest(now) < newest(previous)) return undefined;
-  return Math.round(((newest(now) - newest(previous)) * 1_000) / (now.at - previous.at));
+  if (!previous || newestOffsetOf(previous) < 0 || newestOffsetOf(now) < newestOffsetOf(previous)) return undefined;
+  return Math.round(((newestOffsetOf(now) - newestOffsetOf(previous)) * 1_000) / (now.at - previous.at));
 }

@@ -37,16 +37,16 @@ async function transaction(session: Session, file: string | undefined, options: 
     ...input
   } = readTransaction(await readDocument(session.terminal, 'transaction', file ?? '-'), options.id);
   if (options.dryRun || dryRun) {
-    return runDryRun(session, { transfers: membersOf(input).map((one) => ({ ...one, transaction: id })) });
+    return runDryRun(session, { transfers: membersOf(input).map((transfer) => ({ ...transfer, transaction: id })) });
   }
   const outcome = await session.write(id, (client) => client.transaction({ id, ...input }));
   const { transfers, result, replayed, failed } = outcome;
   session.output.list(
     { ...outcome, failed: failed ?? null },
     ['id', 'result', 'moved', 'held', 'offset'],
-    transfers.map(({ id: transferId, result: one, amountMoved, amountHeld, offset }) => [
+    transfers.map(({ id: transferId, result: transferResult, amountMoved, amountHeld, offset }) => [
       transferId,
-      one,
+      transferResult,
       amountMoved === '' ? undefined : amountMoved,
       amountHeld === '' ? undefined : amountHeld,
       offset < 0 ? undefined : offset,

@@ -11,7 +11,14 @@ import {
 import { type TimeBasis } from '../../../client/types';
 import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
-import { addUserDataOptions, point, timeMicros, userDataInput, type UserDataOptions, wholeNumber } from '../arguments';
+import {
+  addUserDataOptions,
+  pointParser,
+  timeParser,
+  userDataInput,
+  type UserDataOptions,
+  wholeNumberParser,
+} from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
@@ -54,7 +61,7 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
     .option(
       '--at <time|offset>',
       'show the balance at this time, or just after the record at this offset',
-      point('--at'),
+      pointParser('--at'),
     )
     .option(
       '--by <basis>',
@@ -75,7 +82,7 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
       '--id <id>',
       'a UUID, or another text of 1 to 64 bytes; each id moves money only once (default: a new UUID)',
     )
-    .option('--code <number>', 'any 32-bit number', wholeNumber('--code', 0, 2 ** 32 - 1));
+    .option('--code <number>', 'any 32-bit number', wholeNumberParser('--code', 0, 2 ** 32 - 1));
   addUserDataOptions(command).option(
     '--if <condition>',
     'such as "Alice version=7" or "Alice available>=10"; may be repeated',
@@ -83,7 +90,7 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
   );
   for (const { name, help } of attributes) {
     const option = `--${name.replaceAll('_', '-')}`;
-    command.option(`${option} <time>`, help, timeMicros(option));
+    command.option(`${option} <time>`, help, timeParser(option));
   }
   return command.option('--dry-run', 'show the result and the resulting balances without changing anything', false);
 }

@@ -1,7 +1,7 @@
 /** The `watch` command: prints balances whenever they change. */
 import { type Command } from 'commander';
 import { type BalanceChanges } from '../../../client';
-import { wholeNumber } from '../arguments';
+import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { type Output } from '../output';
 import { printable } from '../printable';
@@ -18,11 +18,11 @@ export function addWatchCommand(program: Command, session: () => Session): void 
     .description('print balances now and after each change, until Ctrl-C')
     .argument('<name...>', 'the accounts');
   addConsistencyOptions(command)
-    .option('--count <n>', 'exit after this many updates', wholeNumber('--count', 1, 2 ** 31 - 1))
+    .option('--count <n>', 'exit after this many updates', wholeNumberParser('--count', 1, 2 ** 31 - 1))
     .action((names: string[], flags: WatchFlags) => {
       // A token implies --consistency at-least.
-      const isImplied = flags.token !== undefined && command.getOptionValueSource('consistency') === 'default';
-      return watch(session(), names, isImplied ? { ...flags, consistency: 'at-least' } : flags);
+      const impliesAtLeast = flags.token !== undefined && command.getOptionValueSource('consistency') === 'default';
+      return watch(session(), names, impliesAtLeast ? { ...flags, consistency: 'at-least' } : flags);
     });
 }
 
@@ -35,10 +35,10 @@ async function watch(session: Session, names: readonly string[], flags: WatchFla
   const consistency = consistencyOf(flags);
   await session.connected(async (client) => {
     const { count = Infinity } = flags;
-    let updates = 0;
+    let updateCount = 0;
     for await (const changes of client.watchBalances(names, { signal: terminal.signal, consistency })) {
       print(output, changes);
-      if (++updates >= count) return;
+      if (++updateCount >= count) return;
     }
   });
 }

@@ -2,7 +2,7 @@
 import { type Command } from 'commander';
 import { type WebhookView } from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { durationMs, wholeNumber } from '../arguments';
+import { durationMs, wholeNumberParser } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { Refused } from '../terminal';
@@ -29,7 +29,7 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .option(
       '--from <offset>',
       'offset of the first record to send (default: only new records)',
-      wholeNumber('--from', 0, 2 ** 53 - 1),
+      wholeNumberParser('--from', 0, 2 ** 53 - 1),
     )
     .action((name: string, url: string, flags: CreateFlags) => create(session(), name, url, flags));
   webhook

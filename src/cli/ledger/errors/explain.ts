@@ -28,11 +28,11 @@ export interface Explanation {
  * @param name a result name or an error reason, in upper or lower case
  */
 export function explain(name: string): Explanation | undefined {
-  const lower = name.toLowerCase();
-  const result = resultInfoByName(lower);
+  const lowerCaseName = name.toLowerCase();
+  const result = resultInfoByName(lowerCaseName);
   if (result) return explainResult(result);
   const reason = reasonByName(name.toUpperCase());
-  return reason && { name: lower, http: undefined, burnsId: undefined, ...reason };
+  return reason && { name: lowerCaseName, http: undefined, burnsId: undefined, ...reason };
 }
 
 /** Returns every name that `explain` knows, starting with the ledger results. */

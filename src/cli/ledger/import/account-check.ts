@@ -4,7 +4,7 @@ import { type ValidationErrors } from '../../../readers/validation-errors';
 
 const NAMES_PER_CALL = 1000;
 const MAX_LEDGERS = 1000;
-const LEDGER_CODE = /^[\w.-]{1,32}$/;
+const LEDGER_CODE_PATTERN = /^[\w.-]{1,32}$/;
 /** Transfers per dry run, well within its limits of 8,190 items and 1 MiB. */
 const MAX_DRY_RUN_TRANSFERS = 1000;
 const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
@@ -24,9 +24,13 @@ export async function checkAccounts(
   for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
     for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
   }
-  const unknown = [...new Set([...accounts].filter(([name]) => !found.has(name)).map(([, row]) => row))];
-  const absent = await absentLedgers(client, unknown, errors);
-  const rows = unknown.filter(({ transfer: { ledger } }) => ledger === undefined || !absent.has(ledger));
+  const rowsWithUnknownAccounts = [
+    ...new Set([...accounts].filter(([name]) => !found.has(name)).map(([, row]) => row)),
+  ];
+  const absentCodes = await absentLedgers(client, rowsWithUnknownAccounts, errors);
+  const rows = rowsWithUnknownAccounts.filter(
+    ({ transfer: { ledger } }) => ledger === undefined || !absentCodes.has(ledger),
+  );
   for (let i = 0; i < rows.length; i += MAX_DRY_RUN_TRANSFERS) {
     const part = rows.slice(i, i + MAX_DRY_RUN_TRANSFERS);
     // The dry run accepts unknown accounts if their ledger opens accounts automatically. The amount is irrelevant
@@ -62,17 +66,19 @@ async function absentLedgers(
     const { ledger } = transfer;
     if (ledger !== undefined && !first.has(ledger) && first.size < MAX_LEDGERS) first.set(ledger, line);
   }
-  const codes = [...first.keys()].filter((code) => LEDGER_CODE.test(code));
+  const codes = [...first.keys()].filter((code) => LEDGER_CODE_PATTERN.test(code));
   if (codes.length === 0) return new Set();
   const candidates = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
   // Probe each ledger with a dry run that opens an account in it, which fails if the ledger does not exist.
   const accounts = candidates.map((ledger) => ({ name: uuidV7(), ledger }));
   const outcome = await client.dryRun({ accounts });
-  const absent = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
-  for (const code of codes.filter((code) => absent.has(code))) {
-    const upper = code.toUpperCase();
-    const advice = absent.has(upper) ? '' : `; did you mean ${upper}? Add --set ledger=${upper}`;
+  const absentCodes = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
+  for (const code of codes.filter((code) => absentCodes.has(code))) {
+    const upperCaseCode = code.toUpperCase();
+    const advice = absentCodes.has(upperCaseCode)
+      ? ''
+      : `; did you mean ${upperCaseCode}? Add --set ledger=${upperCaseCode}`;
     errors.add(first.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
   }
-  return absent;
+  return absentCodes;
 }

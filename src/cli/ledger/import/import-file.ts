@@ -50,8 +50,8 @@ async function importFile(
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
-    const form = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
-    const input = await detectFileFormat(path, overrides, form);
+    const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
+    const input = await detectFileFormat(path, overrides, detectOptions);
     const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
     const checked = await checkFile(passes, { session, options, profile, folder });
@@ -92,14 +92,14 @@ function describeSheet(
   terminal.stderr.write(`ledger: ${rows} hidden or filtered out in the sheet ${sheet}; hidden rows are imported too\n`);
 }
 
-interface Prepared {
+interface PreparedImport {
   readonly checked: CheckedFile;
   readonly refused: RefusedRows;
   /** The serialized options that determine how rows are parsed. */
   readonly reading: string;
 }
 
-async function send(session: Session, file: string, options: ImportOptions, prepared: Prepared): Promise<void> {
+async function send(session: Session, file: string, options: ImportOptions, prepared: PreparedImport): Promise<void> {
   const { checked, refused, reading } = prepared;
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);

@@ -35,7 +35,7 @@ export interface ImportRunOptions {
   readonly signal: AbortSignal;
 }
 
-const START: InputPosition = { bytes: 0, line: 1, sha256: '' };
+const START_POSITION: InputPosition = { bytes: 0, line: 1, sha256: '' };
 
 /** One run of an import: reads, sends and records progress, one chunk at a time. */
 export class ImportRun {
@@ -73,17 +73,17 @@ export class ImportRun {
 
   private async processAll(input: Readable): Promise<void> {
     const { from, signal } = this.options;
-    let isChecked = from === undefined || from.place.bytes === 0;
+    let isInputVerified = from === undefined || from.place.bytes === 0;
     for await (const chunk of withReadAhead(chunksOf(input, this.options.reader, this.reader))) {
-      if (!isChecked && from && chunk.place.bytes <= from.place.bytes) {
-        isChecked = chunk.place.bytes === from.place.bytes && this.verifySameInput(chunk.place, from);
+      if (!isInputVerified && from && chunk.place.bytes <= from.place.bytes) {
+        isInputVerified = chunk.place.bytes === from.place.bytes && this.verifySameInput(chunk.place, from);
         continue;
       }
-      if (!isChecked) throw inputChangedError();
+      if (!isInputVerified) throw inputChangedError();
       if (signal.aborted) return;
       await this.processChunk(chunk);
     }
-    if (!isChecked) throw inputChangedError();
+    if (!isInputVerified) throw inputChangedError();
   }
 
   get tally(): ImportTally {
@@ -96,7 +96,7 @@ export class ImportRun {
   private async processChunk(chunk: Chunk): Promise<void> {
     const { sink, from, refused, onProgress } = this.options;
     // Create the state file before any row can be applied, but only after the first chunk was read successfully.
-    if (this.tally.rows === 0 && from === undefined) this.save(START);
+    if (this.tally.rows === 0 && from === undefined) this.save(START_POSITION);
     const outcomes = await sink.submit(chunk.units, chunk.isWholeInput);
     for (const { result, replayed } of outcomes) {
       this.results.set(result, (this.results.get(result) ?? 0) + 1);

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'nod
 import { type InputPosition } from './input-chunks';
 import { UsageError } from '../terminal';
 
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 
 /** Saved progress of an import: everything a later run needs to resume it and to verify that it is the same import. */
 export interface ImportProgress {
@@ -48,7 +48,7 @@ export class ImportState {
 
   /** Replaces the file atomically, so that a reader sees either the old or the new state. */
   write(progress: ImportProgress): void {
-    writeFileSync(`${this.path}.new`, `${JSON.stringify({ format: FORMAT, ...progress })}\n`);
+    writeFileSync(`${this.path}.new`, `${JSON.stringify({ format: FORMAT_VERSION, ...progress })}\n`);
     renameSync(`${this.path}.new`, this.path);
   }
 
@@ -58,7 +58,7 @@ export class ImportState {
 }
 
 function isStateFile(value: unknown): value is ImportProgress & { readonly format: number } {
-  if (!isObject(value) || value['format'] !== FORMAT) return false;
+  if (!isObject(value) || value['format'] !== FORMAT_VERSION) return false;
   const { clusterId, reading, place, results, repeats, refusedBytes } = value;
   if (!isObject(place) || !isObject(results)) return false;
   const counts = [place['bytes'], place['line'], repeats, refusedBytes, ...Object.values(results)];

@@ -53,14 +53,14 @@ export class ChunkBuilder {
    * @returns the previous chunk, if it is full and this record starts a new one
    */
   add(record: InputRecord, row: ImportRow | undefined): Chunk | undefined {
-    let full: Chunk | undefined;
+    let fullChunk: Chunk | undefined;
     if (row && !this.joinsOpenUnit(row)) {
       this.closeUnit(record.line);
-      if (this.rows >= MAX_ROWS || this.rowBytes >= MAX_BYTES) full = this.emitChunk(false);
+      if (this.rows >= MAX_ROWS || this.rowBytes >= MAX_BYTES) fullChunk = this.emitChunk(false);
     }
     this.unhashed.push(record.raw);
     if (row) this.append(row);
-    return full;
+    return fullChunk;
   }
 
   /** Returns the last chunk, whose position is the end of the input. */
@@ -127,8 +127,8 @@ export async function* chunksOf(
   const builder = new ChunkBuilder();
   for await (const records of recordsOf(input, options)) {
     for (const record of records) {
-      const full = builder.add(record, reader.read(record));
-      if (full) yield full;
+      const fullChunk = builder.add(record, reader.read(record));
+      if (fullChunk) yield fullChunk;
     }
   }
   yield builder.finish();

@@ -11,13 +11,13 @@ export async function haveThreeDecimals(client: LedgerClient, owners: readonly A
   const names = [...new Set(owners.flatMap(({ account }) => account ?? []))];
   const handles = names.length === 0 ? [] : await client.accountHandles(names);
   const scales = handles.map(({ scale }) => scale);
-  const rest = owners.filter(({ account }) => !handles.some(({ name }) => name === account));
-  const ledgers = [...new Set(rest.flatMap(({ ledger }) => ledger ?? []))];
+  const unresolvedOwners = owners.filter(({ account }) => !handles.some(({ name }) => name === account));
+  const ledgers = [...new Set(unresolvedOwners.flatMap(({ ledger }) => ledger ?? []))];
   if (ledgers.length > 0) {
     const { balances } = await client.dryRun({ accounts: ledgers.map((ledger) => ({ name: uuidV7(), ledger })) });
     scales.push(...balances.filter(({ ledger }) => ledger !== '').map(({ posted }) => decimalsOf(posted)));
   }
-  const references = rest.flatMap(({ transfer }) => transfer ?? []);
+  const references = unresolvedOwners.flatMap(({ transfer }) => transfer ?? []);
   for (const view of await lookUp(client, references)) if (view) scales.push(decimalsOf(view.amountMoved));
   return scales.length > 0 && scales.every((scale) => scale >= 3);
 }

@@ -6,7 +6,7 @@ import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attribute
 /** Maximum number of cached account handles, and the number of names per lookup call. */
 const MAX_NAMES = 200_000;
 const NAMES_PER_CALL = 1000;
-const PLAIN = /^(\d{1,38})(?:\.(\d{1,18}))?$/;
+const PLAIN_AMOUNT_PATTERN = /^(\d{1,38})(?:\.(\d{1,18}))?$/;
 
 /**
  * Converts transfers to packed rows where possible. Account handles never change, so they can be cached indefinitely.
@@ -75,14 +75,14 @@ export class PackableRows {
 /** Returns whether the transfer uses only fields that a packed row can hold. */
 function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, labels, keepRest } = transfer;
-  const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest;
+  const unsupportedField = pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest;
   if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
   // Looking up an oversized name would fail the whole import. If the transfer is sent as a message, only its own row is
   // refused.
   const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(
     (name = '') => name.length <= NAME_MAX_BYTES,
   );
-  return rest === undefined && hasShortNames && (kind === 'plain' || kind === 'pending');
+  return unsupportedField === undefined && hasShortNames && (kind === 'plain' || kind === 'pending');
 }
 
 /**
@@ -90,7 +90,7 @@ function fitsPackedRow(transfer: TransferInput): boolean {
  * itself: zero, too many digits before or after the decimal point, or text that is not an amount.
  */
 export function toMinorUnits(amount: string, scale: number): bigint | undefined {
-  const [, whole, fraction = ''] = PLAIN.exec(amount) ?? [];
+  const [, whole, fraction = ''] = PLAIN_AMOUNT_PATTERN.exec(amount) ?? [];
   if (whole === undefined || fraction.length > scale) return undefined;
   const minor = BigInt(whole + fraction.padEnd(scale, '0'));
   return minor > 0n && minor <= MAX_MINOR ? minor : undefined;

@@ -45,8 +45,8 @@ export class PartitionOrder {
       // Changes to the same hold depend on each other.
       if (pendingId !== undefined) ids.add(pendingId);
       if (funds.has(debitAccount)) funds.set(debitAccount, (funds.get(debitAccount) ?? ZERO).minus(amount));
-      const isCertain = kind !== 'pending' && balancing !== true;
-      received.set(creditAccount, (received.get(creditAccount) ?? ZERO).plus(isCertain ? amount : 0));
+      const creditsFullAmount = kind !== 'pending' && balancing !== true;
+      received.set(creditAccount, (received.get(creditAccount) ?? ZERO).plus(creditsFullAmount ? amount : 0));
     }
     yield rows.slice(start);
   }

@@ -70,10 +70,10 @@ export class RefusedRows {
   }
 
   private preamble(header: Buffer | undefined): string {
-    const mark = this.hasByteOrderMark ? '\ufeff' : '';
-    if (!header || !this.table) return mark;
+    const byteOrderMark = this.hasByteOrderMark ? '\ufeff' : '';
+    if (!header || !this.table) return byteOrderMark;
     const ownHeader = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
-    return `${mark}${formatLine(this.table)}${ownHeader}${this.escapeFormulas(header.toString('utf8'))}\n`;
+    return `${byteOrderMark}${formatLine(this.table)}${ownHeader}${this.escapeFormulas(header.toString('utf8'))}\n`;
   }
 
   close(): void {

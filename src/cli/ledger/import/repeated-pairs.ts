@@ -1,7 +1,7 @@
 /** Parsers for repeatable flags of the form `NAME=TEXT`. */
 import { UsageError } from '../terminal';
 
-type Texts<T> = Readonly<Record<string, T>>;
+type ValuesByName<T> = Readonly<Record<string, T>>;
 
 function split(option: string, example: string, pair: string): readonly [name: string, text: string] {
   const at = pair.indexOf('=');
@@ -13,7 +13,7 @@ function split(option: string, example: string, pair: string): readonly [name: s
 export function collectPairs(
   option: string,
   example: string,
-): (pair: string, before?: Texts<string | string[]>) => Texts<string | string[]> {
+): (pair: string, before?: ValuesByName<string | string[]>) => ValuesByName<string | string[]> {
   return (pair, before = {}) => {
     const [name, text] = split(option, example, pair);
     const earlier = Object.hasOwn(before, name) ? before[name] : undefined;
@@ -28,7 +28,7 @@ export function collectPairs(
 export function collectLastPairs(
   option: string,
   example: string,
-): (pair: string, before?: Texts<string>) => Texts<string> {
+): (pair: string, before?: ValuesByName<string>) => ValuesByName<string> {
   return (pair, before = {}) => {
     const [name, text] = split(option, example, pair);
     return { ...before, [name]: text };
@@ -39,7 +39,7 @@ export function collectLastPairs(
 export function collectWordMeanings(
   option: string,
   choices: readonly string[],
-): (pair: string, before?: Texts<string>) => Texts<string> {
+): (pair: string, before?: ValuesByName<string>) => ValuesByName<string> {
   return (pair, before = {}) => {
     const at = pair.lastIndexOf('=');
     const meaning = pair.slice(at + 1);

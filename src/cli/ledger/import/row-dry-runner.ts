@@ -11,7 +11,14 @@ import {
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 import { type RowUnit } from './input-chunks';
 import { transfersOf, type ImportRow } from '../../../readers/import-row';
-import { linkedFailed, malformed, resultsByRow, rowBytes, type RowResult, type RowSink } from './row-sender';
+import {
+  linkedFailureResult,
+  malformedResult,
+  resultsByRow,
+  rowBytes,
+  type RowResult,
+  type RowSink,
+} from './row-sender';
 
 /** Limits of one request, with the size estimated from the text. The server accepts 8,190 items and 1 MiB. */
 const MAX_ITEMS = 8190;
@@ -98,7 +105,7 @@ export class RowDryRunner implements RowSink {
  */
 function localRefusals({ transaction, rows }: RowUnit): RowResult[] | undefined {
   if (rows.some(({ parseError }) => parseError !== undefined)) {
-    return rows.map((row) => (row.parseError === undefined ? linkedFailed(row) : malformed(row)));
+    return rows.map((row) => (row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row)));
   }
   if (transaction !== '') return undefined;
   const reasons = rows.map(({ transfer }) => (transfer ? whyUnsendable(transfer) : undefined));
@@ -112,7 +119,7 @@ function partsOf(units: readonly RowUnit[]): Part[] {
   for (const unit of units) {
     const bytes = unit.rows.reduce((sum, row) => sum + rowBytes(row), 0);
     const items = sizeOf(unit.rows);
-    const transaction = canonical(unit.transaction);
+    const transaction = canonicalId(unit.transaction);
     const fits =
       part !== undefined &&
       part.items + items <= MAX_ITEMS &&
@@ -133,7 +140,7 @@ function sizeOf(rows: readonly ImportRow[]): number {
 }
 
 /** Normalizes a transaction id, so that different spellings of a UUID compare equal. */
-function canonical(transaction: string): string {
+function canonicalId(transaction: string): string {
   const id = transaction === '' ? undefined : normaliseId(transaction);
   return id === undefined ? transaction : formatId(id);
 }

@@ -67,7 +67,7 @@ export class RowSender implements RowSink {
     const validRows = rows.filter(({ parseError }) => parseError === undefined);
     const outcomes = await this.sendValidRows(validRows);
     let next = 0;
-    return rows.map((row) => (row.parseError === undefined ? (outcomes[next++] as RowResult) : malformed(row)));
+    return rows.map((row) => (row.parseError === undefined ? (outcomes[next++] as RowResult) : malformedResult(row)));
   }
 
   private async sendValidRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
@@ -104,7 +104,7 @@ export class RowSender implements RowSink {
 
   private async sendTransaction({ transaction, rows }: RowUnit): Promise<RowResult[]> {
     if (rows.some(({ parseError }) => parseError !== undefined)) {
-      return rows.map((row) => (row.parseError === undefined ? linkedFailed(row) : malformed(row)));
+      return rows.map((row) => (row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row)));
     }
     try {
       const outcome = await this.client.transaction({ id: transaction, transfers: rows.flatMap(transfersOf) });
@@ -163,11 +163,11 @@ function packedResults(rows: readonly ImportRow[], outcome: RowsOutcome): RowRes
   return results;
 }
 
-export function malformed(row: ImportRow): RowResult {
+export function malformedResult(row: ImportRow): RowResult {
   return { row, result: 'malformed_row', message: row.parseError ?? '', replayed: false };
 }
 
-export function linkedFailed(row: ImportRow): RowResult {
+export function linkedFailureResult(row: ImportRow): RowResult {
   const message = 'A row of its transaction cannot be read.';
   return { row, result: 'linked_transfer_failed', message, replayed: false };
 }

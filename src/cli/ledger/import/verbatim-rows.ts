@@ -25,8 +25,11 @@ export class VerbatimRows implements RowSink {
     const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
     for (const [i, view] of (await lookUp(this.client, references)).entries())
       if (view) existingIds.add(references[i] ?? '');
-    const respelled = units.map((unit) => ({ ...unit, rows: unit.rows.map((row) => withKnownIds(row, existingIds)) }));
-    return this.next.submit(await this.withKnownTransactions(respelled), isWholeInput);
+    const unitsWithKnownIds = units.map((unit) => ({
+      ...unit,
+      rows: unit.rows.map((row) => withKnownIds(row, existingIds)),
+    }));
+    return this.next.submit(await this.withKnownTransactions(unitsWithKnownIds), isWholeInput);
   }
 
   /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
@@ -49,6 +52,8 @@ export class VerbatimRows implements RowSink {
 
 function withKnownIds(row: ImportRow, existingIds: ReadonlySet<string>): ImportRow {
   if (!row.transfer || !row.verbatim) return row;
-  const kept = Object.entries(row.verbatim).filter(([field, id]) => field !== 'transaction' && existingIds.has(id));
-  return { ...row, transfer: { ...row.transfer, ...(Object.fromEntries(kept) as Partial<NamedTransfer>) } };
+  const knownVerbatimIds = Object.entries(row.verbatim).filter(
+    ([field, id]) => field !== 'transaction' && existingIds.has(id),
+  );
+  return { ...row, transfer: { ...row.transfer, ...(Object.fromEntries(knownVerbatimIds) as Partial<NamedTransfer>) } };
 }

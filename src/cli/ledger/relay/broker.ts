@@ -37,7 +37,7 @@ export interface BrokerSettings extends BrokerAddress {
 }
 
 const DEFAULT_PORTS = { kafka: 9092, nats: 4222 } as const;
-const SERVER = /^(?:[A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
+const SERVER_PATTERN = /^(?:[A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
 
 /**
  * Parses `kafka://user:password@host:port,host:port`, which is not a valid URL because of the server list. Returns
@@ -49,7 +49,7 @@ export function parseBrokerAddress(text: string): BrokerAddress | undefined {
   const kind = match[1] as BrokerAddress['kind'];
   const [user, password] = [percentDecode(match[2]), percentDecode(match[3])];
   const servers = match[4]!.split(',');
-  if (!servers.every((server) => SERVER.test(server))) return undefined;
+  if (!servers.every((server) => SERVER_PATTERN.test(server))) return undefined;
   return {
     kind,
     servers: servers.map((server) => (/:\d+$/.test(server) ? server : `${server}:${DEFAULT_PORTS[kind]}`)),

@@ -20,7 +20,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 const MAX_METADATA_AGE_MS = 300_000;
 
 /** The errors for a batch that exceeds the topic's `max.message.bytes` or `segment.bytes`. */
-const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
+const TOO_LARGE_ERRORS: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
 /** Kafka protocol errors for which a retry would fail in the same way. */
 const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_RECORD',
@@ -120,7 +120,7 @@ class KafkaBroker implements Broker {
       await this.close();
       const type = typeOf(error);
       if (PERMANENT_ERRORS.has(type)) throw new RefusedMessage(`Kafka refused a record: ${errorText(error)}`);
-      if (!TOO_LARGE.has(type)) throw error;
+      if (!TOO_LARGE_ERRORS.has(type)) throw error;
       if (this.sizes.shrink(batches)) return false;
       const { id, value } = batches[0]!.messages[0]!;
       throw new RefusedMessage(

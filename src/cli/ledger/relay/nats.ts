@@ -25,7 +25,7 @@ const PERMANENT_ERRORS: ReadonlyMap<number, string> = new Map([
  * JetStream uses this code both for a full stream, which is temporary, and for a message that is too large to ever be
  * stored.
  */
-const STORE_FAILED = 10077;
+const STORE_FAILED_CODE = 10077;
 
 export interface NatsDestination {
   readonly subject: string;
@@ -157,7 +157,7 @@ class NatsBroker implements Broker {
       return `The server takes ${this.connection.info?.max_payload} bytes, including headers: raise max_payload.`;
     }
     if (!(error instanceof JetStreamApiError)) return undefined;
-    if (error.code === STORE_FAILED && /too? large/.test(error.message)) return 'Raise max_bytes of the stream.';
+    if (error.code === STORE_FAILED_CODE && /too? large/.test(error.message)) return 'Raise max_bytes of the stream.';
     return PERMANENT_ERRORS.get(error.code);
   }
 }

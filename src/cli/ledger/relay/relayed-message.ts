@@ -1,5 +1,5 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
-import { LEDGER_RECORD } from '../../record-json';
+import { LEDGER_RECORD_TYPE } from '../../record-json';
 import { json } from '../output';
 
 /** A record in the form in which it is sent to a broker. */
@@ -21,7 +21,7 @@ export interface RelayedMessage {
 export function messageOf(record: ConsumedRecord, stream: string): RelayedMessage {
   const { partition, offset, timestamp, type, value, key } = record;
   const id = `${stream}/${partition}/${offset}@${timestamp}`;
-  const isLedgerRecord = type === LEDGER_RECORD;
+  const isLedgerRecord = type === LEDGER_RECORD_TYPE;
   return {
     id,
     key: key ?? Buffer.alloc(0),

@@ -14,8 +14,8 @@ To apply several transfers atomically, type begin, the transfers, and commit. ro
 exit or Ctrl-D ends the shell.
 `;
 
-type Control = 'begin' | 'commit' | 'rollback' | 'exit';
-const CONTROLS: ReadonlyMap<string, Control> = new Map([
+type ControlCommand = 'begin' | 'commit' | 'rollback' | 'exit';
+const CONTROL_COMMANDS: ReadonlyMap<string, ControlCommand> = new Map([
   ['begin', 'begin'],
   ['start', 'begin'],
   ['commit', 'commit'],
@@ -72,7 +72,7 @@ export class Interpreter {
     const name = first.toLowerCase();
     // `BEGIN;transfer …` is missing a space, but must still open a transaction, or the following lines would run
     // outside of one.
-    const control = CONTROLS.get(name) ?? (name.startsWith('begin;') ? 'begin' : undefined);
+    const control = CONTROL_COMMANDS.get(name) ?? (name.startsWith('begin;') ? 'begin' : undefined);
     // Inside a transaction, `start bob 5` is a transfer from the account `start`.
     const isTransfer =
       this.transaction !== undefined && /^\d[\d.]*$/.test(others[1] ?? '') && !others[0]?.startsWith('-');
@@ -84,14 +84,15 @@ export class Interpreter {
     return 'done';
   }
 
-  private async control(control: Control, words: readonly string[]): Promise<StepResult> {
+  private async control(control: ControlCommand, words: readonly string[]): Promise<StepResult> {
     const [first = '', second = ''] = words;
     const others = words.slice(control !== 'exit' && /^(?:transaction|work)$/i.test(second) ? 2 : 1);
     if (control === 'commit') return this.commit(others);
     const isNested = this.isInTransaction;
     if (control === 'begin') this.transaction ??= [];
-    const unknown = first.split(';')[1] ?? others[0];
-    if (unknown !== undefined) throw new UsageError(`${control} does not take ${JSON.stringify(unknown)}`);
+    const unexpectedWord = first.split(';')[1] ?? others[0];
+    if (unexpectedWord !== undefined)
+      throw new UsageError(`${control} does not take ${JSON.stringify(unexpectedWord)}`);
     if (control === 'begin' && isNested) throw new UsageError('a transaction is already open');
     if (control === 'rollback') {
       if (!isNested) throw new UsageError('no transaction is open, so nothing was rolled back');

@@ -1,16 +1,16 @@
 /** Finds where an SQL statement ends in the input of the shell. */
 
-const SQL_START = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
+const SQL_START_PATTERN = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
 /**
  * Matches one SQL token. Strings, quoted names, dollar quotes and comments are single tokens, so semicolons in them are
  * ignored. The `open` group matches one that is not closed.
  */
-const TOKEN =
+const TOKEN_PATTERN =
   /(?<!\w)e'(?:[^'\\]|\\[^])*'|'[^']*'|"[^"]*"|\$([a-z_]\w*|)\$[^]*?\$\1\$|--.*|\/\*[^]*?\*\/|(?<open>['"]|\$(?:[a-z_]\w*)?\$|\/\*)|\w+|\S/gi;
 /** Tokens that cannot end a statement. */
-const NEEDS_MORE = /^(?:,|=|select|with|explain|from|where|join|on|and|or|by|having|union|all|as)$/i;
+const NON_FINAL_TOKEN_PATTERN = /^(?:,|=|select|with|explain|from|where|join|on|and|or|by|having|union|all|as)$/i;
 /** Matches the keywords with which a line continues the previous statement. */
-const CLAUSE =
+const CLAUSE_START_PATTERN =
   /^\s*(?:[,;)]|(?:from|where|join|left|right|inner|full|cross|on|using|and|or|group|order|having|limit|offset|fetch|window|union|intersect|except)(?![\w:.-]))/i;
 
 export interface SplitSql {
@@ -22,18 +22,18 @@ export interface SplitSql {
 }
 
 export function beginsSql(text: string): boolean {
-  return SQL_START.test(text);
+  return SQL_START_PATTERN.test(text);
 }
 
 export function continuesSql(line: string): boolean {
-  return CLAUSE.test(line);
+  return CLAUSE_START_PATTERN.test(line);
 }
 
 export function splitSql(text: string): SplitSql {
   let depth = 0;
   let last = '';
   let hasQuery = !/^with\b/i.test(text);
-  for (const { 0: token, groups, index } of text.matchAll(TOKEN)) {
+  for (const { 0: token, groups, index } of text.matchAll(TOKEN_PATTERN)) {
     if (groups?.['open'] !== undefined) return { sql: text, rest: undefined, isIncomplete: true };
     if (token === ';') return { sql: text.slice(0, index), rest: text.slice(index + 1), isIncomplete: false };
     if (token === '(') depth++;
@@ -41,5 +41,5 @@ export function splitSql(text: string): SplitSql {
     if (depth === 0 && /^(?:select|values|table)$/i.test(token)) hasQuery = true;
     if (!/^(?:--|\/\*)/.test(token)) last = token;
   }
-  return { sql: text, rest: undefined, isIncomplete: depth > 0 || !hasQuery || NEEDS_MORE.test(last) };
+  return { sql: text, rest: undefined, isIncomplete: depth > 0 || !hasQuery || NON_FINAL_TOKEN_PATTERN.test(last) };
 }

@@ -14,7 +14,7 @@ const LOOKAHEAD_MS = 100;
  * be rescanned for each line.
  */
 const MAX_STATEMENT_LINES = 1_000;
-const COMMENT = /^(?:#|--(?:\s|-|$))/;
+const COMMENT_PATTERN = /^(?:#|--(?:\s|-|$))/;
 
 export type Statement = { readonly words: readonly string[] } | { readonly sql: string };
 
@@ -39,7 +39,7 @@ export class StatementReader {
   async read(): Promise<Statement | undefined> {
     for (;;) {
       this.text = this.text.trimStart();
-      if (COMMENT.test(this.text)) this.text = '';
+      if (COMMENT_PATTERN.test(this.text)) this.text = '';
       if (this.text === '') this.line = this.linesRead + 1;
       else {
         const statement = beginsSql(this.text) ? await this.takeSql() : this.takeCommand();

@@ -6,7 +6,7 @@ import { addTransferKinds, type SendTransfer } from '../commands/kinds-of-transf
 import { UsageError } from '../terminal';
 
 const COMMANDS = ['transfer', 'hold', 'post', 'void', 'adjust', 'reverse'];
-const EXPECTED = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, commit or rollback`;
+const SYNTAX_HINT = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, commit or rollback`;
 
 /**
  * Parses a line that holds a money-moving command with its options. The word `transfer` is optional.
@@ -15,19 +15,19 @@ const EXPECTED = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, comm
 export async function transferOfLine(words: readonly string[]): Promise<TransferInput> {
   const [first = '', ...others] = words;
   const isCommand = COMMANDS.includes(first.toLowerCase());
-  if (!isCommand && words.length < 3) throw new UsageError(EXPECTED);
+  if (!isCommand && words.length < 3) throw new UsageError(SYNTAX_HINT);
   const [name, args] = isCommand ? [first.toLowerCase(), others] : ['transfer', words];
   const transfer = await parse([name, ...(name === 'transfer' ? withLedgerOption(args) : args)]);
   if (transfer.amount !== undefined && 'error' in normaliseAmount(transfer.amount)) {
-    throw new UsageError(`${JSON.stringify(transfer.amount)} is not an amount such as 0.50; ${EXPECTED}`);
+    throw new UsageError(`${JSON.stringify(transfer.amount)} is not an amount such as 0.50; ${SYNTAX_HINT}`);
   }
   return transfer;
 }
 
 /** Converts a ledger code that follows the amount, as the fourth word, to a `--ledger` option. */
 function withLedgerOption(words: readonly string[]): readonly string[] {
-  const isFourthWord = words.length >= 4 && !words.slice(0, 4).some((word) => word.startsWith('--'));
-  return isFourthWord ? [...words.slice(0, 3), '--ledger', ...words.slice(3)] : words;
+  const hasLedgerArgument = words.length >= 4 && !words.slice(0, 4).some((word) => word.startsWith('--'));
+  return hasLedgerArgument ? [...words.slice(0, 3), '--ledger', ...words.slice(3)] : words;
 }
 
 async function parse(words: readonly string[]): Promise<TransferInput> {
@@ -47,9 +47,9 @@ async function parse(words: readonly string[]): Promise<TransferInput> {
     await parser.parseAsync([...words], { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new UsageError(`${error.message.replace(/^error: /, '').replaceAll('\n', ' ')}; ${EXPECTED}`);
+    throw new UsageError(`${error.message.replace(/^error: /, '').replaceAll('\n', ' ')}; ${SYNTAX_HINT}`);
   }
   const [transfer] = transfers;
-  if (!transfer) throw new UsageError(EXPECTED);
+  if (!transfer) throw new UsageError(SYNTAX_HINT);
   return transfer;
 }

@@ -1,7 +1,7 @@
 /** Reads ISO 20022 bank-to-customer statements (camt.053), in all versions. */
 import { type Readable } from 'node:stream';
 import { type Decimal } from 'decimal.js';
-import { Exact, formatDecimal, ZERO } from '../../statement/exact';
+import { ExactDecimal, formatDecimal, ZERO } from '../../statement/exact';
 import { visitXml, type XmlVisitor } from '../workbook/xml';
 import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
@@ -145,8 +145,8 @@ class Statement {
   end(): void {
     this.open();
     // A statement that is split into pages has interim balances between the pages.
-    const interim = this.ofType('ITBD').slice(this.ofType('OPBD', 'PRCD').length > 0 ? 0 : 1);
-    this.balance('closing', this.ofType('CLBD').at(-1) ?? interim.at(-1));
+    const interimBalances = this.ofType('ITBD').slice(this.ofType('OPBD', 'PRCD').length > 0 ? 0 : 1);
+    this.balance('closing', this.ofType('CLBD').at(-1) ?? interimBalances.at(-1));
     if (this.summary && this.options.checksSums && !this.hasMemos) this.checkSummary(this.summary);
   }
 
@@ -156,7 +156,9 @@ class Statement {
   }
 
   private ofType(...types: readonly string[]): StatementChild[] {
-    return types.flatMap((type) => this.balances.filter((each) => each.get('Tp/CdOrPrtry/Cd', 'Tp/Cd') === type));
+    return types.flatMap((type) =>
+      this.balances.filter((candidate) => candidate.get('Tp/CdOrPrtry/Cd', 'Tp/Cd') === type),
+    );
   }
 
   private balance(type: 'opening' | 'closing', child: StatementChild | undefined): void {
@@ -182,11 +184,11 @@ class Statement {
     const date = entry.get('BookgDt/Dt', 'BookgDt/DtTm', 'ValDt/Dt', 'ValDt/DtTm') ?? this.closingDate();
     const tally = isDebit ? this.debits : this.credits;
     tally.count++;
-    tally.sum = tally.sum.plus(new Exact(amount).abs());
+    tally.sum = tally.sum.plus(new ExactDecimal(amount).abs());
     this.hasMemos ||= status !== 'BOOK';
-    const details = (...paths: string[]): string | undefined =>
+    const detailOf = (...paths: string[]): string | undefined =>
       entry.get(...paths.map((path) => `NtryDtls/TxDtls/${path}`));
-    const party = `RltdPties/${isDebit === (entry.get('RvslInd') === 'true') ? 'Dbtr' : 'Cdtr'}`;
+    const partyPath = `RltdPties/${isDebit === (entry.get('RvslInd') === 'true') ? 'Dbtr' : 'Cdtr'}`;
     this.rows.push({
       line: entry.line,
       type: 'payment',
@@ -196,12 +198,12 @@ class Statement {
       // A date without a time may have a zone offset. Remove it, because it is meaningless without a time.
       date: (date ?? '').replace(/^(\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d)$/, '$1'),
       reference: entry.get('AcctSvcrRef')?.replace(/^(?:NOTPROVIDED|NONREF)$/, ''),
-      payerReferences: [details('Refs/EndToEndId'), details('RmtInf/Strd/CdtrRefInf/Ref'), entry.get('NtryRef')].join(
+      payerReferences: [detailOf('Refs/EndToEndId'), detailOf('RmtInf/Strd/CdtrRefInf/Ref'), entry.get('NtryRef')].join(
         ' ',
       ),
-      name: details(`${party}/Nm`, `${party}/Pty/Nm`),
-      counterAccount: details(`${party}Acct/Id/IBAN`, `${party}Acct/Id/Othr/Id`),
-      text: details('RmtInf/Ustrd', 'RmtInf/Strd/CdtrRefInf/Ref', 'AddtlTxInf') ?? entry.get('AddtlNtryInf'),
+      name: detailOf(`${partyPath}/Nm`, `${partyPath}/Pty/Nm`),
+      counterAccount: detailOf(`${partyPath}Acct/Id/IBAN`, `${partyPath}Acct/Id/Othr/Id`),
+      text: detailOf('RmtInf/Ustrd', 'RmtInf/Strd/CdtrRefInf/Ref', 'AddtlTxInf') ?? entry.get('AddtlNtryInf'),
       code: entry.get('BkTxCd/Domn/Fmly/SubFmlyCd', 'BkTxCd/Prtry/Cd'),
       isMemo: status !== 'BOOK',
     });
@@ -228,7 +230,7 @@ class Statement {
       const sums = path === 'TtlNtries' ? [sum, credits.sum.minus(debits.sum).abs()] : [sum];
       if (
         total !== undefined &&
-        !(/^-?\d*\.?\d+$/.test(total) && sums.some((each) => each.equals(total.replace('-', ''))))
+        !(/^-?\d*\.?\d+$/.test(total) && sums.some((candidate) => candidate.equals(total.replace('-', ''))))
       ) {
         throw mismatch(summary, `${description} of ${total}, but they add up to ${formatDecimal(sum)}`);
       }

@@ -3,19 +3,19 @@ import { type Readable } from 'node:stream';
 import { RecordSplitter } from '../../input-records';
 import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
-const TAG = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
+const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
 /**
  * Matches the tags that may be false positives. If a description wraps in the middle of a time such as 13:20:11, the
  * next line starts with something that looks like a tag.
  */
 const TIME_LIKE_TAG = /^(?:13|2[0158])$/;
 /** Matches a balance: credit/debit mark, date, currency and amount. */
-const BALANCE = /^([CD])\d{6}([A-Z]{3})?(\d+(?:,\d*)?)$/;
+const BALANCE_PATTERN = /^([CD])\d{6}([A-Z]{3})?(\d+(?:,\d*)?)$/;
 /**
  * Matches an entry: value date, booking date, credit/debit mark, a letter of the currency, amount, transaction type and
  * references.
  */
-const ENTRY = /^(\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)| {4})?(R?[CD])[A-Z]?\n?(\d+(?:,\d*)?)([A-Z][^\n]{0,3})(.*)$/s;
+const ENTRY_PATTERN = /^(\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)| {4})?(R?[CD])[A-Z]?\n?(\d+(?:,\d*)?)([A-Z][^\n]{0,3})(.*)$/s;
 
 interface Field {
   readonly tag: string;
@@ -47,7 +47,7 @@ class Mt940Reader {
   line(rawText: string, line: number): void {
     // Messages may be framed by control characters, or by the blocks of the SWIFT network.
     const text = rawText.replace(/^[\p{Cc}\ufeff]+|\p{Cc}+$/gu, '').replace(/^.*\{4:(?=:|$)/, '');
-    const [prefix = '', tag] = TAG.exec(text) ?? [];
+    const [prefix = '', tag] = TAG_PATTERN.exec(text) ?? [];
     const { field } = this;
     if (tag === undefined || (this.opening && field?.tag === '86' && TIME_LIKE_TAG.test(tag))) {
       if (field && field.text.length < MAX_TEXT_LENGTH) field.text += `\n${text}`;
@@ -88,7 +88,7 @@ class Mt940Reader {
 
   private balance({ line, text }: Field, type: 'opening' | 'closing'): BankRow {
     const rawText = firstLine(text).replace(/-\}?.*$/, '');
-    const [, mark, currency = this.opening?.currency, amount] = BALANCE.exec(rawText) ?? [];
+    const [, mark, currency = this.opening?.currency, amount] = BALANCE_PATTERN.exec(rawText) ?? [];
     if (amount === undefined || currency === undefined) {
       throw new BankFileError(line, `${JSON.stringify(rawText)} is not a balance such as C250131EUR1234,56`);
     }
@@ -113,7 +113,7 @@ function decimalOf(amount: string, isNegative: boolean): string {
 
 function paymentOf({ line, text }: Field, details: string, { account, currency }: BankRow): BankRow {
   const [, year, month = '', day = '', bookingMonth = month, bookingDay = day, mark, amount = '', code, rest = ''] =
-    ENTRY.exec(text) ?? [];
+    ENTRY_PATTERN.exec(text) ?? [];
   if (year === undefined) {
     throw new BankFileError(
       line,
@@ -121,19 +121,19 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
     );
   }
   // The booking date has no year, and may fall in a different year than the value date around New Year.
-  const shift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
-  const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + shift;
+  const yearShift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
+  const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + yearShift;
   const date = dateOf(bookingYear, bookingMonth, bookingDay);
   const parts = parseDetails(details);
   // RC is the reversal of a credit, so money leaves the account.
-  const signed = decimalOf(amount, mark === 'D' || mark === 'RC');
+  const signedAmount = decimalOf(amount, mark === 'D' || mark === 'RC');
   const fallback = rest.replace(/NONREF|\/\//g, ' ');
   return {
     line,
     type: 'payment',
     account,
     currency,
-    amount: signed,
+    amount: signedAmount,
     date,
     code,
     ...parts,
@@ -155,7 +155,11 @@ function dateOf(year: number, month: string, day: string): string {
 function parseDetails(details: string): Pick<BankRow, 'text' | 'name' | 'counterAccount'> {
   if (!/^\d{3}\?\d\d/.test(details)) return { text: details.trim() };
   const subfields = [...details.replaceAll('\n', '').matchAll(/\?(\d\d)((?:(?!\?\d\d).)*)/g)];
-  const joined = (numbers: RegExp): string =>
+  const joinSubfields = (numbers: RegExp): string =>
     subfields.flatMap(([, number = '', text = '']) => (numbers.test(number) ? text : [])).join('');
-  return { text: joined(/^(?:2\d|6[0-5])/) || joined(/00/), name: joined(/3[23]/), counterAccount: joined(/31/) };
+  return {
+    text: joinSubfields(/^(?:2\d|6[0-5])/) || joinSubfields(/00/),
+    name: joinSubfields(/3[23]/),
+    counterAccount: joinSubfields(/31/),
+  };
 }

@@ -8,7 +8,7 @@ import { BankFileError } from './bank-row';
 const MAX_TAG_LENGTH = 1024 * 1024;
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' };
 /** Matches a comment, a CDATA section or a tag. A `<` that starts none of them is treated as text. */
-const TOKEN = /<!--.*?(?:-->|$)|<!\[CDATA\[(.*?)(?:\]\]>|$)|<(\/?[A-Za-z][\w.:-]*)(?:\s[^<>]*)?\/?>/gs;
+const TOKEN_PATTERN = /<!--.*?(?:-->|$)|<!\[CDATA\[(.*?)(?:\]\]>|$)|<(\/?[A-Za-z][\w.:-]*)(?:\s[^<>]*)?\/?>/gs;
 
 export interface OfxTag {
   /** Tag name in upper case. The name of an end tag starts with a slash. */
@@ -38,7 +38,7 @@ function tagsIn(text: string, firstLine: number): (OfxTag & { readonly at: numbe
   let line = firstLine;
   let nextBreak = text.indexOf('\n');
   let end = 0;
-  for (const { 0: whole, 1: data = '', 2: name, index } of text.matchAll(TOKEN)) {
+  for (const { 0: whole, 1: data = '', 2: name, index } of text.matchAll(TOKEN_PATTERN)) {
     const open = tags.at(-1);
     if (open) open.value += decodeEntities(text.slice(end, index)) + data;
     end = index + whole.length;

@@ -3,14 +3,14 @@ import { type Readable } from 'node:stream';
 import { BankFileError, type BankOptions, type BankRow } from './bank-row';
 import { type OfxTag, ofxTags } from './ofx-tags';
 
-const STATEMENTS = new Set(['STMTRS', 'CCSTMTRS', 'INVSTMTRS']);
-const AGGREGATES = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
+const STATEMENT_TAGS = new Set(['STMTRS', 'CCSTMTRS', 'INVSTMTRS']);
+const AGGREGATE_TAGS = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
 /**
  * Transaction types that mean outgoing money. The specification says the sign determines the direction, but some banks
  * omit the sign for these types.
  */
-const OUTGOING = new Set(['ATM', 'POS', 'FEE', 'SRVCHG', 'CHECK', 'CASH', 'DIRECTDEBIT']);
-const TIME =
+const OUTGOING_TYPES = new Set(['ATM', 'POS', 'FEE', 'SRVCHG', 'CHECK', 'CASH', 'DIRECTDEBIT']);
+const TIME_PATTERN =
   /^(\d{4})(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?(?:[.:]\d+)?)? *(?:\[([+-]?)(\d{1,2})(?:[.:](\d\d?))?(?::[^\]]*)?\])?$/;
 const MAX_VALUES = 200;
 
@@ -44,12 +44,12 @@ class OfxReader {
     const { name, line, value } = (this.last = tag);
     const { open, statement } = this;
     if (open && name === `/${open.name}`) return this.close(open);
-    if (AGGREGATES.has(name) || (open && name === '/BANKTRANLIST')) {
+    if (AGGREGATE_TAGS.has(name) || (open && name === '/BANKTRANLIST')) {
       if (open) throw new BankFileError(open.line, `${open.name} has no end tag`);
       this.open = { name, line, values: new Map() };
     } else if (open) {
       if (!open.values.has(name) && open.values.size < MAX_VALUES) open.values.set(name, value);
-    } else if (STATEMENTS.has(name)) {
+    } else if (STATEMENT_TAGS.has(name)) {
       this.statement = { account: '', currency: '' };
       this.hasStatement = true;
     } else if (name === 'INVTRAN') {
@@ -111,7 +111,7 @@ class OfxReader {
     const isNegative = amount.startsWith('-');
     this.hasMinus ||= isNegative;
     const isContradicted = code === (isNegative ? 'CREDIT' : 'DEBIT');
-    if (!isContradicted && (this.signError || this.hasMinus || !OUTGOING.has(code))) return;
+    if (!isContradicted && (this.signError || this.hasMinus || !OUTGOING_TYPES.has(code))) return;
     const advice = 'add --map direction=Type if the type decides, or --set direction= if the signs are right';
     this.signError = new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
     if (isContradicted) throw this.signError;
@@ -126,7 +126,7 @@ function decimalOf(text: string, line: number): string {
 }
 
 function dateOf(text: string, line: number): string {
-  const [, year, month, day, hour, minute, second = '00', sign, hours, part = '0'] = TIME.exec(text) ?? [];
+  const [, year, month, day, hour, minute, second = '00', sign, hours, part = '0'] = TIME_PATTERN.exec(text) ?? [];
   if (year === undefined)
     throw new BankFileError(line, `DTPOSTED ${JSON.stringify(text)} is not a date such as 20250131`);
   if (hour === undefined) return `${year}-${month}-${day}`;

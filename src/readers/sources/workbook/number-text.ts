@@ -8,16 +8,16 @@ export type NumberForm = 'number' | 'date' | 'time' | { readonly digits: number 
 
 /** Significant digits that spreadsheets calculate and display. Any further digits are floating-point artefacts. */
 const SIGNIFICANT_DIGITS = 15;
-const Exact = Decimal.clone({ precision: 400, toExpPos: 400, toExpNeg: -400 });
+const ExactDecimal = Decimal.clone({ precision: 400, toExpPos: 400, toExpNeg: -400 });
 const MS_PER_DAY = 86_400_000;
 /** Days from the start of each workbook date system to 1970. */
-const EPOCH = { 1900: 25_569, 1904: 24_107 } as const;
+const UNIX_EPOCH_DAY = { 1900: 25_569, 1904: 24_107 } as const;
 /** Serial number of 29 February 1900. That day did not exist, but spreadsheets treat 1900 as a leap year. */
 const FAKE_LEAP_DAY = 60;
 /** Serial number of 9999-12-31. */
 const LAST_DAY = 2_958_465;
 
-const BUILT_IN_TIMES: ReadonlySet<number> = new Set([18, 19, 20, 21, 45, 46, 47]);
+const BUILT_IN_TIME_FORMATS: ReadonlySet<number> = new Set([18, 19, 20, 21, 45, 46, 47]);
 const isBuiltInDate = (id: number): boolean =>
   (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58);
 
@@ -27,7 +27,7 @@ const isBuiltInDate = (id: number): boolean =>
  */
 export function formOf(id: number, code: string | undefined): NumberForm {
   if (code === undefined) {
-    if (BUILT_IN_TIMES.has(id)) return 'time';
+    if (BUILT_IN_TIME_FORMATS.has(id)) return 'time';
     return isBuiltInDate(id) ? 'date' : 'number';
   }
   // Strip literal text, escaped characters, padding, colours and locales, so that any remaining letters are date or
@@ -42,8 +42,8 @@ export function formOf(id: number, code: string | undefined): NumberForm {
  * Returns the text of a numeric cell.
  * @param value the raw value in the file, such as `0.30000000000000004`
  */
-export function numberText(value: string, form: NumberForm, dateSystem: keyof typeof EPOCH): string {
-  const exact = new Exact(value);
+export function numberText(value: string, form: NumberForm, dateSystem: keyof typeof UNIX_EPOCH_DAY): string {
+  const exact = new ExactDecimal(value);
   if (form === 'date' || form === 'time') return dateText(exact.toNumber(), form, dateSystem) ?? digitsOf(value, exact);
   const digits = digitsOf(value, exact);
   return typeof form === 'object' && /^\d+$/.test(digits) ? digits.padStart(form.digits, '0') : digits;
@@ -64,11 +64,11 @@ function digitsOf(value: string, exact: Decimal): string {
  * Formats a serial date as ISO 8601 without a zone, since sheets have none. Returns undefined if it is outside the
  * range of spreadsheet dates.
  */
-function dateText(value: number, form: 'date' | 'time', dateSystem: keyof typeof EPOCH): string | undefined {
+function dateText(value: number, form: 'date' | 'time', dateSystem: keyof typeof UNIX_EPOCH_DAY): string | undefined {
   if (value < 0 || value >= LAST_DAY + 1) return undefined;
   const isTimeOnly = form === 'time' && value < 1;
   const day = dateSystem === 1900 && value < FAKE_LEAP_DAY ? value + 1 : value;
-  const ms = Math.round((isTimeOnly ? value : day - EPOCH[dateSystem]) * MS_PER_DAY);
+  const ms = Math.round((isTimeOnly ? value : day - UNIX_EPOCH_DAY[dateSystem]) * MS_PER_DAY);
   const [date = '', clock = ''] = new Date(ms).toISOString().replace('Z', '').split('T');
   const time = clock.replace(/\.000$/, '');
   if (isTimeOnly) return time;

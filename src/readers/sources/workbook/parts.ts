@@ -13,7 +13,7 @@ export interface SheetEntry {
 
 export interface WorkbookParts {
   readonly sheets: readonly SheetEntry[];
-  readonly since: 1900 | 1904;
+  readonly dateSystem: 1900 | 1904;
   /**
    * Whether formulas are only calculated when the workbook is opened or on request, so that their stored results may be
    * placeholders.
@@ -63,13 +63,13 @@ async function readMain(
   archive: Archive,
   file: string,
   relations: ReadonlyMap<string, Relation>,
-): Promise<Pick<WorkbookParts, 'sheets' | 'since' | 'needsCalculation'>> {
+): Promise<Pick<WorkbookParts, 'sheets' | 'dateSystem' | 'needsCalculation'>> {
   const sheets: SheetEntry[] = [];
-  let since: 1900 | 1904 = 1900;
+  let dateSystem: 1900 | 1904 = 1900;
   let needsCalculation = false;
   await readXml(await archive.read(file), {
     open: (name, attributes) => {
-      if (name === 'workbookPr' && isTrue(attributes['date1904'])) since = 1904;
+      if (name === 'workbookPr' && isTrue(attributes['date1904'])) dateSystem = 1904;
       if (name === 'calcPr')
         needsCalculation = isTrue(attributes['fullCalcOnLoad']) || attributes['calcMode'] === 'manual';
       if (name !== 'sheet') return;
@@ -81,7 +81,7 @@ async function readMain(
       sheets.push({ name: attributes['name'] ?? '', isHidden, file: relation.file });
     },
   });
-  return { sheets, since, needsCalculation };
+  return { sheets, dateSystem, needsCalculation };
 }
 
 async function readTexts(archive: Archive, file: string | undefined): Promise<string[]> {

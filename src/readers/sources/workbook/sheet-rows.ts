@@ -79,7 +79,7 @@ export class SheetRows implements XmlVisitor {
 
   private cellText(): string {
     const { type, style } = this.cell;
-    const { forms, since, texts } = this.parts;
+    const { forms, dateSystem, texts } = this.parts;
     const { value } = this;
     if (type === 'inlineStr') return this.inline.end();
     if (this.hasFormula && this.isPlaceholder()) {
@@ -91,7 +91,7 @@ export class SheetRows implements XmlVisitor {
     if (type === 'b') return isTrue(value) ? 'TRUE' : 'FALSE';
     if (type !== 'n') return unescaped(value);
     if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:E[+-]?\d{1,3})?$/i.test(value)) return this.throwInvalidValue(value);
-    return numberText(value, forms[style] ?? 'number', since);
+    return numberText(value, forms[style] ?? 'number', dateSystem);
   }
 
   /**

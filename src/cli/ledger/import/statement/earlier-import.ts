@@ -7,7 +7,7 @@ import { lineId } from '../../../../readers/ids/derived-ids';
 import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
 import { knownIds, lookUp } from '../known-ids';
 import { SeenTexts } from '../../../../readers/ids/seen-texts';
-import { Exact } from '../../../../readers/statement/exact';
+import { ExactDecimal } from '../../../../readers/statement/exact';
 import { comparableText } from '../../../../readers/statement/statement-ids';
 import { type EarlierMatcher } from '../../../../readers/statement/statement-reader';
 
@@ -46,13 +46,13 @@ export class EarlierImport {
   ): Promise<EarlierImport | undefined> {
     const earlier = new EarlierImport(client, namespace);
     const occurrences = new SeenTexts();
-    let lastFound = 0;
+    let lastFoundLine = 0;
     for (let from = 1, end = lastLine; from <= end;) {
       const lines = Array.from({ length: Math.min(LINES_PER_STEP, end - from + 1) }, (_, i) => from + i);
       const ids = lines.map((line) => lineId(namespace, line));
-      const isLikely = from - lastFound <= LINES_PER_STEP;
+      const isNearLastMatch = from - lastFoundLine <= LINES_PER_STEP;
       if (
-        isLikely ||
+        isNearLastMatch ||
         (
           await knownIds(
             client,
@@ -62,16 +62,16 @@ export class EarlierImport {
       ) {
         for (const [i, view] of (await lookUp(client, ids)).entries()) {
           if (!view) continue;
-          lastFound = from + i;
+          lastFoundLine = from + i;
           const key = keyOf(view, view.metadata);
-          earlier.lines.add(`${key}\n${occurrences.count(key)}`, lastFound);
-          earlier.setState(lastFound, UNCLAIMED);
-          end = Math.max(end, lastFound + MAX_GAP);
+          earlier.lines.add(`${key}\n${occurrences.count(key)}`, lastFoundLine);
+          earlier.setState(lastFoundLine, UNCLAIMED);
+          end = Math.max(end, lastFoundLine + MAX_GAP);
         }
       }
       from += lines.length;
     }
-    return lastFound === 0 ? undefined : earlier;
+    return lastFoundLine === 0 ? undefined : earlier;
   }
 
   /** Creates a matcher for one pass over the file. */
@@ -127,13 +127,13 @@ function keyOf(transfer: Content, metadata: Uint8Array | undefined): string {
   const { debitAccount = '', creditAccount = '', amount, effectiveTime = 0 } = transfer;
   const text = comparableText(Buffer.from(metadata ?? []).toString('utf8'));
   const accounts = [debitAccount, creditAccount].map(normaliseName);
-  return JSON.stringify([accounts, new Exact(amount || 0).toFixed(), effectiveTime, text]);
+  return JSON.stringify([accounts, new ExactDecimal(amount || 0).toFixed(), effectiveTime, text]);
 }
 
 function resembles(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
   if (view.effectiveTime === 0 || effectiveTime === undefined) return true;
   return (
     Math.abs(view.effectiveTime - effectiveTime) <= MAX_TIME_DIFFERENCE_MICROS ||
-    new Exact(view.amount || 0).equals(amount)
+    new ExactDecimal(view.amount || 0).equals(amount)
   );
 }

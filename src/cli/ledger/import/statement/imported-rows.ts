@@ -5,7 +5,7 @@ import { transfersOf, type ImportRow, type NamedTransfer } from '../../../../rea
 import { type RowUnit } from '../input-chunks';
 import { knownIds, lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
-import { Exact } from '../../../../readers/statement/exact';
+import { ExactDecimal } from '../../../../readers/statement/exact';
 import { scopedId } from '../../../../readers/statement/statement-ids';
 import { feeOf } from '../../../../readers/statement/statement-reader';
 
@@ -49,9 +49,9 @@ export class ImportedRows implements RowSink {
 
   private async states(rows: readonly ImportRow[]): Promise<ReadonlyMap<ImportRow, RowState>> {
     const existingIds = await this.existingIds(rows.flatMap(transfersOf));
-    const differing = [...existingIds].filter(([, state]) => state === 'different').map(([id]) => id);
-    const found = await lookUp(this.client, differing);
-    const views = new Map(differing.map((id, i) => [id, found[i]]));
+    const conflictingIds = [...existingIds].filter(([, state]) => state === 'different').map(([id]) => id);
+    const found = await lookUp(this.client, conflictingIds);
+    const views = new Map(conflictingIds.map((id, i) => [id, found[i]]));
     const isPaid = (transfer: NamedTransfer): boolean =>
       existingIds.get(transfer.id) === 'done' || isSamePayment(views.get(transfer.id), transfer);
     const stateOf = (row: ImportRow): RowState => {
@@ -84,7 +84,7 @@ function isSamePayment(view: TransferView | undefined, transfer: NamedTransfer):
 
 function hasSameAmountAndTime(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
   const hasSameTime = view.effectiveTime === 0 || effectiveTime === undefined || view.effectiveTime === effectiveTime;
-  return hasSameTime && new Exact(view.amount || 0).equals(amount);
+  return hasSameTime && new ExactDecimal(view.amount || 0).equals(amount);
 }
 
 /**
@@ -104,6 +104,10 @@ function withScopedId(row: ImportRow): ImportRow {
   const { transfer, fee, origin, transaction } = row;
   if (!transfer || !origin) return row;
   const payment = { ...transfer, id: scopedId(origin.ownAccount.normalize('NFC'), transfer.id) };
-  const moved = { ...row, transfer: payment, transaction: transaction === transfer.id ? payment.id : transaction };
-  return fee ? { ...moved, fee: feeOf(payment, fee) } : moved;
+  const rowWithScopedId = {
+    ...row,
+    transfer: payment,
+    transaction: transaction === transfer.id ? payment.id : transaction,
+  };
+  return fee ? { ...rowWithScopedId, fee: feeOf(payment, fee) } : rowWithScopedId;
 }

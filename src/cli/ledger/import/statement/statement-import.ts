@@ -45,8 +45,8 @@ export class CheckedStatement implements CheckedFile {
     const mismatch = errors.firstMismatch;
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
-    const firstRow = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
-    this.openings = await openingRows(client, this.figures, firstRow, options.openingBalance);
+    const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
+    this.openings = await openingRows(client, this.figures, firstTransferOf, options.openingBalance);
     if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
   }
 
