@@ -1,4 +1,4 @@
-import { decodeTransferCommand } from './commands/command-codec';
+import { decodeWithParties } from './commands/command-codec';
 import { type CrossTransferRequest } from './commands/commands';
 import { invariant } from './invariant';
 import {
@@ -12,7 +12,7 @@ import {
 } from './tables/cross-transfer-table';
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
-import { type ResultCode } from './commands/result-codes';
+import { type ProposalFields, unpackProposal } from './tables/proposal-table';
 
 /**
  * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
@@ -53,16 +53,8 @@ export interface CrossTransferState {
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
-  /**
-   * For a proposal: the reason why the payee's account would refuse the transfer, if known. It is stored in the
-   * proposal's amount field.
-   */
-  readonly payeeRefusal: ResultCode | undefined;
-  /**
-   * Whether the transfers of a proposed transaction are checked in order; see StartCrossTransferCommand. A proposal has
-   * no amount on hold, so that field stores this flag.
-   */
-  readonly isOrdered: boolean;
+  /** For a proposal: the fields of its record that the later steps need. */
+  readonly proposal: ProposalFields | undefined;
 }
 
 export interface CrossTransferView extends CrossTransferState {
@@ -109,14 +101,14 @@ export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTrans
     ledger: ledger?.code ?? '',
     scale: ledger?.scale ?? 0,
     amount: kind === 'proposal' ? 0n : kind === 'adjust' ? crossTransfer.amount : moved,
-    isOrdered: kind === 'proposal' && moved !== 0n,
+
     subject: tables.subjects.name(subject),
     group,
     holdStart,
     earlierChanges: earlierChangesOf(tables, crossTransfer),
     decision,
     multiPayer,
-    payeeRefusal: kind === 'proposal' && crossTransfer.amount !== 0n ? Number(crossTransfer.amount) : undefined,
+    proposal: kind === 'proposal' ? unpackProposal(crossTransfer) : undefined,
   };
 }
 
@@ -158,8 +150,7 @@ export function incomingTransferView(tables: Tables, crossTransfer: IncomingCros
 }
 
 function commandOf(transfer: Buffer): CrossTransferRequest {
-  const command = decodeTransferCommand(transfer, 0, transfer.length);
-  const hasBothAccounts = command?.debit !== undefined && command.credit !== undefined;
-  invariant(hasBothAccounts, 'A stored cross-partition transfer must decode to a command with both accounts.');
-  return command as CrossTransferRequest;
+  const command = decodeWithParties(transfer);
+  invariant(command !== undefined, 'A stored cross-partition transfer must decode to a command.');
+  return command;
 }

@@ -51,6 +51,9 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
     if (units.length === 1) return [{ first, commands, routes, ids }];
     const keys = ids.map(({ id, isTransaction }) => idKey(id, isTransaction));
     const decider = deciderOf(routes);
+    // Only a local route leaves it to the partition to look up the referenced transfer.
+    if (decider === NOT_FINAL && commands.some((one) => one.kind === 'refer' && deciders.has(idKey(one.to, false))))
+      break;
     if (keys.some((key) => deciders.has(key) && (decider === NOT_FINAL || deciders.get(key) !== decider))) break;
     for (const key of keys) deciders.set(key, decider);
     round.push({ first, commands, routes, ids });

@@ -70,7 +70,7 @@ export class DirectRoutes {
   }
 
   /**
-   * Whether the routes hold in the router's state. They do not if a payee is expected to refuse its transfer, or if
+   * Whether the routes hold in the router's state. They do not if a transfer is expected to be refused, or if
    * another partition has used one of the ids.
    * @param reliesOnClaims whether a home partition knows about every use of its ids, so that they need no lookup
    */
@@ -78,7 +78,8 @@ export class DirectRoutes {
     let isConfirmed = true;
     // Neither loop stops early, so that everything that is missing on this node is fetched together.
     for (const transfer of this.parts.flatMap(({ crossTransfers }) => crossTransfers)) {
-      if (router.payeeRefusal(transfer) !== undefined) isConfirmed = false;
+      const lacksLedger = transfer.ledger === '' && !router.accountOf(transfer.debit);
+      if (lacksLedger || router.payeeRefusal(transfer) !== undefined) isConfirmed = false;
       transfer.payeeHandle = router.accountOf(transfer.credit)?.handle;
     }
     for (const at of reliesOnClaims ? [] : this.idPositions) {

@@ -2,25 +2,29 @@
 import {
   type AccountRef,
   type Command,
-  type CrossTransferRequest,
   type LabelTransferCommand,
+  type OpenAccountCommand,
   type ReferringCommand,
   type StartCrossTransferCommand,
   type TransferCommand,
   type UpdateAccountCommand,
 } from '../ledger/commands/commands';
-import { formatId, mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
+import { withParties } from '../ledger/commands/command-codec';
+import { areWithinLimits, hasLabels, inheritedFrom } from '../ledger/labels/labels';
+import { kindOf } from '../ledger/tables/cross-transfer-table';
+import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
-import { TransferFlag } from '../ledger/commands/transfer-fields';
+
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-validity';
-import { transactionDigest } from '../ledger/commands/transaction-digest';
+
 import { localHandle, isReservedName, globalHandle, partitionOfHandle } from './account-placement';
-import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
+import { type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
 import { PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
 import { nameOf } from './cross/reservations';
 import { conditionRefusal, routeSplit } from './split-routes';
+import { type AnyTransfer, localDigestOf, needsProposals, proposalsOf, withDigest } from './transaction-routes';
 
 export interface Route {
   readonly partition: number;
@@ -29,19 +33,25 @@ export interface Route {
   /** Set on every record of a split: the request that the split's first record carries. */
   readonly split?: SplitRequest;
   /**
-   * Set if the transaction has two possible routes, with and without proposals. The choice depends on the limits of its
-   * accounts.
+   * Set on the first record of a transaction that may be a retry even if this route does not recognize it. The first
+   * attempt may have taken another route, or spelled its transfers differently.
    */
   readonly hasAlternative?: boolean;
 }
 
-/** The route of a transfer, before it is checked against the rest of its transaction. */
-interface TransferRoute extends Route {
-  readonly payee: number;
+type Start = StartCrossTransferCommand;
+
+/** The transfer that a command refers to, which is either stored or an earlier one of the same transaction. */
+interface Referenced extends Pick<
+  TransferView,
+  'result' | 'kind' | 'moved' | 'debitAccount' | 'creditAccount' | 'labels' | 'crossTransfer'
+> {
+  /** Set if the transfer is not stored yet. `moved` then only tells whether it moves any money. */
+  readonly isOwn?: true;
 }
 
 /** The accounts of a transfer, and its ledger if it names one. */
-export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger'>;
+export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger' | 'group'>;
 
 export type Routed = Route | ResultInfo;
 
@@ -67,7 +77,7 @@ export class LedgerRoutes {
    * The accounts that earlier commands of this call may open. Such an account must not be treated as missing just
    * because this node does not have it yet.
    */
-  private readonly mayBeOpened = new Map<string, Command['kind']>();
+  private readonly mayBeOpened = new Map<string, TransferCommand | OpenAccountCommand>();
 
   /**
    * Creates a router for the current state.
@@ -89,9 +99,10 @@ export class LedgerRoutes {
   private mayBeStaleFor(command: Command): boolean {
     if (command.kind === 'refer') {
       const isMissing = (ref: AccountRef | undefined): boolean => ref !== undefined && !this.accountOf(ref);
-      return (
-        this.reader.partitionsWith(command.to).length === 0 || isMissing(command.debit) || isMissing(command.credit)
-      );
+      const [partition] = this.reader.partitionsWith(command.to);
+      if (partition === undefined || isMissing(command.debit) || isMissing(command.credit)) return true;
+      const reversed = command.action === 'reverse' ? this.reader.transferIn(partition, command.to) : undefined;
+      return reversed !== undefined && this.accountOf({ name: reversed.debitAccount })?.closed === true;
     }
     if (command.kind !== 'transfer') return false;
     const isUnknownHandle = (ref: AccountRef): boolean => 'handle' in ref && this.nameOf(ref) === undefined;
@@ -126,7 +137,7 @@ export class LedgerRoutes {
   private toIdOwner(
     command: TransferCommand | ReferringCommand,
     ...expected: readonly number[]
-  ): TransferRoute | undefined {
+  ): { readonly partition: number; readonly command: AnyTransfer } | undefined {
     const partition = this.otherOwner(command.id, false, ...expected);
     if (partition === undefined) return undefined;
     const byName = (ref: AccountRef): AccountRef => {
@@ -135,23 +146,38 @@ export class LedgerRoutes {
     };
     const { debit, credit } = command;
     const named = { ...command, ...(debit && { debit: byName(debit) }), ...(credit && { credit: byName(credit) }) };
-    return { partition, payee: credit ? this.partitionOf(credit) : partition, command: named };
+    return { partition, command: named };
   }
 
   /**
    * Predicts whether the payee, which is in another partition, will refuse the transfer, based on this node's copy of
    * that account. Returns the result code of the refusal.
    */
-  payeeRefusal({ debit, credit, ledger }: Parties): ResultCode | undefined {
+  payeeRefusal({ debit, credit, ledger, group }: Parties): ResultCode | undefined {
     const payee = this.accountOf(credit);
-    const opener = !payee && 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
-    // An earlier command may open the payee. A transfer that names its ledger can still be checked below, because the
-    // ledger's settings say whether transfers may open that account.
-    if (opener === 'open_account' || (opener !== undefined && ledger === '')) return undefined;
-    if (!payee) return this.opensByTransfer(ledger, credit) ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
-    const expected = ledger === '' ? (this.accountOf(debit) ?? payee).ledger.code : ledger;
-    if (payee.ledger.code !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
-    return payee.closed ? ResultCode.CREDIT_ACCOUNT_CLOSED : undefined;
+    const payeeLedger = this.ledgerOf(credit, group);
+    if (payeeLedger === undefined) {
+      const opener = 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
+      // An earlier command may open the payee. A transfer that names its ledger can still be checked below, because the
+      // ledger's settings say whether transfers may open that account.
+      const isEarlierTransfer = opener?.kind === 'transfer' && !isSameTransaction(opener.group, group);
+      if (opener?.kind === 'open_account' || (isEarlierTransfer && ledger === '')) return undefined;
+      return this.opensByTransfer(ledger, credit) ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    }
+    const expected = ledger === '' ? (this.ledgerOf(debit, group) ?? payeeLedger) : ledger;
+    if (payeeLedger !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    return payee?.closed === true ? ResultCode.CREDIT_ACCOUNT_CLOSED : undefined;
+  }
+
+  /**
+   * Returns the code of the ledger of an account that exists, or that an earlier transfer of the transaction uses. That
+   * transfer either opens the account or makes the transaction fail.
+   */
+  private ledgerOf(ref: AccountRef, group: Parties['group']): string | undefined {
+    const code = this.accountOf(ref)?.ledger.code;
+    const opener = code === undefined && group && 'name' in ref ? this.mayBeOpened.get(ref.name) : undefined;
+    if (opener?.kind !== 'transfer' || !opener.group || !isSameTransaction(opener.group, group)) return code;
+    return opener.group.index < (group?.index ?? 0) ? opener.ledger : undefined;
   }
 
   /**
@@ -189,7 +215,8 @@ export class LedgerRoutes {
     const [first] = unit;
     if (first?.kind === 'split' && first.request) return this.split(unit as readonly SplitCommand[], first.request);
     const commandRoutes = unit.map((command) => this.routeOf(command));
-    const routes = unitSize(first) > 0 ? this.routeTransaction(commandRoutes) : commandRoutes;
+    const routes =
+      unitSize(first) > 0 ? this.routeTransaction(unit as readonly AnyTransfer[], commandRoutes) : commandRoutes;
     const refusal = routes.every(isRoute) ? conditionRefusal(routes, this.reader) : undefined;
     return refusal === undefined ? routes : refuseTransaction(routes, 0, refusal);
   }
@@ -228,7 +255,7 @@ export class LedgerRoutes {
       case 'seal_period':
         return { partition: 0, command };
       case 'open_account':
-        this.mayBeOpened.set(command.name, command.kind);
+        this.mayBeOpened.set(command.name, command);
         return isReservedName(command.name)
           ? VALIDATION_ERRORS.account_name_invalid
           : { partition: this.reader.partitionOf(command.name), command };
@@ -249,10 +276,11 @@ export class LedgerRoutes {
   }
 
   /** Records the accounts that this transfer may open. Only a transfer that names its ledger can open accounts. */
-  private recordPossibleOpenings({ debit, credit, ledger, kind }: TransferCommand): void {
+  private recordPossibleOpenings(command: TransferCommand): void {
+    const { debit, credit, ledger } = command;
     if (ledger === '') return;
     for (const ref of [debit, credit])
-      if ('name' in ref && !this.mayBeOpened.has(ref.name)) this.mayBeOpened.set(ref.name, kind);
+      if ('name' in ref && !this.mayBeOpened.has(ref.name)) this.mayBeOpened.set(ref.name, command);
   }
 
   private update(command: UpdateAccountCommand): Routed {
@@ -277,21 +305,20 @@ export class LedgerRoutes {
     const crosses = partition !== payee;
     this.routedPartitions.set(mapKeyOf(command.id), crosses ? undefined : partition);
     if (!crosses) {
-      if ('name' in debit && 'name' in credit) return { partition, payee, command } as TransferRoute;
+      if ('name' in debit && 'name' in credit) return { partition, command };
       return {
         partition,
-        payee,
         command: { ...command, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },
-      } as TransferRoute;
+      };
     }
-    return { partition, payee, command: this.toCrossTransfer(command, partition, payee) } as TransferRoute;
+    return { partition, command: this.toCrossTransfer(command, partition, payee) };
   }
 
   /**
    * Builds a cross-partition transfer, which needs both accounts by name. If one does not exist, returns a plain
    * transfer, so that the payer's partition reports the missing account.
    */
-  private toCrossTransfer(transfer: TransferCommand, from: number, to: number): Command {
+  private toCrossTransfer(transfer: TransferCommand, from: number, to: number): Start | TransferCommand {
     const [debit, credit] = [this.nameOf(transfer.debit), this.nameOf(transfer.credit)];
     if (debit === undefined || credit === undefined) {
       return {
@@ -304,7 +331,10 @@ export class LedgerRoutes {
     const hasNames = 'name' in transfer.debit && 'name' in transfer.credit;
     const named = hasNames ? transfer : { ...transfer, debit: { name: debit }, credit: { name: credit } };
     const command = { kind: 'start_crossing', transfer: named, from, to } as const;
-    return payeeRefusal === undefined ? command : { payeeRefusal, ...command };
+    if (payeeRefusal !== undefined) return { payeeRefusal, ...command };
+    // Without a payer, only the payee can tell in which ledger the refusal belongs.
+    const lacksLedger = transfer.ledger === '' && this.hasNewRules(from) && !this.accountOf(transfer.debit);
+    return lacksLedger ? { payeeLedger: this.accountOf(transfer.credit)?.ledger.number, ...command } : command;
   }
 
   /** Routes a post, void or reversal according to the transfer that it refers to. */
@@ -320,21 +350,22 @@ export class LedgerRoutes {
     const partition = known.length > 0 ? known[0] : payer === undefined ? 0 : this.partitionOf(payer);
     if (partition === undefined) return VALIDATION_ERRORS.partitions_must_be_same;
     const other = isNew ? undefined : this.reader.transferIn(partition, to);
-    // If the referenced transfer cannot be posted, voided or reversed, its payer's partition reports the error.
-    const isReversal = command.action === 'reverse';
-    const isReferable = other?.result === ResultCode.OK && (isReversal ? other.moved > 0n : other.kind === 'pending');
-    const crossTransferInfo = isReferable ? other.crossTransfer : undefined;
-    const target = isReversal ? (crossTransferInfo?.partition ?? partition) : partition;
+
+    const from = payerPartitionOf(command, partition, other);
     const missing = this.partitionReportingMissing(command);
-    const retry = this.toIdOwner(command, missing ?? target);
+    const retry = this.toIdOwner(command, missing ?? from);
     if (retry) return retry;
     if (missing !== undefined) return localRoute(missing, command);
-    if (other && crossTransferInfo) return this.referToCrossTransfer(command, partition, other, crossTransferInfo);
-    if ([debit, credit].some((ref) => ref && this.partitionOf(ref) !== partition)) {
-      return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
+    const crosses = isReferable(command, other) && other.crossTransfer !== undefined;
+    if (!crosses && [debit, credit].every((ref) => !ref || this.partitionOf(ref) === partition)) {
+      this.routedPartitions.set(mapKeyOf(command.id), partition);
+      return localRoute(partition, command);
     }
-    this.routedPartitions.set(mapKeyOf(command.id), partition);
-    return localRoute(partition, command);
+    const start = this.startOfReference(command, partition, other);
+    if (start.isLocal === true && !this.hasNewRules(from))
+      return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
+    this.routedPartitions.set(mapKeyOf(command.id), undefined);
+    return { partition: from, command: start };
   }
 
   /**
@@ -348,22 +379,22 @@ export class LedgerRoutes {
     return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
   }
 
-  /** Returns the refusal for a command whose accounts differ from those of the transfer that it refers to. */
-  private mismatchOf({ action, debit, credit, to }: ReferringCommand, other: TransferView | undefined): ResultCode {
-    const [debitLedger, creditLedger] = [debit, credit].map((ref) => ref && this.accountOf(ref)?.ledger.number);
-    if (debitLedger && creditLedger && debitLedger !== creditLedger)
+  /** Returns the refusal for a command that cannot refer to the other transfer, or names other accounts than it has. */
+  private mismatchOf({ action, debit, credit, ledger }: ReferringCommand, other: Referenced | undefined): ResultCode {
+    const ledgers = [debit, credit].flatMap((ref) => (ref && this.accountOf(ref)?.ledger.code) ?? []);
+    if (ledger !== '') ledgers.push(ledger);
+    if (new Set(ledgers).size > 1 || (ledger !== '' && !this.reader.ledger(ledger)))
       return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
-    const exists = other !== undefined || this.routedPartitions.has(mapKeyOf(to));
     if (action === 'reverse') {
-      if (!exists) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
-      return other?.moved === 0n
+      if (!other) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
+      return other.moved === 0n
         ? ResultCode.REVERSED_TRANSFER_NOT_POSTED
         : ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
     }
-    if (!exists || (other && other.result !== ResultCode.OK)) return ResultCode.PENDING_TRANSFER_NOT_FOUND;
-    return other && other.kind !== 'pending'
-      ? ResultCode.PENDING_TRANSFER_NOT_PENDING
-      : ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
+    if (other?.result !== ResultCode.OK) return ResultCode.PENDING_TRANSFER_NOT_FOUND;
+    return other.kind === 'pending'
+      ? ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS
+      : ResultCode.PENDING_TRANSFER_NOT_PENDING;
   }
 
   /**
@@ -380,7 +411,7 @@ export class LedgerRoutes {
     return named.length === 0 ? known : named;
   }
 
-  private namesPartiesOf(command: ReferringCommand, { debitAccount, creditAccount }: TransferView): boolean {
+  private namesPartiesOf(command: ReferringCommand, { debitAccount, creditAccount }: Referenced): boolean {
     const isReversal = command.action === 'reverse';
     const [debit, credit] = isReversal ? [creditAccount, debitAccount] : [debitAccount, creditAccount];
     const matches = (ref: AccountRef | undefined, name: string): boolean =>
@@ -389,102 +420,125 @@ export class LedgerRoutes {
   }
 
   /**
-   * Routes a command that refers to a cross-partition transfer. A post or void starts where the pending transfer did; a
-   * reversal starts at the payee, who now pays. Omitted fields are filled in from the original transfer, because the
-   * target partition may not be able to look it up by id.
+   * Builds the first step of a post, void or reversal. A post or void starts where the pending transfer did; a reversal
+   * starts at the payee, who now pays. Omitted fields are filled in from the other transfer, because the target partition
+   * may not be able to look it up by id.
+   * @param partition the partition of the other transfer's payer
    */
-  private referToCrossTransfer(
-    command: ReferringCommand,
-    partition: number,
-    other: TransferView,
-    { partition: payee, start }: CrossTransferLocation,
-  ): Routed {
-    const isReversal = command.action === 'reverse';
-    if (!this.namesPartiesOf(command, other)) {
-      return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
+  private startOfReference(command: ReferringCommand, partition: number, other: Referenced | undefined): Start {
+    const from = payerPartitionOf(command, partition, other);
+    if (!isReferable(command, other) || !this.namesPartiesOf(command, other))
+      return { payeeRefusal: this.mismatchOf(command, other), ...localStart(from, localRoute(from, command).command) };
+    const [payer, payee] = [{ name: other.debitAccount }, { name: other.creditAccount }];
+    const { crossTransfer } = other;
+    if (command.action !== 'reverse') {
+      const transfer = { ...command, debit: payer, credit: payee };
+      if (!crossTransfer) return localStart(from, transfer);
+      // The deciding partition of a transaction cannot look up where the hold has started.
+      const reversed = command.group && crossTransfer.start;
+      return { kind: 'start_crossing', transfer, from, to: crossTransfer.partition, reversed };
     }
-    const [payer, payeeName] = [{ name: other.debitAccount }, { name: other.creditAccount }];
-    const [from, to] = isReversal ? [payee, partition] : [partition, payee];
-    const parties = isReversal ? { debit: payeeName, credit: payer } : { debit: payer, credit: payeeName };
-    const amount = command.amount ?? (isReversal ? { minor: other.moved } : undefined);
-    this.routedPartitions.set(mapKeyOf(command.id), undefined);
-    const transfer = { ...command, ...parties, amount };
+    const amount = command.amount ?? (other.isOwn ? undefined : { minor: other.moved });
+    const isClosed = this.accountOf(payer)?.closed === true && this.hasNewRules(from);
     return {
-      partition: from,
-      command: { kind: 'start_crossing', transfer, from, to, ...(isReversal && { reversed: start }) },
+      kind: 'start_crossing',
+      transfer: { ...command, debit: payee, credit: payer, amount },
+      from,
+      to: partition,
+      reversed: crossTransfer?.start ?? 0,
+      ...(isClosed && { payeeRefusal: ResultCode.CREDIT_ACCOUNT_CLOSED }),
     };
   }
 
   /**
    * Routes a transaction. If it involves more than one partition, all of its transfers use the cross-partition
    * protocol.
+   * @param routes the route that each transfer would take alone
    */
-  private routeTransaction(routes: readonly Routed[]): readonly Routed[] {
-    const firstRefused = routes.findIndex((route) => !isRoute(route));
-    if (firstRefused >= 0) return refuseTransaction(routes, firstRefused, routes[firstRefused] as ResultInfo);
-    const [first, ...laterRoutes] = routes as readonly [Route, ...Route[]];
-    const payers = [first, ...laterRoutes].map(({ partition }) => partition);
-    const id = transactionIdOf(first.command);
-    if (id && this.otherOwner(id, true, ...payers) !== undefined)
-      return routes.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
-    const hasCrossTransfer = routes.some((route) => isRoute(route) && route.command.kind === 'start_crossing');
-    const hasOtherPayers = laterRoutes.some(({ partition }) => partition !== first.partition);
-    if (!hasCrossTransfer && !hasOtherPayers) return routes;
-    if (routes.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION)
-      return refuseTransaction(routes, 0, VALIDATION_ERRORS.partitions_must_be_same);
-    const linked = (routes as readonly TransferRoute[]).map((route) => this.linked(route));
-    const steps = linked.map(({ command }) => (command.kind === 'start_crossing' ? stepOf(command.transfer) : 'local'));
+  private routeTransaction(commands: readonly AnyTransfer[], routes: readonly Routed[]): readonly Routed[] {
+    // This refusal means that the transfer refers to an earlier one of the transaction.
+    const refused = routes.findIndex((route) => !isRoute(route) && route !== VALIDATION_ERRORS.partitions_must_be_same);
+    if (refused >= 0) return refuseTransaction(routes, refused, routes[refused] as ResultInfo);
+    const [first] = routes;
+    const id = commands[0]?.group?.id as TransferId;
+    const isRetry = commands.length > 1 && this.takesAlternative?.(id) === true;
+    const staysIn = (partition: number) => (route: Routed) =>
+      isRoute(route) && route.partition === partition && route.command.kind !== 'start_crossing';
+    if (isRetry || !first || !isRoute(first) || !routes.every(staysIn(first.partition)))
+      return this.routeAcrossPartitions(commands, id, isRetry);
+    if (this.otherOwner(id, true, first.partition) !== undefined) return refuseAsDifferent(commands);
+    const mayHaveCrossed =
+      commands.length > 1 && commands.some(({ kind }) => kind === 'refer') && this.hasNewRules(first.partition);
+    return mayHaveCrossed ? routes.with(0, { hasAlternative: true, ...first }) : routes;
+  }
+
+  private routeAcrossPartitions(commands: readonly AnyTransfer[], id: TransferId, isRetry: boolean): readonly Routed[] {
     const isOrdered = this.reader.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
-    const endsHolds = steps[0] === 'post' || steps[0] === 'void';
-    const hasAlternative = isOrdered && !hasOtherPayers && !endsHolds && routes.length > 1;
-    const isMultiPayer = hasAlternative ? this.usesProposals(id, linked) : hasOtherPayers;
-    const allowed = allowedSteps(steps[0], isMultiPayer, this.hasNewRules(first.partition));
-    const firstUnsupported = steps.findIndex((step) => !allowed.includes(step));
-    if (firstUnsupported >= 0)
-      return refuseTransaction(routes, firstUnsupported, VALIDATION_ERRORS.partitions_must_be_same);
-    const ids = linked.map(({ command }) => (command.kind === 'start_crossing' ? formatId(command.transfer.id) : ''));
-    const firstDuplicate = ids.length === new Set(ids).size ? -1 : ids.findIndex((id, i) => ids.indexOf(id) < i);
-    if (firstDuplicate >= 0) return refuseTransaction(routes, firstDuplicate, resultInfo(ResultCode.EXISTS));
-    if (!isMultiPayer && !this.hasNewRules(first.partition)) return linked;
-    const starts = isMultiPayer ? proposals(first.partition, linked, isOrdered) : withDigest(linked);
-    return hasAlternative ? starts.map((route) => ({ hasAlternative, ...route })) : starts;
+    const { partitions_must_be_same: unsupported } = VALIDATION_ERRORS;
+    if (commands.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION)
+      return isRetry ? refuseAsDifferent(commands) : refuseTransaction(commands, 0, unsupported);
+    const { starts, firstPayer } = this.startsOf(commands);
+    const payers = starts.map(({ from }) => from);
+    if (this.otherOwner(id, true, firstPayer, ...payers) !== undefined) return refuseAsDifferent(commands);
+    const at = starts.findIndex(({ transfer, isLocal }) =>
+      isOrdered ? kindOf(transfer) === 'adjust' : isLocal === true || kindOf(transfer) !== 'plain',
+    );
+    if (at >= 0) return isRetry ? refuseAsDifferent(commands) : refuseTransaction(commands, at, unsupported);
+    const isMultiPayer = isOrdered
+      ? isRetry || needsProposals(starts, (account) => this.accountOf(account)?.maxBalance !== undefined)
+      : payers.some((partition) => partition !== firstPayer);
+    const retry = isRetry ? { isRetry, transactionDigest: localDigestOf(commands) } : {};
+    const records = isMultiPayer
+      ? proposalsOf(starts, commands, { isOrdered, ...retry })
+      : isOrdered
+        ? withDigest(starts)
+        : starts;
+    const partition = isMultiPayer ? firstPayer : (payers[0] as number);
+    return records.map((command, i) => ({
+      partition,
+      command,
+      hasAlternative: i === 0 && isOrdered && commands.length > 1,
+    }));
   }
 
-  /**
-   * Whether a transaction whose payers are all in one partition takes the steps of a multi-payer transaction. Those
-   * steps cost more, but check payers and payees in the order of the transfers. That matters if an account both pays
-   * and is paid, or if a payee's maximum may refuse a transfer before a later payer does.
-   */
-  private usesProposals(id: TransferId | undefined, routes: readonly Route[]): boolean {
-    const transfers = routes.flatMap(({ command }) => (command.kind === 'start_crossing' ? command.transfer : []));
-    const payers = new Set(transfers.map(({ debit }) => nameOf(debit)));
-    const dependsOnOrder =
-      transfers.some(({ credit }) => payers.has(nameOf(credit))) ||
-      transfers.slice(0, -1).some(({ credit }) => this.accountOf(credit)?.maxBalance !== undefined);
-    // A retry is recognized only on the route of its first attempt, which was chosen when the limits may have been
-    // different.
-    const mayBeRetry =
-      id && this.takesAlternative?.(id) && this.reader.inFlightIn(routes[0]?.partition ?? 0).isUsed(id, true);
-    return mayBeRetry ? !dependsOnOrder : dependsOnOrder;
+  /** Builds the first step of each transfer of a transaction. */
+  private startsOf(commands: readonly AnyTransfer[]): { starts: readonly Start[]; firstPayer: number } {
+    const earlier = new Map<string, Start>();
+    const starts = commands.map((command) => {
+      const start = command.kind === 'refer' ? this.startOfMember(command, earlier) : this.startOfTransfer(command);
+      const duplicate = earlier.get(mapKeyOf(command.id));
+      if (!duplicate) earlier.set(mapKeyOf(command.id), start);
+      // The partition that has the id compares the two transfers.
+      const retry = this.toIdOwner(command, start.from);
+      if (retry) return localStart(retry.partition, retry.command);
+      return duplicate ? localStart(duplicate.from, start.transfer) : start;
+    });
+    const [first] = earlier.values();
+    return { starts, firstPayer: first?.from ?? 0 };
   }
 
-  private linked(route: TransferRoute): Route {
-    const { command, partition, payee } = route;
-    if (command.kind === 'refer' && command.action === 'reverse')
-      return this.linkedReversal(partition, command) ?? route;
-    if (command.kind !== 'transfer') return route;
-    const toGlobalRef = (ref: AccountRef): AccountRef =>
-      'name' in ref ? ref : { handle: globalHandle(partition, ref.handle) };
-    const transfer = { ...command, debit: toGlobalRef(command.debit), credit: toGlobalRef(command.credit) };
-    return { partition, command: this.toCrossTransfer(transfer, partition, payee) };
+  private startOfTransfer(command: TransferCommand): Start {
+    const from = this.partitionOf(command.debit);
+    const start = this.toCrossTransfer(command, from, this.partitionOf(command.credit));
+    return start.kind === 'transfer' ? localStart(from, start) : start;
   }
 
-  /** Routes the reversal of a transfer within one partition, in a transaction that spans several. */
-  private linkedReversal(partition: number, command: ReferringCommand): Route | undefined {
-    const other = this.reader.transferIn(partition, command.to);
-    if (other?.result !== ResultCode.OK || other.moved === 0n || other.crossTransfer) return undefined;
-    const route = this.referToCrossTransfer(command, partition, other, { partition, start: 0 });
-    return isRoute(route) ? route : undefined;
+  /** @param earlier the earlier transfers of the transaction, by id */
+  private startOfMember(command: ReferringCommand, earlier: ReadonlyMap<string, Start>): Start {
+    const missing = this.partitionReportingMissing(command);
+    if (missing !== undefined) return localStart(missing, localRoute(missing, command).command);
+    const [stored] = this.partitionsOf(command);
+    const own = stored === undefined ? earlier.get(mapKeyOf(command.to)) : undefined;
+    const payer = payerOf(command);
+    const partition = stored ?? own?.from ?? (payer === undefined ? 0 : this.partitionOf(payer));
+    const other = own ? ownReference(own) : this.reader.transferIn(partition, command.to);
+    const start = this.startOfReference(command, partition, other);
+    // The payee's partition gets the transfer as it was proposed, so the proposal has to contain the inherited labels.
+    const inheritedLabels = inheritedFrom(other?.labels ?? {}, command.labels ?? {});
+    if (!hasLabels(inheritedLabels) || (start.isLocal === true && start.payeeRefusal !== undefined)) return start;
+    if (areWithinLimits({ ...inheritedLabels, ...command.labels }))
+      return { ...start, transfer: { ...start.transfer, inheritedLabels } };
+    return own ? { payeeRefusal: ResultCode.LABELS_TOO_LARGE, ...localStart(start.from, start.transfer) } : start;
   }
 
   accountOf(ref: AccountRef): AccountView | undefined {
@@ -511,40 +565,48 @@ export class LedgerRoutes {
   }
 }
 
-/** Routes a multi-payer transaction to the first payer's partition, which decides it. */
-function proposals(partition: number, starts: readonly Route[], isOrdered: boolean): readonly Route[] {
-  const commands = starts.map(({ command }) => command as StartCrossTransferCommand);
-  const multiPayer = { digest: transactionDigest(commands.map(({ transfer }) => transfer)) };
-  return commands.map((command) => ({ partition, command: { multiPayer, isOrdered, ...command } }));
+function localStart(partition: number, command: AnyTransfer): Start {
+  return { kind: 'start_crossing', transfer: withParties(command), from: partition, to: partition, isLocal: true };
 }
 
-function withDigest(starts: readonly Route[]): readonly Route[] {
-  const digest = transactionDigest(starts.map(({ command }) => (command as StartCrossTransferCommand).transfer));
-  return starts.map(({ partition, command }) => ({ partition, command: { ...command, transactionDigest: digest } }));
-}
-
-function transactionIdOf(command: Command): TransferId | undefined {
-  const transfer = command.kind === 'start_crossing' ? command.transfer : command;
-  return transfer.kind === 'transfer' || transfer.kind === 'refer' ? transfer.group?.id : undefined;
-}
-
-function localRoute(partition: number, command: ReferringCommand): Route {
+function localRoute(partition: number, command: ReferringCommand): Route & { readonly command: ReferringCommand } {
   const toLocal = (ref: AccountRef | undefined): AccountRef | undefined => ref && toLocalRef(partition, ref);
   return { partition, command: { ...command, debit: toLocal(command.debit), credit: toLocal(command.credit) } };
 }
 
-function stepOf(transfer: CrossTransferRequest): string {
-  if (transfer.kind === 'refer') return transfer.action;
-  return (transfer.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
+/** Whether the other transfer is of a kind that the command can post, void or reverse. */
+function isReferable({ action }: ReferringCommand, other: Referenced | undefined): other is Referenced {
+  return other?.result === ResultCode.OK && (action === 'reverse' ? other.moved > 0n : other.kind === 'pending');
 }
 
-/**
- * Returns the steps that a cross-partition transaction may contain. Posts and voids need no reservation by the payee,
- * so they could not fail together with the other steps.
- */
-function allowedSteps(first: string | undefined, isMultiPayer: boolean, hasNewRules: boolean): readonly string[] {
-  if (!hasNewRules) return ['plain'];
-  return !isMultiPayer && (first === 'post' || first === 'void') ? ['post', 'void'] : ['plain', 'pending', 'reverse'];
+/** @param partition the partition of the other transfer's payer */
+function payerPartitionOf(command: ReferringCommand, partition: number, other: Referenced | undefined): number {
+  const isReversal = command.action === 'reverse' && isReferable(command, other);
+  return isReversal ? (other.crossTransfer?.partition ?? partition) : partition;
+}
+
+/** Describes an earlier transfer of the transaction. Returns undefined for one that lacks an account, and so will fail. */
+function ownReference({ transfer, to }: Start): Referenced | undefined {
+  const [kind, debitAccount, creditAccount] = [kindOf(transfer), nameOf(transfer.debit), nameOf(transfer.credit)];
+  if (debitAccount === '' || creditAccount === '') return undefined;
+  return {
+    result: ResultCode.OK,
+    kind,
+    moved: kind === 'pending' || kind === 'void' ? 0n : 1n,
+    debitAccount,
+    creditAccount,
+    labels: { ...transfer.inheritedLabels, ...transfer.labels },
+    crossTransfer: { partition: to, start: 0 },
+    isOwn: true,
+  };
+}
+
+function isSameTransaction(a: Parties['group'], b: Parties['group']): boolean {
+  return a !== undefined && b !== undefined && mapKeyOf(a.id) === mapKeyOf(b.id);
+}
+
+function refuseAsDifferent(commands: readonly Command[]): readonly ResultInfo[] {
+  return commands.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
 }
 
 /**
@@ -562,8 +624,8 @@ export function unitSize(command: Command | undefined): number {
   return command.group?.index === 0 ? command.group.size : 0;
 }
 
-function refuseTransaction(routes: readonly Routed[], at: number, refusal: ResultInfo): readonly ResultInfo[] {
-  return routes.map((_, i) => (i === at ? refusal : resultInfo(ResultCode.LINKED_TRANSFER_FAILED)));
+function refuseTransaction(members: readonly unknown[], at: number, refusal: ResultInfo): readonly ResultInfo[] {
+  return members.map((_, i) => (i === at ? refusal : resultInfo(ResultCode.LINKED_TRANSFER_FAILED)));
 }
 
 /** Converts an account reference to its partition-local form. */

@@ -355,13 +355,13 @@ export class LedgerWrite {
     const { partition, transfers } = replay;
     // The leader may have applied transfers that this node has not.
     await partitions.reach(this.positions, this.remainingMs());
-    const starts = await partitions.lookUp(this.remainingMs(), () =>
-      transfers.map(({ id }) => partitions.reader(partition).transferById(id)?.crossTransfer?.start),
+    const stored = await partitions.lookUp(this.remainingMs(), () =>
+      transfers.map(({ id }) => partitions.reader(partition).transferById(id)),
     );
-    const [start] = starts;
-    if (start === undefined) return;
-    const { records } = await partitions.port(partition).readRecords(start, 1, this.remainingMs());
-    const refusals = records[0] ? refusalsOf(transfers, starts, records[0].value) : [];
+    const start = stored[0]?.group === undefined ? stored[0]?.crossTransfer?.start : undefined;
+    const read =
+      start === undefined ? undefined : await partitions.port(partition).readRecords(start, 1, this.remainingMs());
+    const refusals = refusalsOf(transfers, stored, read?.records[0]?.value);
     refusals.forEach((result, i) => (outcomes[unit.first + i] = resultInfo(result)));
   }
 

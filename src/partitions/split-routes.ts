@@ -1,9 +1,11 @@
 /** Routes splits (see src/ledger/splits/split.ts), and checks that conditions can be evaluated where a write is decided. */
-import { type Command } from '../ledger/commands/commands';
+import { type Command, type StartCrossTransferCommand } from '../ledger/commands/commands';
 import { type Condition } from '../ledger/commands/conditions';
 import { type ResultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { type SplitRequest } from '../ledger/splits/split';
 import { isReservedName } from './account-placement';
+import { nameOf } from './cross/reservations';
+import { changesHold } from './cross/transaction-progress';
 import { type PartitionedReader } from './ledger-reader';
 
 function inOtherPartition(message: string): ResultInfo {
@@ -59,9 +61,7 @@ export function conditionRefusal(
       conditions.push(...transfer.conditions);
   }
   if (conditions.length === 0) return undefined;
-  const payees = routes.flatMap(({ command }) =>
-    command.kind === 'start_crossing' && 'name' in command.transfer.credit ? [command.transfer.credit.name] : [],
-  );
+  const payees = routes.flatMap(({ command }) => (command.kind === 'start_crossing' ? lateAccountsOf(command) : []));
   return canEvaluate(
     conditions,
     routes.map(({ partition, command }) => (command.kind === 'start_crossing' ? command.from : partition)),
@@ -87,4 +87,10 @@ function canEvaluate(
       partitions.every((partition) => partition === reader.partitionOf(account)) &&
       (test === 'version' || !latePayees.includes(account)),
   );
+}
+
+/** Returns the accounts whose balances show the transfer only once it is decided. */
+function lateAccountsOf({ transfer, multiPayer, isLocal, payeeRefusal }: StartCrossTransferCommand): string[] {
+  if (isLocal === true && payeeRefusal !== undefined) return [];
+  return (multiPayer && changesHold(transfer) ? [transfer.debit, transfer.credit] : [transfer.credit]).map(nameOf);
 }

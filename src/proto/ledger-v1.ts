@@ -2140,6 +2140,10 @@ export interface StartCrossing<N = string> {
   follows: N;
   is_cancelled: boolean;
   is_ordered: boolean;
+  is_local: boolean;
+  is_retry: boolean;
+  available_minor: Buffer;
+  payee_ledger: number;
 }
 
 export interface StartCrossingOut {
@@ -2156,6 +2160,10 @@ export interface StartCrossingOut {
   follows?: Int64;
   is_cancelled?: boolean;
   is_ordered?: boolean;
+  is_local?: boolean;
+  is_retry?: boolean;
+  available_minor?: Buffer;
+  payee_ledger?: number;
 }
 
 export interface StatementEntry {

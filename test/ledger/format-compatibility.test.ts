@@ -141,7 +141,7 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   },
   'ordered-transactions-decider': ({ reader }) => {
     const open = reader.crossTransferStarts().map((start) => reader.crossTransfer(start));
-    expect(open.filter((one) => one?.kind === 'proposal').map((one) => one?.isOrdered)).toEqual([true, true]);
+    expect(open.filter((one) => one?.kind === 'proposal').map((one) => one?.proposal?.isOrdered)).toEqual([true, true]);
     expect(reader.transferById({ kind: 'text', text: 'in' })).toMatchObject({ result: 0, group: 'done' });
   },
   'ordered-transactions-payers': ({ reader }) => {

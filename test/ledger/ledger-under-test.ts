@@ -132,6 +132,7 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
     { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest }, isOrdered: true },
     { ...proposed, isTentative: true, follows: 0, allowance: 2n ** 70n },
     { ...proposed, isCancelled: true },
+    { ...proposed, isLocal: true, isRetry: true, available: 2n ** 70n, payeeLedger: 2 },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, isTentative: true, allowance: 5n },
     { kind: 'decide_crossing', start: 2 ** 40, result: 6, keepsIdFree: true, namesTransaction: true },

@@ -157,16 +157,29 @@ function publishedCrossTransfer(command: CrossTransferCommand): object {
 
 type OrderFields = Pick<
   Extract<Command, { kind: 'start_crossing' }>,
-  'isTentative' | 'allowance' | 'follows' | 'isCancelled' | 'isOrdered'
+  | 'isTentative'
+  | 'allowance'
+  | 'follows'
+  | 'isCancelled'
+  | 'isOrdered'
+  | 'isLocal'
+  | 'isRetry'
+  | 'available'
+  | 'payeeLedger'
 >;
 
-function orderOf({ isTentative, allowance, follows, isCancelled, isOrdered }: OrderFields): object {
+function orderOf(fields: OrderFields): object {
+  const { isTentative, allowance, follows, isCancelled, isOrdered, available } = fields;
   return {
     is_tentative: isTentative,
     allowance_minor: allowance === undefined ? undefined : u128ToBytes(allowance),
     follows: follows === undefined ? undefined : follows + 1,
     is_cancelled: isCancelled,
     is_ordered: isOrdered,
+    is_local: fields.isLocal,
+    is_retry: fields.isRetry,
+    available_minor: available === undefined ? undefined : u128ToBytes(available),
+    payee_ledger: fields.payeeLedger,
   };
 }
 

@@ -47,7 +47,7 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
   }
   const isValid = ({ transfers }: Unit): boolean => transfers.every(({ fault }) => fault === undefined);
   for (let i = 0; i < UNITS; i++) {
-    const [unit] = comparableUnits([draw.unit()].filter(isValid), model, PARTITIONS);
+    const [unit] = comparableUnits([draw.unit()].filter(isValid), model);
     if (!unit) continue;
     const commands = commandsOf(unit);
     const expected = decide(commands).map(({ result, replayed, amount }) => `${result} ${replayed} ${amount}`);

@@ -20,6 +20,7 @@ import {
   reversal,
   transfer,
   update,
+  voids,
 } from '../ledger/ledger-under-test';
 import { recordsOf } from '../ledger/money-flows/flow-drawer';
 import { InMemoryPartitions, nameOf } from './in-memory-partitions';
@@ -246,6 +247,14 @@ describe('a refusal', () => {
     expect(await partitions.results(...commands)).toEqual(['credit_account_not_found', 'linked_transfer_failed']);
   });
 
+  test('of a missing payer is stored in the ledger of its payee', async () => {
+    expect(await partitions.results(pay('x', 'nobody', 'a'), pay('y', 'nobody', 'c'))).toEqual(
+      Array(2).fill('debit_account_not_found'),
+    );
+    const ledgers = ['x', 'y'].map((id) => partitions.ledger.reader.transferById(normaliseId(id)!)?.ledger?.code);
+    expect(ledgers).toEqual(['USD', 'USD']);
+  });
+
   test('is not reported for a payee that a dry run has just opened', () => {
     const commands = [openAccount('newcomer'), ...[...'adcb'].map((from) => pay(`from ${from}`, from, 'newcomer'))];
     expect(partitions.ledger.dryRun(commands, (outcomes) => outcomes.map(nameOf))).toEqual(Array<string>(5).fill('ok'));
@@ -336,6 +345,105 @@ describe('a transaction', () => {
       'reversed_transfer_amount_exceeded',
     ]);
     expect(await balances('a', 'e')).toEqual(['9300/0/0', '10600/0/0']);
+  });
+
+  describe.each([
+    ['stayed in its partition', 'e'],
+    ['crossed partitions', 'c'],
+  ])('with a hold that %s', (_, payee) => {
+    const hold = (timeoutMs?: number) => pending({ id: 'hold', from: 'a', to: payee, amount: '100', timeoutMs });
+
+    test('can post a part, and then spend both what is posted and what is released', async () => {
+      await partitions.submit(hold());
+      const transfers = [post({ id: 'post', to: 'hold', amount: '30' }), pay('fee', payee, 'b', '130')];
+      const tooMuch = linked('too much', ...transfers, pay('rest', 'a', 'd', '70.01'));
+      expect(await partitions.results(...tooMuch)).toEqual([FAILED, FAILED, 'insufficient_funds']);
+      const commands = [...transfers, pay('exact', 'a', 'd', '70')];
+      expect(await resultsOf(...commands)).toEqual(['ok', 'ok', 'ok']);
+      expect(await balances('a', payee, 'b')).toEqual(['0/0/0', '0/0/0', '23000/0/0']);
+      expect(await partitions.results(...linked('order', ...commands))).toEqual(Array<string>(3).fill('ok again'));
+      expect(await partitions.results(reversal({ id: 'back', to: 'post' }))).toEqual(['insufficient_funds']);
+    });
+
+    test('can void it to make room under the maximum of its payee', async () => {
+      await partitions.submit(hold(), update(payee, { max: '200' }));
+      expect(await resultsOf(voids({ id: 'void', to: 'hold' }), pay('other', 'd', payee, '100'))).toEqual(['ok', 'ok']);
+    });
+
+    test('can post it in parts and reverse a part, and reads show all of that from the decision on', async () => {
+      await partitions.submit(hold());
+      const transfers = [
+        pay('first', 'd', 'h'),
+        { ...post({ id: 'part', to: 'hold', amount: '30' }), keepRest: true },
+        post({ id: 'rest', to: 'hold' }),
+        reversal({ id: 'back', to: 'rest', amount: '5' }),
+      ];
+      const decide = partitions.holdBack(0, 'decide_crossing');
+      const done = partitions.results(...linked('order', ...transfers));
+      await decide.arrived;
+      for (const group of partitions.groups) LedgerState.restore(group['state'].snapshot()).assertInvariants();
+      expect(await balances('a', payee)).toEqual(['500/0/0', '19500/0/0']);
+      decide.release();
+      expect([await done, await balances('a', payee)]).toEqual([Array(4).fill('ok'), ['500/0/0', '19500/0/0']]);
+      const again = reversal({ id: 'again', to: 'rest', amount: '65.01' });
+      expect(await partitions.results(again)).toEqual(['reversed_transfer_amount_exceeded']);
+    });
+
+    test('keeps it from expiring and from being voided while another partition decides', async () => {
+      await partitions.submit(hold(3_600_000));
+      const decide = partitions.holdBack(1, 'decide_crossing');
+      const posted = partitions.results(...linked('order', pay('first', 'd', 'h'), post({ id: 'post', to: 'hold' })));
+      await decide.arrived;
+      const restored = LedgerState.restore(partitions.groups[0]!['state'].snapshot());
+      expect([partitions.ledger.reader.nextExpiry(), restored.reader.nextExpiry()]).toEqual([undefined, undefined]);
+      const attempt = partitions.holdBack(0, payee === 'e' ? 'refer' : 'start_crossing');
+      const voided = partitions.results(voids({ id: 'void', to: 'hold' }));
+      await attempt.arrived;
+      attempt.release();
+      await balances('a');
+      decide.release();
+      expect([await posted, await voided]).toEqual([['ok', 'ok'], ['pending_transfer_already_posted']]);
+    });
+
+    test('lets it expire again after a refusal', async () => {
+      await partitions.submit(hold(3_600_000));
+      const expiry = partitions.ledger.reader.nextExpiry();
+      const decide = partitions.holdBack(0, 'decide_crossing');
+      const refused = resultsOf(post({ id: 'post', to: 'hold' }), pay('poor', 'd', 'h', '101'));
+      await decide.arrived;
+      expect(partitions.ledger.reader.nextExpiry()).toBeUndefined();
+      decide.release();
+      expect([await refused, partitions.ledger.reader.nextExpiry()]).toEqual([[FAILED, 'insufficient_funds'], expiry]);
+    });
+
+    test('can create it and post it, which passes its labels on', async () => {
+      const transfers = [{ ...hold(), labels: { order: '7' } }, post({ id: 'post', to: 'hold', amount: '40' })];
+      expect(await resultsOf(...transfers, pay('other', 'd', 'b'))).toEqual(['ok', 'ok', 'ok']);
+      expect(await balances('a', payee)).toEqual(['6000/0/0', '14000/0/0']);
+      await partitions.submit(reversal({ id: 'back', to: 'post' }));
+      expect(partitions.ledger.reader.transferById(normaliseId('back')!)?.labels).toEqual({ order: '7' });
+    });
+  });
+
+  test.each(['a', 'd'])('is recognized as a retry without its ledger, if the second payer is %s', async (payer) => {
+    const transfers = (ledger: string, amount = '1') => [
+      pay('one', 'a', 'c', '1', ledger),
+      pay('two', payer, 'b', amount, ledger),
+    ];
+    await resultsOf(...transfers('USD'));
+    expect(await partitions.results(...linked('order', ...transfers('')))).toEqual(['ok again', 'ok again']);
+    await partitions.submit(pay('outside', 'b', 'c'));
+    for (const other of [transfers('', '2'), [pay('one', 'a', 'c'), pay('outside', 'b', 'c')]])
+      expect(await partitions.results(...linked('order', ...other))).toEqual(
+        Array(2).fill('exists_with_different_transfers'),
+      );
+  });
+
+  test('keeps a refusal from one partition after another payer has used one of its ids', async () => {
+    const commands = linked('order', pay('one', 'a', 'e'), pay('two', 'e', 'a', '999'));
+    await partitions.submit(...commands);
+    await partitions.submit(pay('one', 'd', 'h'));
+    expect(await partitions.results(...commands)).toEqual([`${FAILED} again`, 'insufficient_funds again']);
   });
 
   test('that holds more than an account has makes other transfers and sends of it wait', async () => {

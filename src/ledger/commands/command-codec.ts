@@ -272,8 +272,9 @@ const CROSS_TRANSFER_FIELDS = {
 } as const;
 /** Field numbers of the options that make the transfers of a cross-partition transaction start in order. */
 const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
+const StartField = { LOCAL: 105, RETRY: 106, AVAILABLE: 107, PAYEE_LEDGER: 108 } as const;
 const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
-const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnn`;
+const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbn`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
 const DECIDE_TYPES = `${'nnn'.padEnd(99, '-')}nn`;
 const DIGEST_BYTES = 32;
@@ -325,6 +326,10 @@ function writeCrossTransferCommand(
     if (command.follows !== undefined) out.uint(OrderField.FOLLOWS, command.follows + 1);
     out.bool(OrderField.CANCELLED, command.isCancelled === true);
     out.bool(OrderField.ORDERED, command.isOrdered === true);
+    out.bool(StartField.LOCAL, command.isLocal === true);
+    out.bool(StartField.RETRY, command.isRetry === true);
+    if (command.available !== undefined) out.bytes(StartField.AVAILABLE, u128ToBytes(command.available));
+    out.uint(StartField.PAYEE_LEDGER, command.payeeLedger ?? 0);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
@@ -644,13 +649,33 @@ export function decodeEncodedStep(
 function withDecodedTransfer(
   step: EncodedStep | undefined,
 ): StartCrossTransferCommand | ReserveCrossTransferCommand | undefined {
-  const transfer = step && decodeCrossTransferRequest(step.transfer, 0, step.transfer.length);
+  const transfer = step && transferOfStep(step);
   if (!step || !transfer) return undefined;
   const command: Writable<StartCrossTransferCommand | ReserveCrossTransferCommand> = { ...step, transfer };
   // Protobuf omits a field whose value is 0, so a reversal without this field refers to offset 0.
   if (command.kind === 'start_crossing' && transfer.kind === 'refer' && transfer.action === 'reverse')
     command.reversed ??= 0;
   return command;
+}
+
+function transferOfStep(step: EncodedStep): CrossTransferRequest | undefined {
+  const { transfer } = step;
+  return step.kind === 'start_crossing' && step.isLocal === true
+    ? decodeWithParties(transfer)
+    : decodeCrossTransferRequest(transfer, 0, transfer.length);
+}
+
+/** Decodes a transfer, and gives the accounts that it omits an empty name. */
+export function decodeWithParties(bytes: Buffer): CrossTransferRequest | undefined {
+  const command = decodeTransferCommand(bytes, 0, bytes.length);
+  return command && withParties(command);
+}
+
+/** Gives the accounts that a transfer omits an empty name, which is encoded like an omitted one. */
+export function withParties(command: TransferCommand | ReferringCommand): CrossTransferRequest {
+  if (command.kind === 'transfer') return command;
+  const { debit = { name: '' }, credit = { name: '' } } = command;
+  return { ...command, debit, credit };
 }
 
 function viewOf(bytes: Buffer, start: number, end: number): Buffer {
@@ -670,11 +695,22 @@ function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTra
   if (multiPayer) command.multiPayer = multiPayer;
   if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;
   if (payeeRefusal !== ResultCode.OK) command.payeeRefusal = payeeRefusal;
+  return !message.hasFieldFrom(OrderField.TENTATIVE) || readLaterStartFields(message, command) ? command : undefined;
+}
+
+/** Reads the fields that only a few transfers have. Returns false if they are malformed. */
+function readLaterStartFields(message: MessageFields, command: Writable<Encoded<StartCrossTransferCommand>>): boolean {
   const follows = message.number(OrderField.FOLLOWS) - 1;
   if (follows >= 0) command.follows = follows;
   if (message.number(OrderField.CANCELLED) !== 0) command.isCancelled = true;
   if (message.number(OrderField.ORDERED) !== 0) command.isOrdered = true;
-  return Number.isSafeInteger(follows) && readSharedOrderFields(message, command) ? command : undefined;
+  if (message.number(StartField.LOCAL) !== 0) command.isLocal = true;
+  if (message.number(StartField.RETRY) !== 0) command.isRetry = true;
+  const [available, payeeLedger] = [message.bytes(StartField.AVAILABLE), message.number(StartField.PAYEE_LEDGER)];
+  if (available.length === 16) command.available = u128FromBytes(available);
+  else if (available.length > 0) return false;
+  if (payeeLedger !== 0) command.payeeLedger = payeeLedger;
+  return Number.isSafeInteger(follows) && payeeLedger < 2 ** 32 && readSharedOrderFields(message, command);
 }
 
 function decodeMultiPayerTransaction(

@@ -332,6 +332,24 @@ export interface StartCrossTransferCommand {
   readonly isCancelled?: boolean | undefined;
   /** The amount that earlier transfers of the transaction have reserved for the payer, in minor units. */
   readonly allowance?: bigint | undefined;
+  /**
+   * Whether partition `from` decides the transfer without an in-transit account. Such a transfer posts or voids a hold
+   * that did not cross partitions, or is going to be refused. An account that it omits has an empty name, and
+   * `payeeRefusal` is the refusal that the referenced transfer causes.
+   */
+  readonly isLocal?: boolean | undefined;
+  /**
+   * Set if the id of the transaction is in use. The transfers are only compared with the stored ones, and none starts.
+   * In a proposal, `transactionDigest` is then the digest that a partition stores if it decides the transfers alone.
+   */
+  readonly isRetry?: boolean | undefined;
+  /**
+   * Set if an earlier transfer of the transaction is, or has changed, the transfer that this one refers to: the minor
+   * units that are left of it. `reversed` is then the start offset of that earlier transfer.
+   */
+  readonly available?: bigint | undefined;
+  /** The number of the payee's ledger, if the transfer names no ledger and its payer does not seem to exist. */
+  readonly payeeLedger?: number | undefined;
 }
 
 /** A system record that moves the right to use an id; see partitions/id-claims.ts. Requires rules version 4. */

@@ -101,6 +101,12 @@ export class MessageFields {
     return fields.every((field) => Number.isSafeInteger(this.number(field)));
   }
 
+  /** Whether the message has a field with this number or a higher one. */
+  hasFieldFrom(field: number): boolean {
+    for (let at = 0; at < this.used; at += ENTRIES_PER_FIELD) if ((this.entries[at] as number) >= field) return true;
+    return false;
+  }
+
   private add(field: number, first: number, second: number): void {
     const { entries, used } = this;
     entries[used] = field;

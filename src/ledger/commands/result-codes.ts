@@ -69,7 +69,7 @@ const VALIDATION_MESSAGES = {
   batch_empty: 'A batch needs at least one item.',
   batch_too_large: 'A batch has at most 8,190 items.',
   partitions_must_be_same:
-    'A transaction that spans several ledger partitions can contain at most 1,000 transfers. Its holds need payers in one partition, and its posts and voids cannot be mixed with other transfers. It can refer only to cross-partition transfers that already exist.',
+    'A transaction that spans several ledger partitions can contain at most 1,000 transfers, and cannot adjust a hold.',
   labels_invalid:
     'Labels are key-value pairs of strings without NUL characters. Each key has 1 to 64 bytes and appears only once.',
   condition_invalid:

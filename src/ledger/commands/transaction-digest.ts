@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { encodeTransfer } from './command-codec';
-import { type CrossTransferRequest } from './commands';
+import { type ReferringCommand, type TransferCommand } from './commands';
 
 const DOMAIN = 'ledger-node/spread-group/v1\0';
 
@@ -8,7 +8,7 @@ const DOMAIN = 'ledger-node/spread-group/v1\0';
  * Returns the SHA-256 of a transaction's transfers, in order. A retry of the transaction must produce the same digest,
  * so this format must never change. The accounts must be given by name.
  */
-export function transactionDigest(transfers: readonly CrossTransferRequest[]): Buffer {
+export function transactionDigest(transfers: readonly (TransferCommand | ReferringCommand)[]): Buffer {
   return digestOfEncoded(transfers.map(encodeTransfer));
 }
 
@@ -21,4 +21,8 @@ export function digestOfEncoded(transfers: readonly Buffer[]): Buffer {
     hash.update(length).update(bytes);
   }
   return hash.digest();
+}
+
+export function wordsOfDigest(digest: Buffer): Uint32Array {
+  return Uint32Array.from({ length: digest.length / 4 }, (_, i) => digest.readUInt32LE(4 * i));
 }

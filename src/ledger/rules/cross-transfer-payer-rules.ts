@@ -17,6 +17,7 @@ import {
   type CrossTransferDecision,
   type CrossTransferKind,
   type TransactionRange,
+  locksHold,
   usesExistingHold,
   type OpenCrossTransfer,
 } from '../tables/cross-transfer-table';
@@ -29,7 +30,7 @@ import { type ApplyContext } from './apply-context';
 import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { MultiPayerRules } from './multi-payer-rules';
-import { type TransferRules } from './transfer-rules';
+import { type KnownReference, type TransferRules } from './transfer-rules';
 import { decodeLabels, type Labels, ownPart } from '../labels/labels';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
@@ -67,7 +68,8 @@ export class CrossTransferPayerRules {
     const { transfer } = command;
     if (!decodeTransfer(this.wire, fields, transfer, 0, transfer.length)) return false;
     if (!isValidStep(command, fields, this.tables.rulesVersion)) return false;
-    const hasNewFields = (command.transactionDigest ?? command.payeeRefusal) !== undefined;
+    const hasNewFields =
+      (command.transactionDigest ?? command.payeeRefusal ?? command.isLocal ?? command.payeeLedger) !== undefined;
     if (hasNewFields && this.tables.rulesVersion < PARTITION_GUARANTEES_VERSION) return false;
     const group =
       fields.groupSize > 0 ? { first: context.offset - fields.groupIndex, size: fields.groupSize } : undefined;
@@ -80,13 +82,18 @@ export class CrossTransferPayerRules {
       return true;
     }
     const { proposal } = command.multiPayer;
-    if (proposal === undefined)
-      return group !== undefined && multiPayer.propose(command, fields.transactionId, group, context);
-    if (
-      multiPayer.replayResponse(proposal, context) ||
-      multiPayer.refuseIfConflicting(fields, command.multiPayer, context)
-    )
-      return true;
+    if (proposal === undefined) {
+      if (group === undefined) return false;
+      const localDigest = command.isRetry === true ? command.transactionDigest : undefined;
+      if (localDigest && this.transactionIds.replayLocalRefusal(fields, localDigest, context)) return true;
+      return multiPayer.propose(command, fields.transactionId, group, context);
+    }
+    if (multiPayer.replayResponse(proposal, fields, context)) return true;
+    const isRefused =
+      command.isRetry === true
+        ? multiPayer.refuseUnlessMember(fields, context)
+        : multiPayer.refuseIfConflicting(fields, command.multiPayer, context);
+    if (isRefused) return true;
     const { subject: recordSubject } = context;
     context.subject = this.tables.subjects.numberOf(proposal.subject) << SUBJECT_SHIFT;
     this.startProposed(command, command.multiPayer, proposal, context);
@@ -94,17 +101,78 @@ export class CrossTransferPayerRules {
     return true;
   }
 
-  private decideStart({ from, to, reversed, payeeRefusal, allowance }: Start, context: ApplyContext): ResultCode {
-    return this.rules.decide(this.fields, context.time, {
+  private decideStart(command: Start, context: ApplyContext): ResultCode {
+    const { from, to, reversed, payeeRefusal, payeeLedger, allowance } = command;
+    if (command.isLocal === true) return this.decideLocally(command, context);
+    const payee = {
       isDebit: false,
       partition: to,
       start: context.offset,
       reversed: reversed ?? 0,
       refusal: payeeRefusal,
+      ledger: payeeLedger,
       allowance,
       isHere: from === to && this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION,
-      inTransitAccount: (ledger) => this.inTransit.findOrOpen(from, to, ledger, context),
-    });
+      inTransitAccount: (ledger: LedgerEntry) => this.inTransit.findOrOpen(from, to, ledger, context),
+    };
+    return this.rules.decide(this.fields, context.time, payee, knownReferenceOf(command));
+  }
+
+  /**
+   * Only a post or void in a multi-payer transaction can start without an in-transit account. If any other transfer is
+   * accepted, the state has changed since it was routed, so the sender has to route it again.
+   */
+  private decideLocally(command: Start, context: ApplyContext): ResultCode {
+    const { fields, rules } = this;
+    const result = rules.decide(fields, context.time, undefined, knownReferenceOf(command));
+    const canStart = command.multiPayer !== undefined && fields.pending.isGiven;
+    return result !== ResultCode.OK || rules.originalRow >= 0 || canStart ? result : ResultCode.PARTITION_UNAVAILABLE;
+  }
+
+  private decideProposed(command: Start, context: ApplyContext): ResultCode {
+    const { fields, rules, tables } = this;
+    const result = this.decideStart(command, context);
+    if (result === ResultCode.TRANSFER_UNDER_WAY && rules.inProgress?.multiPayer?.id === fields.transactionId)
+      return ResultCode.EXISTS;
+    if (result !== ResultCode.OK || rules.originalRow >= 0 || !fields.pending.isGiven) return result;
+    // The decision is final, so the hold must not change before it. Earlier changes must also have reached the payee.
+    const isReady =
+      command.available === undefined
+        ? !rules.waiting.isActive || !tables.crossTransfers.isHoldInFlight(rules.plan.hold)
+        : this.earlierTransferOf(command) !== undefined;
+    return isReady ? result : ResultCode.PARTITION_UNAVAILABLE;
+  }
+
+  /** Returns the transfer of the same transaction that creates the hold, or that is the first to change it. */
+  private earlierTransferOf({ reversed = 0, available }: Start): OpenCrossTransfer | undefined {
+    const earlier = available === undefined ? undefined : this.tables.crossTransfers.openAt(reversed);
+    const hasHold = earlier !== undefined && (earlier.kind === 'pending' || locksHold(earlier));
+    return hasHold && earlier.multiPayer?.id === this.fields.transactionId ? earlier : undefined;
+  }
+
+  /** A transfer that refers to one of its own transaction has only a start offset until that one is decided. */
+  private holdOf(command: Start): Pick<OpenCrossTransfer, 'hold' | 'holdStart'> {
+    const { hold } = this.rules.plan;
+    if (command.available === undefined)
+      return { hold, holdStart: hold === 0 ? 0 : (this.tables.crossTransfers.findHold(hold)?.start ?? 0) };
+    const earlier = this.fields.pending.isGiven ? this.earlierTransferOf(command) : undefined;
+    if (earlier !== undefined && locksHold(earlier)) return earlier;
+    return { hold: 0, holdStart: command.reversed ?? 0 };
+  }
+
+  /** Looks up the hold or the row that an earlier transfer of the same transaction has just created. */
+  private withOwnReference(started: OpenCrossTransfer): OpenCrossTransfer {
+    const { kind, hold, holdStart, reversed, to, transfer } = started;
+    if (usesExistingHold(kind) && hold === 0) {
+      const created = this.tables.crossTransfers.openAt(holdStart)?.hold ?? 0;
+      invariant(created !== 0, 'The transfers of a transaction must be decided in order.');
+      return { ...started, hold: created };
+    }
+    if (kind !== 'reversal' || reversed >= 0) return started;
+    decodeTransfer(this.wire, this.fields, transfer, 0, transfer.length);
+    const row = this.rules.reversals.findOwn(this.fields, to, holdStart);
+    invariant(row >= 0, 'A transfer must be stored before a later transfer of its transaction reverses it.');
+    return { ...started, reversed: row };
   }
 
   private startUncoordinated(command: Start, group: TransactionRange | undefined, context: ApplyContext): void {
@@ -138,7 +206,7 @@ export class CrossTransferPayerRules {
     // The records of this chunk come from different calls, so one of them having to wait must not delay the others.
     rules.waiting.reset();
     const savepoint = this.tables.begin();
-    const result = this.decideStart(command, context);
+    const result = this.decideProposed(command, context);
     const isSkipped = rules.originalRow < 0 && this.isSkipped(command, proposal, result);
     // A skipped transfer is rolled back, because checking it may have opened an in-transit account that its outcome
     // would not report.
@@ -212,18 +280,16 @@ export class CrossTransferPayerRules {
    * Puts the planned amount on hold and records the transfer as open. A post or void changes no balance until it is
    * decided.
    */
-  private begin(
-    { transfer, from, to, multiPayer }: Start,
-    group: TransactionRange | undefined,
-    context: ApplyContext,
-  ): void {
+  private begin(command: Start, group: TransactionRange | undefined, context: ApplyContext): void {
+    const { transfer, from, to, multiPayer } = command;
     const { fields, rules, tables } = this;
     const { plan } = rules;
     const kind = rules.increasesHold(fields) ? 'increase' : kindOfFields(fields);
     const inheritedLabels = plan.labels && decodeLabels(plan.labels)?.inherited;
     const opened = rules.openMissingAccounts(fields, context);
     if (!usesExistingHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
-    tables.crossTransfers.putOpen({
+    const { hold, holdStart } = this.holdOf(command);
+    const started: OpenCrossTransfer = {
       start: context.offset,
       time: context.time,
       to,
@@ -236,8 +302,8 @@ export class CrossTransferPayerRules {
       kind,
       transfer: inheritedLabels ? withInheritedLabels(transfer, inheritedLabels) : Buffer.from(transfer),
       group,
-      hold: plan.hold,
-      holdStart: plan.hold === 0 ? 0 : (tables.crossTransfers.findHold(plan.hold)?.start ?? 0),
+      hold,
+      holdStart,
       reversed: plan.reversed,
       decision: undefined,
       multiPayer: multiPayer && {
@@ -245,10 +311,13 @@ export class CrossTransferPayerRules {
         id: fields.transactionId,
         from,
       },
-    });
-    const flags = usesExistingHold(kind) ? 0 : OutcomeFlag.HOLDS | opened;
+    };
+    tables.crossTransfers.putOpen(started);
+    const holdFlags = multiPayer ? OutcomeFlag.AMOUNT_IS_REQUESTED : 0;
+    const flags = usesExistingHold(kind) ? holdFlags : OutcomeFlag.HOLDS | opened;
     context.write(ResultCode.TRANSFER_UNDER_WAY, flags, plan.debit, plan.credit, plan.ledger);
     if (!usesExistingHold(kind)) context.setAmount(plan.moved, 0);
+    else if (multiPayer) this.multiPayer.setStartedAmount(started, fields, context);
   }
 
   /** Applies the decision on a transfer. The first decision in the log is final, and later ones get its outcome. */
@@ -292,10 +361,12 @@ export class CrossTransferPayerRules {
     if (started.group !== undefined && burnsId(proposed) && !keepsIdFree)
       this.rememberRefusal(started, proposed, context);
     if (started.kind === 'proposal') return multiPayer.decide(started, proposed, context);
-    const result =
-      requested === ResultCode.OK && started.hold !== 0 ? this.checkHolds(started, proposed, context.time) : proposed;
+    // The hold of a multi-payer transaction has been locked since it was checked.
+    const checksHold = requested === ResultCode.OK && started.hold !== 0 && started.multiPayer === undefined;
+    const result = checksHold ? this.checkHolds(started, proposed, context.time) : proposed;
     const posts = result === ResultCode.OK;
-    const crossTransfer = posts ? this.withCurrentAmount(started) : started;
+    const complete = posts && started.multiPayer ? this.withOwnReference(started) : started;
+    const crossTransfer = posts ? this.withCurrentAmount(complete) : started;
     this.plan(crossTransfer);
     const flags = posts ? this.post(crossTransfer, context) : 0;
     if (!posts && !usesExistingHold(started.kind))
@@ -403,7 +474,8 @@ export class CrossTransferPayerRules {
     fromBigInt128(plan.moved, 0, crossTransfer.moved);
     plan.isInMinorUnits = true;
     plan.isBalancing = (fields.flags & TransferFlag.BALANCING) !== 0;
-    plan.remote = { isDebit: false, partition: crossTransfer.to, start: crossTransfer.start };
+    const isLocal = locksHold(crossTransfer) && !this.tables.accounts.isInTransit(crossTransfer.credit);
+    if (!isLocal) plan.remote = { isDebit: false, partition: crossTransfer.to, start: crossTransfer.start };
     plan.hold = crossTransfer.hold;
   }
 
@@ -515,7 +587,12 @@ export class CrossTransferPayerRules {
    */
   finish({ starts }: FinishCrossTransfersCommand, context: ApplyContext): boolean {
     const { crossTransfers } = this.tables;
-    for (const start of starts) if (crossTransfers.openAt(start)?.decision !== undefined) crossTransfers.finish(start);
+    for (const start of starts) {
+      const crossTransfer = crossTransfers.openAt(start);
+      if (crossTransfer?.decision === undefined) continue;
+      crossTransfers.finish(start);
+      if (crossTransfer.hold !== 0 && locksHold(crossTransfer)) this.tables.queueExpiry(crossTransfer.hold);
+    }
     context.write(ResultCode.OK, 0, 0, 0, undefined);
     return true;
   }
@@ -523,6 +600,13 @@ export class CrossTransferPayerRules {
   private ledgerOf({ debit }: OpenCrossTransfer): LedgerEntry | undefined {
     return this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
   }
+}
+
+function knownReferenceOf({ available, isLocal, payeeRefusal }: Start): KnownReference | undefined {
+  // A closed payee is checked later, together with the payer.
+  const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED ? undefined : payeeRefusal;
+  if (available === undefined && (isLocal !== true || refusal === undefined)) return undefined;
+  return { available, refusal: refusal ?? ResultCode.OK };
 }
 
 function kindOfFields({ flags, reverses }: TransferFields): CrossTransferKind {

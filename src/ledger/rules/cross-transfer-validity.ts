@@ -18,9 +18,10 @@ export const MAX_CROSS_TRANSFERS_PER_TRANSACTION = 1_000;
 export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVersion: number): boolean {
   const { from, to } = step;
   // Both accounts must be given by name, because handles are local to a partition.
+  const hasNames = fields.debit.hasName && fields.credit.hasName;
+  const isLocal = step.kind === 'start_crossing' && step.isLocal === true;
   const isComplete =
-    fields.debit.hasName &&
-    fields.credit.hasName &&
+    (isLocal ? from === to : hasNames) &&
     (fields.hasReference ? fields.reference.isGiven : fields.amountForm !== AmountForm.NONE);
   if (!isComplete || from >= PARTITION_LIMIT || to >= PARTITION_LIMIT) return false;
   if (fields.groupSize > MAX_CROSS_TRANSFERS_PER_TRANSACTION) return false;
@@ -50,7 +51,10 @@ function isAllowedKindInVersion3({ from, to }: EncodedStep, fields: TransferFiel
 /** Whether the step uses any of the fields that make the transfers of a transaction start in order. */
 function usesOrder(step: EncodedStep): boolean {
   if ((step.isTentative ?? step.allowance) !== undefined) return true;
-  return step.kind === 'start_crossing' && (step.follows ?? step.isCancelled ?? step.isOrdered) !== undefined;
+  return (
+    step.kind === 'start_crossing' &&
+    (step.follows ?? step.isCancelled ?? step.isOrdered ?? step.isRetry ?? step.available) !== undefined
+  );
 }
 
 /** Checks the multi-payer fields, which are allowed only on a transfer that belongs to a transaction. */
@@ -61,8 +65,7 @@ function hasValidMultiPayerFields(
   const { multiPayer } = step;
   if (multiPayer === undefined) return !usesOrder(step);
   const { proposal } = multiPayer;
-  // The coordinator cannot know whether a hold in another partition is still open when it decides.
-  if (fields.hasReference && !fields.reverses.isGiven) return false;
+  if (step.available !== undefined && (step.available > MAX_MINOR || !fields.hasReference)) return false;
   return fields.groupSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
 }
 

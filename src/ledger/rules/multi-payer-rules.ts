@@ -6,15 +6,19 @@ import {
 } from '../commands/commands';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
-import { type TransferFields } from '../commands/transfer-fields';
+import { AmountForm, type TransferFields } from '../commands/transfer-fields';
 import { fromBigInt128 } from '../commands/words';
 import {
   type CrossTransferDecision,
   type TransactionRange,
   type OpenCrossTransfer,
   NO_REFERENCES,
+  usesExistingHold,
 } from '../tables/cross-transfer-table';
-import { DIGEST_WORDS } from '../tables/transaction-table';
+import { wordsOfDigest } from '../commands/transaction-digest';
+import { NoteKind } from '../tables/note-table';
+import { packProposal, unpackProposal } from '../tables/proposal-table';
+import { encodeMember } from '../transaction-views';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
@@ -43,18 +47,21 @@ export class MultiPayerRules {
    * @param group the offset range of the transaction's records
    */
   propose(
-    { from, to, multiPayer, transfer, reversed, payeeRefusal, isOrdered }: Encoded<StartCrossTransferCommand>,
+    command: Encoded<StartCrossTransferCommand>,
     id: string,
     group: TransactionRange,
     context: ApplyContext,
   ): boolean {
     const { crossTransfers } = this.tables;
+    const { from, to, multiPayer, transfer, reversed, isOrdered } = command;
     const first = crossTransfers.proposals.firstOf(id);
     const { digest } = multiPayer as MultiPayerTransaction;
     const start = context.offset;
     if (first !== undefined && first !== group.first) {
       const existing = crossTransfers.openAt(first + start - group.first);
-      if (existing?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(existing, context);
+      const isSameAttempt = existing !== undefined && unpackProposal(existing).isRetry === (command.isRetry === true);
+      if (isSameAttempt && existing.multiPayer?.digest.equals(digest) === true)
+        this.rules.writeInProgress(existing, context);
       // A different transaction with this id is in progress. Wait for it instead of refusing, because it may still fail
       // and this one may be a valid retry.
       else if (isOrdered === true) context.writeResult(this.rules.waiting.postponeAll());
@@ -68,8 +75,7 @@ export class MultiPayerRules {
       to,
       debit: 0,
       credit: 0,
-      amount: BigInt(payeeRefusal ?? ResultCode.OK),
-      moved: isOrdered === true ? 1n : 0n,
+      ...packProposal(command),
       subject: context.subject >>> SUBJECT_SHIFT,
       id: new Uint32Array(4),
       kind: 'proposal',
@@ -97,7 +103,7 @@ export class MultiPayerRules {
   }
 
   /** Writes the original response to a proposal that was already processed. Returns false if the proposal is new. */
-  replayResponse({ partition, start, oldest }: ProposalRef, context: ApplyContext): boolean {
+  replayResponse({ partition, start, oldest }: ProposalRef, fields: TransferFields, context: ApplyContext): boolean {
     const { crossTransfers } = this.tables;
     crossTransfers.finishBefore(partition, oldest);
     const response = crossTransfers.proposals.responseTo(partition, start);
@@ -105,12 +111,41 @@ export class MultiPayerRules {
     const crossTransfer = response && crossTransfers.openAt(response.start);
     if (crossTransfer !== undefined) {
       this.rules.writeInProgress(crossTransfer, context);
-      fromBigInt128(this.amount, 0, crossTransfer.moved);
-      context.setAmount(this.amount, 0);
+      this.setStartedAmount(crossTransfer, fields, context);
     } else {
       const isRefused = response !== undefined && response.result !== ResultCode.OK;
       this.refuse(isRefused ? response.result : ResultCode.PENDING_TRANSFER_NOT_FOUND, OutcomeFlag.REPLAYED, context);
     }
+    return true;
+  }
+
+  /**
+   * Puts the amount of a started transfer into its outcome. A post or void that gives an amount reports that of its hold
+   * instead, because the coordinator has to know how much is released.
+   */
+  setStartedAmount({ kind, hold, moved }: OpenCrossTransfer, fields: TransferFields, context: ApplyContext): void {
+    const reportsHold = usesExistingHold(kind) && hold !== 0 && fields.amountForm !== AmountForm.NONE;
+    fromBigInt128(this.amount, 0, reportsHold ? this.tables.holds.amount(hold) : moved);
+    context.setAmount(this.amount, 0);
+  }
+
+  /**
+   * Refuses a transfer unless it repeats the one at the same position of the successful transaction with the same id.
+   * Unlike a digest, this comparison ignores how an account, the ledger or the amount is spelled. Returns true if a
+   * refusal was written.
+   */
+  refuseUnlessMember(fields: TransferFields, context: ApplyContext): boolean {
+    const { rules, tables } = this;
+    const result = rules.decide(fields, context.time);
+    const row = rules.originalRow;
+    const member =
+      row >= 0 && tables.transfers.result(row) === 0 && encodeMember(row, fields.groupIndex, fields.groupSize);
+    const isMember =
+      member &&
+      tables.notes.findAll(NoteKind.TRANSACTION_MEMBER, fields.group.words).some((note) => note.equals(member));
+    if (isMember && result === ResultCode.OK) return false;
+    const hasOtherLabels = isMember && result === ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
+    this.refuse(hasOtherLabels ? result : ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
     return true;
   }
 
@@ -140,7 +175,7 @@ export class MultiPayerRules {
     const existing = ageResult === ResultCode.OK ? transactions.find(source, group) : -1;
     if (ageResult !== ResultCode.OK) this.refuse(ageResult, 0, context);
     else if (existing < 0 && !isCrossTransactionId(this.tables, group)) return false;
-    else if (existing < 0 || !transactions.hasDigest(existing, wordsOf(digest))) {
+    else if (existing < 0 || !transactions.hasDigest(existing, wordsOfDigest(digest))) {
       this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
     } else if (transactions.failed(existing) < 0 || transactions.failed(existing) === groupIndex) return false;
     else {
@@ -179,7 +214,7 @@ export class MultiPayerRules {
     if (!isFinal || !fields.isIdValid(id) || transactions.find(source, id) >= 0) return;
     const failed = result === ResultCode.OK ? -1 : groupIndex;
     const firstRow = transfers.count - 1;
-    transactions.add({ id, source, digest: wordsOf(digest), offset, time, firstRow, size, failed, result });
+    transactions.add({ id, source, digest: wordsOfDigest(digest), offset, time, firstRow, size, failed, result });
   }
 
   private refuse(result: ResultCode, flags: number, context: ApplyContext): void {
@@ -187,8 +222,4 @@ export class MultiPayerRules {
     if ((flags & OutcomeFlag.REPLAYED) === 0) this.tables.count(result);
     else this.tables.replayed++;
   }
-}
-
-function wordsOf(digest: Buffer): Uint32Array {
-  return Uint32Array.from({ length: DIGEST_WORDS }, (_, i) => digest.readUInt32LE(4 * i));
 }

@@ -57,6 +57,15 @@ export class ReversalRules {
     return this.checkSum(row, plan);
   }
 
+  /** Returns the row of a transfer that the reversal's own transaction has just stored, or -1. */
+  findOwn(fields: TransferFields, from: number, start: number): number {
+    const { transfers } = this.tables;
+    const { reverses, source } = fields;
+    if (!fields.isIdValid(reverses)) return -1;
+    const incoming = this.findIncoming(fields, from, start);
+    return incoming >= 0 ? incoming : transfers.find(transfers.hashOf(reverses.words, 0), source, reverses);
+  }
+
   private findIncoming({ source, reverses }: TransferFields, from: number, start: number): number {
     const { transfers } = this.tables;
     const { kind, textStart, textLength, words } = reverses;

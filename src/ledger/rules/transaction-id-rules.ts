@@ -1,6 +1,7 @@
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../commands/transfer-fields';
+import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
@@ -42,6 +43,24 @@ export class TransactionIdRules {
     const result = distance === 0 ? refusal.readUInt8(Refusal.RESULT) : ResultCode.LINKED_TRANSFER_FAILED;
     context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
     context.setOffsetAndTime(refusal.readDoubleLE(Refusal.OFFSET) + distance, refusal.readDoubleLE(Refusal.TIME));
+    this.tables.replayed++;
+    return true;
+  }
+
+  /**
+   * Answers a proposal with the refusal that this partition has stored when it decided the same transfers alone. A retry
+   * takes another route if one of its ids, or a transfer that it refers to, has appeared in another partition since.
+   * Returns whether an outcome was written.
+   */
+  replayLocalRefusal({ group, groupIndex, source }: TransferFields, digest: Buffer, context: ApplyContext): boolean {
+    const { transactions } = this.tables;
+    const stored = transactions.find(source, group);
+    if (stored < 0 || transactions.failed(stored) < 0 || !transactions.hasDigest(stored, wordsOfDigest(digest)))
+      return false;
+    const result =
+      transactions.failed(stored) === groupIndex ? transactions.result(stored) : ResultCode.LINKED_TRANSFER_FAILED;
+    context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
+    context.setOffsetAndTime(transactions.offset(stored) + groupIndex, transactions.timestamp(stored));
     this.tables.replayed++;
     return true;
   }

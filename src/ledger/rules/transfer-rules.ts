@@ -45,6 +45,16 @@ export interface RemotePayee extends RemoteSide {
   readonly allowance?: bigint | undefined;
   /** Whether the payee is in this partition, which is possible for a transfer of a cross-partition transaction. */
   readonly isHere?: boolean | undefined;
+  /** The number of the payee's ledger, if the sender has looked it up. */
+  readonly ledger?: number | undefined;
+}
+
+/** What the sender of a record knows about the referenced transfer, which this partition cannot look up. */
+export interface KnownReference {
+  /** The minor units that are left to post, void or reverse. Undefined if the transfer cannot refer to it at all. */
+  readonly available: bigint | undefined;
+  /** OK if the referenced transfer causes no refusal. */
+  readonly refusal: ResultCode;
 }
 
 /**
@@ -63,13 +73,15 @@ export class TransferRules {
   originalRow = -1;
   readonly plan = new TransferPlan(this.decimal);
   /** Set by `decide`: the undecided cross-partition transfer that has this id, if any. */
-  private inProgress: OpenCrossTransfer | undefined;
-  private readonly reversals: ReversalRules;
+  inProgress: OpenCrossTransfer | undefined;
+  readonly reversals: ReversalRules;
   private readonly crossTransferRepeats: CrossTransferRepeats;
   /** Hash of the id. */
   private hash = 0;
   private remotePayee: RemotePayee | undefined;
   private payeeRefusal: ResultCode | undefined;
+  private reference: KnownReference | undefined;
+  private readonly available = new Uint32Array(4);
   private readonly extras = new TransferExtras();
 
   constructor(
@@ -112,7 +124,7 @@ export class TransferRules {
    * OK for an identical transfer or else the code for the first difference.
    * @param payee set if the payee is in another partition
    */
-  decide(fields: TransferFields, time: number, payee?: RemotePayee): ResultCode {
+  decide(fields: TransferFields, time: number, payee?: RemotePayee, reference?: KnownReference): ResultCode {
     const { validator, plan, tables } = this;
     this.originalRow = -1;
     const validationResult = validator.check(fields);
@@ -132,6 +144,8 @@ export class TransferRules {
       return waiting.postpone(fields, debit, credit);
     this.remotePayee = payee;
     this.payeeRefusal = payee?.refusal;
+    this.reference = reference;
+    if (payee?.ledger !== undefined) plan.ledger ??= tables.ledgers.byNumber(payee.ledger);
     if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
       // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. No
       // in-transit account may be opened, because the outcome does not name it and the projection would miss it.
@@ -181,11 +195,14 @@ export class TransferRules {
   /** Rules 3 to 7. Leaves the plan's amounts in minor units, unless the account checks refuse the transfer first. */
   private checkNew(fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
+    const { reference } = this;
+    if (reference !== undefined && reference.available === undefined) return refusalOf(reference, fields, time);
     const accountResult = this.checkAccounts(fields);
     if (accountResult !== ResultCode.OK) return accountResult;
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
-    const amountResult = refersToHold ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
+    const amountResult =
+      refersToHold && reference === undefined ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
     // The ledger of a post, void or reversal is known only now, after its target was found.
     if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
     // The limits were checked when the hold was made, so only an increase has to be checked again.
@@ -206,7 +223,18 @@ export class TransferRules {
 
   private checkAmount(fields: TransferFields): ResultCode {
     const { plan } = this;
+    if (this.reference !== undefined) return this.checkAvailable(fields, this.reference);
     return fields.reverses.isGiven ? this.reversals.check(fields, plan, this.remotePayee) : plan.readAmount(fields);
+  }
+
+  private checkAvailable(fields: TransferFields, { available = 0n, refusal }: KnownReference): ResultCode {
+    const { plan } = this;
+    fromBigInt128(this.available, 0, available);
+    const result = plan.readAmount(fields, this.available);
+    if (result !== ResultCode.OK) return result;
+    if (compare128(plan.amount, 0, this.available, 0) <= 0) return refusal;
+    const { REVERSED_TRANSFER_AMOUNT_EXCEEDED, PENDING_TRANSFER_AMOUNT_EXCEEDED } = ResultCode;
+    return fields.reverses.isGiven ? REVERSED_TRANSFER_AMOUNT_EXCEEDED : PENDING_TRANSFER_AMOUNT_EXCEEDED;
   }
 
   /** Whether the transfer that `decide` has planned is an adjustment that adds to its hold. */
@@ -409,4 +437,10 @@ export class TransferRules {
     if (difference !== ResultCode.OK) return this.writeRefusal(difference, context);
     this.repeatRules.replayOutcome(this.originalRow, context);
   }
+}
+
+/** The ledgers of the accounts are checked before the imported time, and the referenced transfer after it. */
+function refusalOf({ refusal }: KnownReference, { importedTime }: TransferFields, time: number): ResultCode {
+  const isTimeChecked = refusal !== ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+  return isTimeChecked && importedTime > time ? ResultCode.IMPORTED_TIME_IN_FUTURE : refusal;
 }

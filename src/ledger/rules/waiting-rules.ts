@@ -60,7 +60,11 @@ export class WaitingRules {
    */
   isPassingMoneyOn(handle: number): boolean {
     const { accounts, crossTransfers, limits } = this.tables;
-    if (!accounts.hasHolds(handle) || limits.minimum(accounts.limitsOf(handle)) === undefined) return false;
+    const minimum = limits.minimum(accounts.limitsOf(handle));
+    if (!accounts.hasHolds(handle) || minimum === undefined) return false;
+    // The money may also come from a post or void, for which nothing is reserved.
+    if (accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) < minimum)
+      return true;
     const paying = new Set(crossTransfers.incomingReservations.of(handle).values());
     return (
       paying.size > 0 && [...crossTransfers.outgoingHolds.of(handle).values()].some((id) => id !== '' && paying.has(id))
@@ -90,6 +94,7 @@ export class WaitingRules {
 
   /** Whether a transfer's result or amount could change once the transfers in flight have ended. */
   dependsOnTransfersInFlight(result: ResultCode, fields: TransferFields, plan: TransferPlan): boolean {
+    if (plan.hold !== 0 && this.isActive && this.tables.crossTransfers.isLocked(plan.hold)) return true;
     if (result === ResultCode.OK) return plan.isBalancing && this.isCappedByTemporaryHold(fields, plan);
     if (result === ResultCode.INSUFFICIENT_FUNDS) {
       const amount = plan.isBalancing ? 1n : toBigInt128(plan.moved, 0);

@@ -55,14 +55,24 @@ function assertWithinLimits(tables: Tables, handle: number): void {
 }
 
 /**
- * Returns the amounts that multi-payer transactions in flight are paying into and out of an account. The account may
- * temporarily exceed its limits by these amounts.
+ * Returns upper bounds for what multi-payer transactions in flight add to the amounts that an account can pay and
+ * receive. The account may temporarily exceed its limits by that much. A post or void in another partition leaves no
+ * trace here, so all of the account's incoming holds count.
  */
-function amountsInFlight({ crossTransfers }: Tables, handle: number): { received: bigint; paid: bigint } {
-  let [received, paid] = [0n, 0n];
-  for (const { multiPayer, moved } of crossTransfers.outgoingHolds.of(handle).keys()) if (multiPayer) paid += moved;
-  if (paid > 0n) for (const { amount } of crossTransfers.incomingReservations.of(handle).keys()) received += amount;
-  return { received, paid };
+function amountsInFlight(
+  { accounts, crossTransfers, holds }: Tables,
+  handle: number,
+): { received: bigint; paid: bigint } {
+  let [released, paid] = [0n, 0n];
+  for (const { multiPayer, moved, hold, kind, holdStart } of crossTransfers.outgoingHolds.of(handle).keys()) {
+    if (!multiPayer) continue;
+    paid += moved;
+    if (usesExistingHold(kind))
+      released += hold === 0 ? (crossTransfers.openAt(holdStart)?.moved ?? 0n) : holds.amount(hold);
+  }
+  const held = accounts.creditsPending(handle);
+  const hasReservations = crossTransfers.incomingReservations.of(handle).size > 0;
+  return { received: paid > 0n ? released + held : 0n, paid: hasReservations ? paid + held : paid };
 }
 
 function assertFindable(tables: Tables, handle: number): void {

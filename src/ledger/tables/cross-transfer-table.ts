@@ -143,6 +143,8 @@ export class CrossTransferTable {
   private readonly incomingHolds = new Map<string, number>();
   /** Total amount of the undecided reversals, by the row of the transfer that they reverse. */
   private readonly undecidedReversals = new Map<number, bigint>();
+  /** The open transfers that have created or that change a hold, by the number of the hold. */
+  private readonly openByHold = new Map<number, Set<OpenCrossTransfer>>();
   readonly proposals = new ProposalTable();
   /** The holds of the undecided transfers that started in this partition. */
   readonly outgoingHolds = new TemporaryHolds<OpenCrossTransfer>();
@@ -200,6 +202,7 @@ export class CrossTransferTable {
     const { start, id, kind } = crossTransfer;
     this.unindex(this.openByStart.get(start));
     this.openByStart.set(start, crossTransfer);
+    this.indexHold(crossTransfer);
     if (kind === 'proposal' && crossTransfer.group?.first === start)
       this.proposals.begin(crossTransfer.multiPayer?.id ?? '', start);
     if (!isUndecidedTransfer(crossTransfer)) return;
@@ -210,7 +213,31 @@ export class CrossTransferTable {
     this.undecided.set(hash, sameHash ? [...sameHash, crossTransfer] : [crossTransfer]);
   }
 
+  private indexHold(crossTransfer: OpenCrossTransfer): void {
+    const { hold } = crossTransfer;
+    if (hold !== 0)
+      this.openByHold.set(hold, (this.openByHold.get(hold) ?? new Set<OpenCrossTransfer>()).add(crossTransfer));
+  }
+
+  /** Whether a transfer that has created or that changes the hold has not finished. */
+  isHoldInFlight(hold: number): boolean {
+    return this.openByHold.has(hold);
+  }
+
+  /**
+   * Whether a multi-payer transaction that posts or voids the hold has not finished. Another partition decides that
+   * transaction, so until then the hold neither expires nor can be changed by other transfers.
+   */
+  isLocked(hold: number): boolean {
+    for (const crossTransfer of this.openByHold.get(hold) ?? NONE) if (locksHold(crossTransfer)) return true;
+    return false;
+  }
+
   private unindex(crossTransfer: OpenCrossTransfer | undefined): void {
+    if (crossTransfer !== undefined && crossTransfer.hold !== 0) {
+      const others = this.openByHold.get(crossTransfer.hold);
+      if (others?.delete(crossTransfer) === true && others.size === 0) this.openByHold.delete(crossTransfer.hold);
+    }
     if (crossTransfer === undefined || !isUndecidedTransfer(crossTransfer)) return;
     this.countReversal(crossTransfer, -1n);
     this.outgoingHolds.remove(crossTransfer);
@@ -333,6 +360,8 @@ export class CrossTransferTable {
       this.firstIncoming.clear();
       this.firstOpen = -1;
       restoreProposals();
+      this.openByHold.clear();
+      for (const crossTransfer of this.open()) this.indexHold(crossTransfer);
       this.outgoingHolds.clear();
       this.incomingReservations.clear();
       for (const crossTransfer of this.open())
@@ -373,6 +402,10 @@ export class CrossTransferTable {
  */
 function isUndecidedTransfer({ decision, kind }: OpenCrossTransfer): boolean {
   return decision === undefined && kind !== 'proposal';
+}
+
+export function locksHold({ multiPayer, kind }: OpenCrossTransfer): boolean {
+  return multiPayer !== undefined && usesExistingHold(kind);
 }
 
 const NONE: readonly OpenCrossTransfer[] = [];

@@ -19,7 +19,11 @@ export class ExpiryQueue {
   private heap: Entry[] = [];
   private cleanUpAt = MIN_CLEANUP;
 
-  constructor(private readonly holds: HoldTable) {}
+  /** @param isLocked whether a hold must not expire yet. It has to be pushed again when that ends. */
+  constructor(
+    private readonly holds: HoldTable,
+    private readonly isLocked: (hold: number) => boolean = () => false,
+  ) {}
 
   push(hold: number): void {
     if (this.heap.length >= this.cleanUpAt) this.cleanUp();
@@ -70,7 +74,8 @@ export class ExpiryQueue {
   }
 
   private isCurrent({ hold, expiresAt }: Entry): boolean {
-    return this.holds.status(hold) === HoldStatus.PENDING && this.holds.expiresAt(hold) === expiresAt;
+    const { holds } = this;
+    return holds.status(hold) === HoldStatus.PENDING && holds.expiresAt(hold) === expiresAt && !this.isLocked(hold);
   }
 
   private cleanUp(): void {

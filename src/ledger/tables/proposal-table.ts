@@ -1,4 +1,37 @@
+import { type StartCrossTransferCommand } from '../commands/commands';
 import { type ResultCode } from '../commands/result-codes';
+
+export type ProposalFields = Pick<
+  StartCrossTransferCommand,
+  'payeeRefusal' | 'payeeLedger' | 'isOrdered' | 'isLocal' | 'isRetry'
+>;
+
+/** A proposal holds no money, so it stores its fields in the two amounts of an open transfer. */
+interface PackedProposal {
+  readonly amount: bigint;
+  readonly moved: bigint;
+}
+
+const ProposalFlag = { ORDERED: 1, LOCAL: 2, RETRY: 4 } as const;
+const RESULT_VALUES = 256;
+
+export function packProposal(fields: ProposalFields): PackedProposal {
+  const { payeeRefusal = 0, payeeLedger = 0, isOrdered, isLocal, isRetry } = fields;
+  const { ORDERED, LOCAL, RETRY } = ProposalFlag;
+  const flags = (isOrdered === true ? ORDERED : 0) | (isLocal === true ? LOCAL : 0) | (isRetry === true ? RETRY : 0);
+  return { amount: BigInt(payeeLedger * RESULT_VALUES + payeeRefusal), moved: BigInt(flags) };
+}
+
+export function unpackProposal({ amount, moved }: PackedProposal): ProposalFields {
+  const [numbers, flags] = [Number(amount), Number(moved)];
+  return {
+    payeeRefusal: numbers % RESULT_VALUES || undefined,
+    payeeLedger: Math.floor(numbers / RESULT_VALUES) || undefined,
+    isOrdered: (flags & ProposalFlag.ORDERED) !== 0,
+    isLocal: (flags & ProposalFlag.LOCAL) !== 0,
+    isRetry: (flags & ProposalFlag.RETRY) !== 0,
+  };
+}
 
 /** The response of a payer's partition to the coordinator, for one transfer of a multi-payer transaction. */
 export interface ProposalResponse {

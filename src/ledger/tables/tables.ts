@@ -72,7 +72,7 @@ export class Tables {
   readonly transfers: TransferTable;
   readonly journal = new Journal();
   readonly holds = new HoldTable(this.journal);
-  readonly expiries = new ExpiryQueue(this.holds);
+  readonly expiries = new ExpiryQueue(this.holds, (hold) => this.crossTransfers.isLocked(hold));
   readonly reversals: ReversalTable;
   readonly transactions: TransactionTable;
   readonly notes: NoteTable;

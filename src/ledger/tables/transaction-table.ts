@@ -94,6 +94,10 @@ export class TransactionTable {
     return this.wordOf(row, Word.FAILED) - 1;
   }
 
+  result(row: number): number {
+    return this.wordOf(row, Word.RESULT);
+  }
+
   /** Offset of the first transfer's record; -1 if that record has no offset. */
   offset(row: number): number {
     return joinSigned(this.wordOf(row, Word.OFFSET), this.wordOf(row, Word.OFFSET + 1));

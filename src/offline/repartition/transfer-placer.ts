@@ -281,11 +281,10 @@ export function assertNotReserved(name: string): void {
 }
 
 function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {
-  if (
-    newOutcome.result === outcome.result &&
-    (outcome.result !== ResultCode.OK || newOutcome.amountMoved === outcome.amountMoved)
-  )
-    return;
+  // A post in a multi-payer transaction is replayed before the record that has its amount. The comparison of the
+  // balances covers it.
+  const hasAmount = outcome.result === ResultCode.OK && outcome.amount > 0n;
+  if (newOutcome.result === outcome.result && (!hasAmount || newOutcome.amountMoved === outcome.amountMoved)) return;
   throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
 }
 

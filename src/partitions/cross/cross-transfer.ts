@@ -50,6 +50,9 @@
  * hold needs no `reserve`, since the amount is already reserved at the payee: `decide` ends it in P, `resolve` ends it
  * in Q, and `finish` follows. Only P expires holds, and then continues with `resolve`.
  *
+ * In a multi-payer transaction, D decides a post or void. So its `start` locks the hold in P until `finish`: the hold
+ * does not expire, and other changes of it wait. A hold that did not cross partitions needs no `resolve`.
+ *
  * **Reversals** are transfers that start in Q, because the original payee now pays, and Q tracks the total reversed
  * amount.
  *

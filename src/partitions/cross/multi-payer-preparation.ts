@@ -5,19 +5,23 @@ import {
 } from '../../ledger/commands/commands';
 import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { TransferFlag } from '../../ledger/commands/transfer-fields';
+
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { type MultiPayerInfo } from '../../ledger/tables/cross-transfer-table';
+import { mapKeyOf } from '../../ledger/commands/identifiers';
+import { type ProposalFields } from '../../ledger/tables/proposal-table';
 import { type AppliedRecord } from './cross-transfer-batcher';
 import { reservationOf, type TransferReference } from './cross-transfer-steps';
 import { hasResult, isOpen } from './multi-payer-results';
 import { type Failure, nameOf, type Reservation, Reservations } from './reservations';
+import { changesHold, TransactionProgress } from './transaction-progress';
 import { type Step, type StepSequence, submitSteps } from './step-sequence';
 
 /** A transfer of a multi-payer transaction, as the deciding partition stores it. */
 export interface Proposal extends CrossTransferView {
   readonly transfer: CrossTransferRequest;
   readonly multiPayer: MultiPayerInfo;
+  readonly proposal: ProposalFields;
 }
 
 /** The part of the deciding partition's state that the driver of a multi-payer transaction needs. */
@@ -35,8 +39,8 @@ type Start = Encoded<StartCrossTransferCommand>;
  * Starts and reserves the transfers of a multi-payer transaction with the same results as if one partition checked them
  * in order. It works in rounds, and most transactions need only one:
  *
- * - A round ends before a transfer whose payer is paid in that round. A later round can then allow it to spend what is
- *   reserved for it.
+ * - A round ends before a transfer that depends on another one of that round, because its payer receives money or it
+ *   refers to the same transfer. The next round can then tell it what it may count on; see TransactionProgress.
  * - Only the first transfer of a round may be refused, because all earlier ones have succeeded. The others are tentative.
  *   If one of them does not start, nothing is stored, and the next round begins with it.
  *
@@ -47,16 +51,14 @@ export class MultiPayerPreparation {
   readonly begun: (AppliedRecord | undefined)[];
   private readonly isOrdered: boolean;
   private readonly reservations: Reservations;
-  /** The net amount that each account receives from the transfers reserved so far. Holds are not counted. */
-  private readonly received = new Map<string, bigint>();
-  private readonly paid = new Map<string, bigint>();
+  private readonly progress = new TransactionProgress();
 
   constructor(
     private readonly proposals: readonly Proposal[],
     private readonly coordinator: Coordinator,
   ) {
     this.begun = proposals.map(() => undefined);
-    this.isOrdered = proposals.every(({ isOrdered }) => isOrdered);
+    this.isOrdered = proposals.every(({ proposal }) => proposal.isOrdered);
     this.reservations = new Reservations(
       proposals.map(({ transfer }) => transfer),
       this.isOrdered,
@@ -74,7 +76,7 @@ export class MultiPayerPreparation {
       let next = first;
       while (next < end && isOpen(begun[next])) next++;
       if (!haveResponded || (!this.isOrdered && next < end)) return undefined;
-      const reserved = proposals.slice(first, next).map((_, i) => this.reservationAt(first + i));
+      const reserved = proposals.slice(first, next).flatMap((_, i) => this.reservationAt(first + i) ?? []);
       const failure = yield* this.reservations.reserve(reserved);
       if (failure || (next < end && (next === first || begun[next]))) return failure;
       first = next;
@@ -92,11 +94,17 @@ export class MultiPayerPreparation {
   }
 
   private endOfRound(first: number): number {
-    const payees = new Set<string>();
+    const [payees, ids] = [new Set<string>(), new Set<string>()];
     for (let at = first; at < this.proposals.length; at++) {
-      const { debit, credit } = (this.proposals[at] as Proposal).transfer;
-      if (payees.has(nameOf(debit))) return at;
-      payees.add(nameOf(credit));
+      const { transfer } = this.proposals[at] as Proposal;
+      const referenced = transfer.kind === 'refer' ? mapKeyOf(transfer.to) : undefined;
+      if (payees.has(nameOf(transfer.debit)) || (referenced !== undefined && ids.has(referenced))) return at;
+      payees.add(nameOf(transfer.credit));
+      ids.add(mapKeyOf(transfer.id));
+      if (referenced === undefined || !changesHold(transfer)) continue;
+      // The payer gets back what is released.
+      payees.add(nameOf(transfer.debit));
+      ids.add(referenced);
     }
     return this.proposals.length;
   }
@@ -107,9 +115,13 @@ export class MultiPayerPreparation {
     /** Maps each payer's partition to the most recent proposal for that partition. */
     const previous = new Map<number, number>();
     for (let at = first; at < end; at++) {
-      const { multiPayer, start, transfer } = this.proposals[at] as Proposal;
-      const allowance = this.received.get(nameOf(transfer.debit));
-      const order = { allowance, isTentative: at > first, follows: previous.get(multiPayer.from) };
+      const { multiPayer, start, transfer, proposal } = this.proposals[at] as Proposal;
+      const isRefused = proposal.isLocal === true && proposal.payeeRefusal !== undefined;
+      const order = {
+        ...(!isRefused && this.progress.startFieldsOf(transfer)),
+        isTentative: at > first,
+        follows: previous.get(multiPayer.from),
+      };
       if (this.begun[at] === undefined) round.set(at, this.isOrdered ? order : {});
       previous.set(multiPayer.from, start);
     }
@@ -126,7 +138,8 @@ export class MultiPayerPreparation {
   }
 
   private startOf(proposal: Proposal, fields: Partial<Start>): Step {
-    const { multiPayer, start, subject, to, encoded, holdStart, payeeRefusal } = proposal;
+    const { multiPayer, start, subject, to, encoded, holdStart } = proposal;
+    const { payeeRefusal, payeeLedger, isLocal, isRetry } = proposal.proposal;
     const { oldest, partition } = this.coordinator;
     const { digest, from } = multiPayer;
     const record = (): Start => ({
@@ -136,31 +149,29 @@ export class MultiPayerPreparation {
       to,
       reversed: holdStart,
       payeeRefusal,
+      payeeLedger,
+      isLocal,
+      isRetry,
       multiPayer: { digest, proposal: { partition, start, oldest: oldest(start), subject } },
       ...fields,
     });
     return { partition: from, record };
   }
 
-  /** Builds the reservation for the transfer at this index. It must be called once for each transfer, in order. */
-  private reservationAt(at: number): Reservation {
-    const { paid, received } = this;
+  /**
+   * Builds the reservation for the transfer at this index. It must be called once for each transfer, in order. A post or
+   * void needs none, because its hold has reserved the amount.
+   */
+  private reservationAt(at: number): Reservation | undefined {
     const [proposal, begun] = [this.proposals[at] as Proposal, this.begun[at] as AppliedRecord];
+    const allowance = this.isOrdered ? this.progress.payeeAllowanceOf(proposal.transfer) : undefined;
+    this.progress.add(proposal.transfer, begun.outcome);
+    if (changesHold(proposal.transfer)) return undefined;
     const { amount, ledgerNumber, scale } = decodeOutcomeRow(begun.outcome);
-    const [payer, payee] = [nameOf(proposal.transfer.debit), nameOf(proposal.transfer.credit)];
     const started = { ...proposal, ledger: this.coordinator.ledgerCode(ledgerNumber), scale, amount };
-    const allowance = this.isOrdered ? paid.get(payee) : undefined;
     const record = { allowance, ...reservationOf(started, referenceTo(proposal, begun)) };
-    if (!isHold(proposal)) {
-      paid.set(payer, (paid.get(payer) ?? 0n) + amount);
-      received.set(payee, (received.get(payee) ?? 0n) + amount);
-    }
     return { at, partition: proposal.to, record: () => record };
   }
-}
-
-export function isHold({ transfer }: Proposal): boolean {
-  return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.PENDING) !== 0;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Interprets the responses of the payers' partitions to a multi-payer transaction. */
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type ProposalFields } from '../../ledger/tables/proposal-table';
 import { type Failure, resultsAfter } from './reservations';
 
 /** The outcome of a `start` record, whether or not it started the transfer. */
@@ -8,7 +9,8 @@ interface StartOutcome {
   readonly outcome: Buffer;
 }
 
-const { EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS, LINKED_TRANSFER_FAILED, OK } = ResultCode;
+const { EXISTS, EXISTS_WITH_DIFFERENT_LABELS, EXISTS_WITH_DIFFERENT_TRANSFERS, LINKED_TRANSFER_FAILED, OK } =
+  ResultCode;
 const { PARTITION_UNAVAILABLE, PENDING_TRANSFER_NOT_FOUND, TRANSFER_UNDER_WAY } = ResultCode;
 
 /**
@@ -16,19 +18,21 @@ const { PARTITION_UNAVAILABLE, PENDING_TRANSFER_NOT_FOUND, TRANSFER_UNDER_WAY } 
  * @param begun the outcome of each transfer's start; undefined if it was not attempted or its partition has not
  * responded
  * @param refusal set if a payee refused a transfer after all earlier transfers had started
- * @param isOrdered false if the transfers were checked at the same time, as under rules version 3
+ * @param proposals the fields with which each transfer was proposed
  */
 export function resultsOf(
   begun: readonly (StartOutcome | undefined)[],
   refusal: Failure | undefined,
-  isOrdered: boolean,
+  proposals: readonly ProposalFields[],
 ): readonly ResultCode[] {
+  const [{ isOrdered = false, isRetry = false } = {}] = proposals;
   // The transaction was already executed, so there is nothing to decide. A caller that sees this placeholder result
   // has to retry.
   if (begun.every(isReplay)) return begun.map(() => PARTITION_UNAVAILABLE);
-  const results = begun.map(resultOf);
+  const results = begun.map((record, i) => resultOf(record, proposals[i]));
   // EXISTS_WITH_DIFFERENT_TRANSFERS applies to the whole transaction, not to one transfer.
   if (results.includes(EXISTS_WITH_DIFFERENT_TRANSFERS)) return results.map(() => EXISTS_WITH_DIFFERENT_TRANSFERS);
+  if (isRetry && results.includes(EXISTS_WITH_DIFFERENT_LABELS)) return results.map(() => EXISTS_WITH_DIFFERENT_LABELS);
   if (refusal || results.every((result) => result === OK)) return resultsAfter(refusal, results.length);
   // While a partition is unreachable, it is unknown whether the whole transaction was executed before, so an EXISTS
   // result is not reported as the cause of the failure.
@@ -43,8 +47,11 @@ export function resultsOf(
 }
 
 /** Returns OK if the payer's partition holds the amount, and otherwise the reason why the transaction fails. */
-function resultOf(record: StartOutcome | undefined): ResultCode {
-  if (record === undefined || hasResult(record, PENDING_TRANSFER_NOT_FOUND)) return PARTITION_UNAVAILABLE;
+function resultOf(record: StartOutcome | undefined, proposal: ProposalFields | undefined): ResultCode {
+  // Unless the transfer refers to a missing hold, this result means that another leader has finished the transfer.
+  const isFinished =
+    hasResult(record, PENDING_TRANSFER_NOT_FOUND) && proposal?.payeeRefusal !== PENDING_TRANSFER_NOT_FOUND;
+  if (record === undefined || isFinished) return PARTITION_UNAVAILABLE;
   if (isOpen(record)) return OK;
   return hasResult(record, OK) ? EXISTS : decodeOutcomeRow(record.outcome).result;
 }

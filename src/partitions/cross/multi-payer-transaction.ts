@@ -1,11 +1,14 @@
 import { type GroupPosition } from '../../group/node-port';
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
+import { mapKeyOf } from '../../ledger/commands/identifiers';
+import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { type AppliedRecord } from './cross-transfer-batcher';
-import { finalOutcomeOf, assertSettled } from './cross-transfer-steps';
-import { type Coordinator, isHold, MultiPayerPreparation, type Proposal, referenceTo } from './multi-payer-preparation';
+import { finalOutcomeOf, assertSettled, settlementOf } from './cross-transfer-steps';
+import { type Coordinator, MultiPayerPreparation, type Proposal, referenceTo } from './multi-payer-preparation';
 import { hasResult, isOpen, isRefusedBefore, isReplay, resultsOf } from './multi-payer-results';
 import { type Step, type StepSequence, submitSteps } from './step-sequence';
+import { changesHold, startedAmountOf } from './transaction-progress';
 
 /** The final result of a transfer. */
 export interface FinalResult {
@@ -25,6 +28,9 @@ const { OK, PENDING_TRANSFER_NOT_FOUND } = ResultCode;
  * another one can repeat it.
  */
 export class MultiPayerTransaction {
+  /** The index of each transfer, by its id. */
+  private readonly indexes: ReadonlyMap<string, number>;
+
   /**
    * Creates the driver of one transaction.
    * @param proposals all transfers of the transaction, in order
@@ -32,7 +38,9 @@ export class MultiPayerTransaction {
   constructor(
     private readonly proposals: readonly Proposal[],
     private readonly coordinator: Coordinator,
-  ) {}
+  ) {
+    this.indexes = new Map(proposals.map(({ transfer }, at) => [mapKeyOf(transfer.id), at]));
+  }
 
   /**
    * Runs all steps of the transaction.
@@ -46,8 +54,9 @@ export class MultiPayerTransaction {
     // If a transfer has already ended, collect a response for every other transfer too. Together, the responses show
     // whether the whole transaction was executed before.
     if (begun.some((record) => record && !isOpen(record))) yield* preparation.cancelOthers(true);
-    const isOrdered = this.proposals.every((proposal) => proposal.isOrdered);
-    const decided = yield* this.decide(resultsOf(begun, refusal, isOrdered), begun, isOrdered);
+    const fields = this.proposals.map(({ proposal }) => proposal);
+    const isOrdered = fields.every((one) => one.isOrdered);
+    const decided = yield* this.decide(resultsOf(begun, refusal, fields), begun, isOrdered);
     if (decided === undefined) return false;
     const posts = decided.every((record) => hasResult(record, OK));
     const isRetry = !isOrdered && begun.some(isRefusedBefore);
@@ -57,7 +66,7 @@ export class MultiPayerTransaction {
         ? undefined
         : decided.map((record, i) => this.refusalOf(i, record, begun[i], flags));
     // If a partition is down, the refusal is reported at once, because the cleanup has to wait for that partition. Any
-    // other refusal is reported after the cleanup.
+    // other refusal is reported after the cleanup, so that a retry is decided anew instead of joining this attempt.
     const repliesBeforeCleanup = decided.some((record) => hasResult(record, ResultCode.PARTITION_UNAVAILABLE));
     if (refusals && repliesBeforeCleanup) reply(refusals);
     // A partition that timed out may have started its transfer, or may still do so. Wait for it, so that its transfer
@@ -66,8 +75,9 @@ export class MultiPayerTransaction {
     if (begun.every(isReplay))
       reply(begun.map((record, i) => this.payerResultOf(i, record, record, 0, OutcomeFlag.REPLAYED)));
     else if (!(yield* this.settle(begun, decided, posts, reply))) return false;
-    else if (refusals && !repliesBeforeCleanup) reply(refusals);
-    return yield* this.finish(begun);
+    if (!(yield* this.finish(begun))) return false;
+    if (refusals && !repliesBeforeCleanup) reply(refusals);
+    return true;
   }
 
   /** Returns the outcomes of the first decision in the log, or undefined if this node can no longer find them out. */
@@ -85,7 +95,8 @@ export class MultiPayerTransaction {
       return { partition: this.coordinator.partition, record };
     });
     const decided = yield* submitSteps(steps, false);
-    return decided.every(hasResponded) && !decided.some(isAlreadyFinished) ? decided : undefined;
+    // The proposals are finished together. The result for just one of them is the refusal of a post or void.
+    return decided.every(hasResponded) && !decided.every(isAlreadyFinished) ? decided : undefined;
   }
 
   /**
@@ -101,32 +112,55 @@ export class MultiPayerTransaction {
   ): StepSequence<boolean> {
     const open = this.proposals.flatMap((proposal, at) => {
       const record = begun[at] as AppliedRecord;
-      return isOpen(record) ? [{ at, record, to: proposal.to, reference: referenceTo(proposal, record) }] : [];
+      if (!isOpen(record)) return [];
+      return [
+        { at, record, reference: referenceTo(proposal, record), settlement: this.settlementAt(at, begun, posts) },
+      ];
     });
-    const steps = open.flatMap(({ at, to, reference }): Step[] => {
+    const steps = open.flatMap(({ at, reference, settlement }): Step[] => {
       const result = decodeOutcomeRow((decided[at] as AppliedRecord).outcome).result;
-      const namesTransaction = this.proposals[at]?.isOrdered;
+      const namesTransaction = this.proposals[at]?.proposal.isOrdered;
       return [
         {
           partition: reference.from,
           record: () => ({ kind: 'decide_crossing', start: reference.start, result, namesTransaction }),
         },
-        { partition: to, record: () => ({ kind: 'settle_crossing', ...reference, posts }) },
+        ...(settlement ? [settlement] : []),
       ];
     });
     const responses = yield* submitSteps(steps, false);
     if (!responses.every(hasResponded)) return false;
-    const finalResults = open.map(({ at, record, to, reference }, i) => {
-      const [payer, payee] = responses.slice(2 * i, 2 * i + 2) as [AppliedRecord, AppliedRecord];
-      assertSettled(payee, { ...reference, to, posts });
+    let next = 0;
+    const finalResults = open.map(({ at, record, reference, settlement }) => {
+      const payer = responses[next++] as AppliedRecord;
       const flags = record.outcome.readUInt16LE(2) & OutcomeFlag.OPENED_DEBIT;
       const finalResult = this.payerResultOf(at, record, payer, decided[at]?.index ?? 0, flags);
+      if (settlement === undefined) return finalResult;
+      const [to, payee] = [settlement.partition, responses[next++] as AppliedRecord];
+      assertSettled(payee, { ...reference, to, posts });
       return { ...finalResult, others: [...finalResult.others, { group: to, index: payee.index }] };
     });
     // If another node has already finished some transfers, their outcomes are gone. The caller then gets the result by
     // retrying.
     if (posts && open.length === begun.length && !responses.some(isAlreadyFinished)) reply(finalResults);
     return true;
+  }
+
+  /** Returns the step in the payee's partition. A post or void has none if it is cancelled or its hold did not cross. */
+  private settlementAt(at: number, begun: readonly AppliedRecord[], posts: boolean): Step | undefined {
+    const [proposal, started] = [this.proposals[at] as Proposal, begun[at] as AppliedRecord];
+    const { transfer, to } = proposal;
+    if (proposal.proposal.isLocal === true) return undefined;
+    const holdId = transfer.kind === 'refer' && changesHold(transfer) ? mapKeyOf(transfer.to) : undefined;
+    const own = holdId === undefined ? undefined : begun[this.indexes.get(holdId) ?? -1];
+    const holdStart = own ? decodeOutcomeRow(own.outcome).offset : proposal.holdStart;
+    const amount = startedAmountOf(transfer, started.outcome);
+    const record = settlementOf(
+      { ...proposal, kind: kindOf(transfer), holdStart, amount },
+      referenceTo(proposal, started),
+      posts,
+    );
+    return record && { partition: to, record: () => record };
   }
 
   /**
@@ -159,7 +193,7 @@ export class MultiPayerTransaction {
     flags: number,
   ): FinalResult {
     const proposal = this.proposals[at] as Proposal;
-    const kind = isHold(proposal) ? 'pending' : 'plain';
+    const kind = kindOf(proposal.transfer);
     const outcome = finalOutcomeOf({ kind, amount: decodeOutcomeRow(begun.outcome).amount }, decided.outcome);
     outcome.writeUInt16LE(outcome.readUInt16LE(2) | flags, 2);
     return { outcome, index, others: [{ group: proposal.multiPayer.from, index: decided.index }] };

@@ -8,6 +8,7 @@ import { formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { commandOfRecordValue } from '../../ledger/commands/record-value';
 import { ResultCode, type ResultInfo } from '../../ledger/commands/result-codes';
+import { type TransferView } from '../../ledger/reader';
 import { isRoute, type Route } from '../ledger-routes';
 
 /** A transaction whose transfers were all executed before. */
@@ -41,28 +42,32 @@ export function findReplayedTransactions(
 }
 
 /**
- * Checks that replayed transfers are a retry of their original transaction. Returns an empty list if they are, and
- * otherwise the refusals that a ledger with one partition would give.
- * @param starts offsets of the records that started the transfers
- * @param record the value of the first of these records
+ * Returns the refusals that a single partition would give if the transfers are not a retry of the original transaction.
+ * Returns none if they are.
+ * @param stored the transfers as the first payer's partition has stored them
+ * @param record the value of the record that started the first transfer, if it crossed partitions and was stored
+ * without the id of its transaction
  */
 export function refusalsOf(
   transfers: readonly CrossTransferRequest[],
-  starts: readonly (number | undefined)[],
-  record: Buffer,
+  stored: readonly (TransferView | undefined)[],
+  record: Buffer | undefined,
 ): readonly ResultCode[] {
-  const startCommand = commandOfRecordValue(record);
-  const original = startCommand?.kind === 'start_crossing' ? startCommand.transfer.group : undefined;
+  const [first] = stored;
+  // Without the transfer or its record, which may have been deleted since, nothing contradicts the outcomes.
+  if (first === undefined || (first.group === undefined && first.crossTransfer && record === undefined)) return [];
+  const command = record && commandOfRecordValue(record);
+  const start = command?.kind === 'start_crossing' ? command : undefined;
+  const original = start?.transfer.group;
   const id = transfers[0]?.group?.id;
-  if (original === undefined || id === undefined || formatId(original.id) !== formatId(id)) {
+  if (id === undefined || (first.group ?? (original && formatId(original.id))) !== formatId(id))
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
-  }
-  // A multi-payer transaction needs no check here: the payers' partitions have already compared it with the original.
-  if (startCommand?.kind === 'start_crossing' && startCommand.multiPayer) return [];
+  // The payers' partitions remember these transactions, and have compared them already.
+  if (original === undefined || start?.multiPayer) return [];
   // The records of any other transaction have consecutive offsets.
   const isSame =
     original.index === 0 &&
     original.size === transfers.length &&
-    starts.every((start, i) => start === (starts[0] ?? 0) + i);
+    stored.every((one, i) => one?.crossTransfer?.start === (first.crossTransfer?.start ?? 0) + i);
   return isSame ? [] : transfers.map(() => ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
 }

@@ -58,11 +58,21 @@ export class CommittedView extends PartitionedReader {
   private *correctionsOf(handle: number): Generator<Correction> {
     const [partition, local] = [partitionOfHandle(handle), localHandle(handle)];
     const state = this.inFlightIn(partition);
+    /** What is left of each hold after the changes found so far. A transaction can create a hold and change it. */
+    const remaining = new Map<string, bigint>();
     for (const transfer of state.outgoing(local)) {
       const isCommitted = this.isCommitted(partition, transfer);
       if (!usesExistingHold(transfer.kind))
         yield reservation(transfer.debit, transfer.moved, transfer.kind, isCommitted);
-      else if (isCommitted) yield holdChange(state.hold(transfer.hold), transfer);
+      else if (isCommitted) {
+        const { debit, credit, hold, holdStart } = transfer;
+        const key = `${hold} ${holdStart}`;
+        const amount =
+          remaining.get(key) ?? (hold === 0 ? (state.openAt(holdStart)?.moved ?? 0n) : state.hold(hold).amount);
+        const correction = holdChange({ debit, credit, amount }, transfer);
+        remaining.set(key, amount + correction.pending);
+        yield correction;
+      }
     }
     for (const { from, start, debit, amount } of state.incoming(local)) {
       const transfer = this.inFlightIn(from).openAt(start);
@@ -81,7 +91,8 @@ export class CommittedView extends PartitionedReader {
     const changed = new Map<string, HeldAmount>();
     for (const from of this.partitions()) {
       for (const transfer of this.inFlightIn(from).open()) {
-        if (transfer.holdStart === 0 || transfer.kind === 'proposal' || !this.isCommitted(from, transfer)) continue;
+        const changesHold = usesExistingHold(transfer.kind) || transfer.kind === 'increase';
+        if (transfer.holdStart === 0 || !changesHold || !this.isCommitted(from, transfer)) continue;
         const key = `${from} ${transfer.holdStart}`;
         const payee = this.inFlightIn(transfer.to);
         const hold =

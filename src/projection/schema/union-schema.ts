@@ -152,7 +152,8 @@ SELECT p.id,
        p.ledger,
        p.amount,
        CASE WHEN p.status = 'trying' THEN CASE WHEN q.status = 'posted' THEN 'posting' ELSE 'trying' END
-            WHEN p.status = 'posted' THEN CASE WHEN q.status IS DISTINCT FROM 'posted' THEN 'posting'
+            WHEN p.status = 'posted' THEN CASE WHEN q.status IS DISTINCT FROM 'posted'
+                                                    AND p.payer_partition <> p.payee_partition THEN 'posting'
                                                WHEN h.status = 'pending' THEN 'held'
                                                ELSE coalesce(h.status, 'posted') END
             WHEN q.status = 'held' THEN 'cancelling'

@@ -74,7 +74,7 @@ export class ApiHistory {
   }
 
   private async transfers(call: number): Promise<void> {
-    const units = this.partitions === 1 ? this.units() : comparableUnits(this.units(), this.model, this.partitions);
+    const units = this.partitions === 1 ? this.units() : comparableUnits(this.units(), this.model);
     if (units.length === 0) return;
     await this.learnHandles();
     for (const { transfers } of units) for (const { id } of transfers) this.ids.add(id);

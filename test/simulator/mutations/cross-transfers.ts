@@ -202,8 +202,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYER,
-        original: `for (const start of starts) if (crossTransfers.openAt(start)?.decision !== undefined) crossTransfers.finish(start);`,
-        replacement: ``,
+        original: `if (crossTransfer?.decision === undefined) continue;`,
+        replacement: `continue;`,
       },
     ],
   },

@@ -1,0 +1,105 @@
+import { minorFromText, u128FromBytes } from '../../ledger/commands/amounts';
+import { type CrossTransferRequest, type StartCrossTransferCommand } from '../../ledger/commands/commands';
+import { mapKeyOf } from '../../ledger/commands/identifiers';
+import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { kindOf } from '../../ledger/tables/cross-transfer-table';
+import { AMOUNT_AT } from './cross-transfer-steps';
+import { nameOf } from './reservations';
+
+/** What is left of a transfer for the later transfers of the transaction to post, void or reverse. */
+interface Remainder {
+  /** The start offset of the first transfer of the transaction that was, or that changed, the referenced one. */
+  readonly start: number;
+  /** Minor units. */
+  readonly available: bigint;
+  /** The result of another post or void if the hold has ended. */
+  readonly ended?: ResultCode;
+  /** Whether a part has been reversed. */
+  readonly isReduced?: boolean;
+}
+
+type StartFields = Pick<StartCrossTransferCommand, 'allowance' | 'available' | 'reversed' | 'payeeRefusal'>;
+
+/**
+ * Tracks what the started transfers of a multi-payer transaction will do once it is decided. The partitions apply
+ * nothing before then, so each later step has to tell them what its transfer may count on.
+ */
+export class TransactionProgress {
+  /** By account name: how much more the account can pay, and how much more it can receive. */
+  private readonly canPay = new Map<string, bigint>();
+  private readonly canReceive = new Map<string, bigint>();
+  /** By the id of the referenced transfer. */
+  private readonly remainders = new Map<string, Remainder>();
+
+  /** Returns the fields of the `start` record that depend on the transfers added so far. */
+  startFieldsOf(transfer: CrossTransferRequest): StartFields {
+    const allowance = this.canPay.get(nameOf(transfer.debit));
+    const remainder = transfer.kind === 'refer' ? this.remainders.get(mapKeyOf(transfer.to)) : undefined;
+    if (remainder === undefined) return { allowance };
+    // A reversal without an amount asks for everything that the transfer moved.
+    const exceeds = remainder.isReduced === true && transfer.amount === undefined;
+    const payeeRefusal = exceeds ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED : remainder.ended;
+    return {
+      allowance,
+      available: remainder.available,
+      reversed: remainder.start,
+      ...(payeeRefusal && { payeeRefusal }),
+    };
+  }
+
+  /** Returns by how much the transfers added so far raise the amount that the payee can receive. */
+  payeeAllowanceOf({ credit }: CrossTransferRequest): bigint | undefined {
+    return this.canReceive.get(nameOf(credit));
+  }
+
+  /**
+   * Adds a transfer that has started. It must be called once for each transfer, in order.
+   * @param outcome the outcome row of its `start` record
+   */
+  add(transfer: CrossTransferRequest, outcome: Buffer): void {
+    const [kind, amount] = [kindOf(transfer), startedAmountOf(transfer, outcome)];
+    const { offset: start } = decodeOutcomeRow(outcome);
+    const moved = kind === 'pending' || kind === 'void' ? 0n : amount;
+    const [payer, payee] = [nameOf(transfer.debit), nameOf(transfer.credit)];
+    increase(this.canPay, payee, moved);
+    increase(this.canReceive, payer, moved);
+    this.remainders.set(mapKeyOf(transfer.id), { start, available: amount });
+    if (transfer.kind === 'transfer') return;
+    const key = mapKeyOf(transfer.to);
+    const before = this.remainders.get(key);
+    if (kind === 'reversal') {
+      if (before) this.remainders.set(key, { ...before, available: before.available - amount, isReduced: true });
+      return;
+    }
+    const held = before?.available ?? u128FromBytes(outcome, AMOUNT_AT);
+    const staysOpen = transfer.keepRest === true && amount < held;
+    const returned = (staysOpen ? amount : held) - moved;
+    increase(this.canPay, payer, returned);
+    increase(this.canReceive, payee, returned);
+    const ended =
+      kind === 'post' ? ResultCode.PENDING_TRANSFER_ALREADY_POSTED : ResultCode.PENDING_TRANSFER_ALREADY_VOIDED;
+    const rest = staysOpen ? { available: held - amount } : { available: held, ended };
+    this.remainders.set(key, { start: before?.start ?? start, ...rest });
+  }
+}
+
+/**
+ * Returns the amount that a started transfer moves, holds or releases. The outcome of a post or void that gives an
+ * amount has the amount of the hold instead.
+ */
+export function startedAmountOf(transfer: CrossTransferRequest, outcome: Buffer): bigint {
+  const given = changesHold(transfer) ? transfer.amount : undefined;
+  if (given === undefined) return u128FromBytes(outcome, AMOUNT_AT);
+  const parsed = 'minor' in given ? given : minorFromText(given.text, decodeOutcomeRow(outcome).scale, 'half_up');
+  if ('minor' in parsed) return parsed.minor;
+  throw new Error('A partition has started a transfer whose amount is invalid.');
+}
+
+export function changesHold(transfer: CrossTransferRequest): boolean {
+  return transfer.kind === 'refer' && transfer.action !== 'reverse';
+}
+
+function increase(amounts: Map<string, bigint>, account: string, amount: bigint): void {
+  if (amount > 0n) amounts.set(account, (amounts.get(account) ?? 0n) + amount);
+}

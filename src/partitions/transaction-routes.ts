@@ -1,0 +1,80 @@
+/** Chooses the protocol of a transaction that spans partitions (see cross/cross-transfer.ts), and builds its records. */
+import { encodeTransfer } from '../ledger/commands/command-codec';
+import {
+  type AccountRef,
+  type ReferringCommand,
+  type StartCrossTransferCommand,
+  type TransferCommand,
+} from '../ledger/commands/commands';
+import { DecimalBytes } from '../ledger/commands/decimal-bytes';
+import { mapKeyOf } from '../ledger/commands/identifiers';
+import { transactionDigest } from '../ledger/commands/transaction-digest';
+import { decodeTransfer } from '../ledger/commands/transfer-codec';
+import { TransferFields } from '../ledger/commands/transfer-fields';
+import { WireReader } from '../ledger/commands/wire';
+import { TransactionContent } from '../ledger/rules/transaction-content';
+import { nameOf } from './cross/reservations';
+import { changesHold } from './cross/transaction-progress';
+
+export type AnyTransfer = TransferCommand | ReferringCommand;
+type Start = StartCrossTransferCommand;
+
+/**
+ * Whether a transaction needs the steps of a multi-payer transaction. These cost more, but check the transfers strictly
+ * in order. The other protocol gives the same results only if the payers are in one partition and no transfer depends
+ * on an earlier one.
+ */
+export function needsProposals(starts: readonly Start[], hasMaximum: (account: AccountRef) => boolean): boolean {
+  if (starts.length === 1) return false;
+  if (starts.some(({ from, isLocal }) => from !== starts[0]?.from || isLocal === true)) return true;
+  const transfers = starts.map(({ transfer }) => transfer);
+  // Posts and voids of different holds cannot affect each other.
+  const holds = transfers.flatMap((one) => (one.kind === 'refer' && changesHold(one) ? mapKeyOf(one.to) : []));
+  if (transfers.some(({ kind }) => kind === 'refer')) return new Set(holds).size < transfers.length;
+  const payers = new Set(transfers.map(({ debit }) => nameOf(debit)));
+  return (
+    transfers.some(({ credit }) => payers.has(nameOf(credit))) ||
+    transfers.slice(0, -1).some(({ credit }) => hasMaximum(credit))
+  );
+}
+
+/**
+ * Returns the records that propose a multi-payer transaction.
+ * @param requests the transfers as the caller gave them
+ * @param fields added to every record
+ */
+export function proposalsOf(
+  starts: readonly Start[],
+  requests: readonly AnyTransfer[],
+  fields: Pick<Start, 'isOrdered' | 'isRetry' | 'transactionDigest'>,
+): readonly Start[] {
+  // The fields that a post, void or reversal inherits are not part of the digest, because they may be unknown at the
+  // first attempt and known at a retry.
+  const digest = transactionDigest(
+    requests.map((request, i) => (request.kind === 'refer' ? request : (starts[i] as Start).transfer)),
+  );
+  return starts.map((start) => ({ multiPayer: { digest }, ...fields, ...start }));
+}
+
+/** Returns the records of a transaction that needs no proposals. Their partition adds the inherited labels itself. */
+export function withDigest(starts: readonly Start[]): readonly Start[] {
+  const transfers = starts.map(({ transfer }) =>
+    transfer.inheritedLabels ? { ...transfer, inheritedLabels: undefined } : transfer,
+  );
+  const digest = transactionDigest(transfers);
+  return starts.map((start, i) => ({ ...start, transfer: transfers[i] ?? start.transfer, transactionDigest: digest }));
+}
+
+/** Returns the digest under which a partition has stored these transfers if it has decided them alone. */
+export function localDigestOf(requests: readonly AnyTransfer[]): Buffer {
+  const [content, wire, fields] = [new TransactionContent(new DecimalBytes()), new WireReader(), new TransferFields()];
+  content.begin();
+  for (const bytes of requests.map(encodeTransfer)) {
+    decodeTransfer(wire, fields, bytes, 0, bytes.length);
+    content.add(fields);
+  }
+  const words = content.digest();
+  const digest = Buffer.alloc(words.byteLength);
+  words.forEach((word, i) => digest.writeUInt32LE(word, 4 * i));
+  return digest;
+}
