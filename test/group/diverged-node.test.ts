@@ -1,5 +1,5 @@
 /** A bit flips in one node's memory. The node detects it, logs it and stops serving, while the others continue. */
-import { Hot } from '../../src/ledger/tables/account-table';
+import { HotWord } from '../../src/ledger/tables/account-table';
 import type { Tables } from '../../src/ledger/tables/tables';
 import { CHECK_INTERVAL_ENTRIES } from '../../src/group/integrity/log-tree';
 import type { NodeBackend } from '../../src/node/backend/node-backend';
@@ -64,8 +64,8 @@ function flipABit(name: string): void {
   const { accounts } = insides(name).group.machine.state.tables;
   const bob = 2;
   const page = accounts.hot.pageOf(bob);
-  page[accounts.hot.startOf(bob) + Hot.CREDITS_POSTED] =
-    (page[accounts.hot.startOf(bob) + Hot.CREDITS_POSTED] as number) ^ 4;
+  page[accounts.hot.startOf(bob) + HotWord.CREDITS_POSTED] =
+    (page[accounts.hot.startOf(bob) + HotWord.CREDITS_POSTED] as number) ^ 4;
 }
 
 test.each([

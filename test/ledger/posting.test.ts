@@ -1,4 +1,4 @@
-import { Hot } from '../../src/ledger/tables/account-table';
+import { HotWord } from '../../src/ledger/tables/account-table';
 import { InvariantViolation } from '../../src/ledger/invariant';
 import { createLedger, LedgerUnderTest, openAccount, packed } from './ledger-under-test';
 
@@ -103,7 +103,7 @@ describe('posting', () => {
   test('the version of a balance is 64 bits', () => {
     const ledger = LedgerUnderTest.withAccounts('a');
     const { hot } = ledger.tables.accounts;
-    hot.writablePageOf(2)[hot.startOf(2) + Hot.VERSION] = 0xffff_ffff;
+    hot.writablePageOf(2)[hot.startOf(2) + HotWord.VERSION] = 0xffff_ffff;
     ledger.rows([packed(1, 1, 2, 1n), packed(2, 1, 2, 1n)]);
     expect(ledger.balance('a').version).toBe(2 ** 32 + 1);
   });
@@ -130,10 +130,10 @@ describe('posting', () => {
       return () => ledger.state.assertInvariants();
     };
     const set = (at: number, value: number) => (page: Uint32Array, start: number) => (page[start + at] = value);
-    expect(damage(set(Hot.CREDITS_POSTED, 99))).toThrow('do not sum to zero');
-    expect(damage(set(Hot.DEBITS_POSTED, 101))).toThrow('below its minimum');
-    expect(damage(set(Hot.LEDGER, 9))).toThrow('a ledger that does not exist');
-    expect(damage(set(Hot.CREDITS_POSTED + 3, 0xffff_ffff))).toThrow('more than 38 digits');
+    expect(damage(set(HotWord.CREDITS_POSTED, 99))).toThrow('do not sum to zero');
+    expect(damage(set(HotWord.DEBITS_POSTED, 101))).toThrow('below its minimum');
+    expect(damage(set(HotWord.LEDGER, 9))).toThrow('a ledger that does not exist');
+    expect(damage(set(HotWord.CREDITS_POSTED + 3, 0xffff_ffff))).toThrow('more than 38 digits');
     expect(
       damage((page, start) => {
         page[start] = 50;

@@ -29,16 +29,20 @@ const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
   defaultMaxBalance: balanceLimit(5),
 });
 
-export const SET_CHART = commandCodec('set_chart', 60, {
+export const SET_CHART_CODEC = commandCodec('set_chart', 60, {
   ledger: text(1),
   strict: bool(2),
   entries: messages(3, CHART_ENTRY_CODEC),
   revision: safeUint(4),
 });
 
-export const CLOSE_PERIOD = commandCodec('close_period', 61, { ledger: text(1), before: safeUint(2), salt: blob(3) });
+export const CLOSE_PERIOD_CODEC = commandCodec('close_period', 61, {
+  ledger: text(1),
+  before: safeUint(2),
+  salt: blob(3),
+});
 
-export const SEAL_PERIOD = commandCodec('seal_period', 62, {
+export const SEAL_PERIOD_CODEC = commandCodec('seal_period', 62, {
   ledger: text(1),
   before: safeUint(2),
   root: blob(3),

@@ -10,7 +10,7 @@
 import { MessageFields } from '../commands/message-fields';
 import { WireWriter } from '../commands/wire';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
-import { CLOSE_PERIOD, SEAL_PERIOD, SET_CHART } from './accounting-codec';
+import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from './accounting-codec';
 import { type AccountingTable, type ClosedPeriod, StoredChart } from './accounting-table';
 
 const ROW_BYTES = 4;
@@ -31,7 +31,7 @@ export function encodeBooks(table: AccountingTable): Buffer[] {
 
 function encodeChart(ledger: string, { strict, entries, revision, limitRows }: StoredChart): Buffer {
   const out = new WireWriter();
-  out.message(1, SET_CHART.encode({ kind: 'set_chart', ledger, strict, entries, revision }));
+  out.message(1, SET_CHART_CODEC.encode({ kind: 'set_chart', ledger, strict, entries, revision }));
   const rows = Buffer.alloc(ROW_BYTES * limitRows.length);
   limitRows.forEach((row, i) => rows.writeUInt32LE(row, ROW_BYTES * i));
   out.bytes(2, rows);
@@ -40,10 +40,10 @@ function encodeChart(ledger: string, { strict, entries, revision, limitRows }: S
 
 function encodePeriod(ledger: string, { before, salt, closedAt, offset, seal }: ClosedPeriod): Buffer {
   const out = new WireWriter();
-  out.message(3, CLOSE_PERIOD.encode({ kind: 'close_period', ledger, before, salt }));
+  out.message(3, CLOSE_PERIOD_CODEC.encode({ kind: 'close_period', ledger, before, salt }));
   out.uint(4, closedAt);
   out.uint(5, offset);
-  if (seal) out.message(6, SEAL_PERIOD.encode({ kind: 'seal_period', ledger, before, ...seal }));
+  if (seal) out.message(6, SEAL_PERIOD_CODEC.encode({ kind: 'seal_period', ledger, before, ...seal }));
   return out.finish();
 }
 
@@ -57,7 +57,7 @@ export function restoreBooks(table: AccountingTable, frame: Buffer): void {
 }
 
 function restoreChart(table: AccountingTable, message: MessageFields): boolean {
-  const command = SET_CHART.decode(message.bytes(1));
+  const command = SET_CHART_CODEC.decode(message.bytes(1));
   const rows = message.bytes(2);
   if (!command || rows.length !== ROW_BYTES * command.entries.length) return false;
   const limitRows = command.entries.map((_, i) => rows.readUInt32LE(ROW_BYTES * i));
@@ -66,8 +66,8 @@ function restoreChart(table: AccountingTable, message: MessageFields): boolean {
 }
 
 function restorePeriod(table: AccountingTable, message: MessageFields): boolean {
-  const command = CLOSE_PERIOD.decode(message.bytes(3));
-  const sealed = message.all(6).map(SEAL_PERIOD.decode);
+  const command = CLOSE_PERIOD_CODEC.decode(message.bytes(3));
+  const sealed = message.all(6).map(SEAL_PERIOD_CODEC.decode);
   if (!command || sealed.includes(undefined)) return false;
   const { ledger, before, salt } = command;
   const { chart, periods } = table.of(ledger);

@@ -3,7 +3,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type ApplyContext } from '../rules/apply-context';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { SET_CHART } from './accounting-codec';
+import { SET_CHART_CODEC } from './accounting-codec';
 import {
   type AccountingCommand,
   type ClosePeriodCommand,
@@ -89,5 +89,5 @@ export class AccountingRules {
 }
 
 function isSameChart(command: SetChartCommand, { strict, entries }: StoredChart): boolean {
-  return SET_CHART.encode(command).equals(SET_CHART.encode({ ...command, strict, entries }));
+  return SET_CHART_CODEC.encode(command).equals(SET_CHART_CODEC.encode({ ...command, strict, entries }));
 }

@@ -4,7 +4,7 @@
  * wins.
  */
 import { invariant } from '../invariant';
-import { CLOSE_PERIOD, SEAL_PERIOD, SET_CHART } from '../accounting/accounting-codec';
+import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from '../accounting/accounting-codec';
 import { METADATA_CODECS } from '../metadata/metadata-codecs';
 import { u128FromBytes, u128ToBytes } from './amounts';
 import {
@@ -91,9 +91,9 @@ const CODECS = [
     starts: converted(blob(1), encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
   }),
   commandCodec('use_placement_keys', 70, {}),
-  SET_CHART,
-  CLOSE_PERIOD,
-  SEAL_PERIOD,
+  SET_CHART_CODEC,
+  CLOSE_PERIOD_CODEC,
+  SEAL_PERIOD_CODEC,
   ...METADATA_CODECS,
 ];
 type ListedKind = (typeof CODECS)[number]['kind'];

@@ -4,7 +4,7 @@ import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { compare128, copy128, subtract128 } from '../commands/words';
 import { HoldStatus } from '../tables/hold-table';
 import { type Tables } from '../tables/tables';
-import { DECREASES, TransferExtras } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, TransferExtras } from '../tables/transfer-extras';
 import { type ApplyContext } from './apply-context';
 import { type Posting } from './posting';
 import { type TransferPlan } from './transfer-plan';
@@ -66,7 +66,7 @@ export class HoldRules {
     const decreases = compare128(plan.amount, 0, heldAmount, 0) < 0;
     copy128(plan.moved, 0, decreases ? heldAmount : plan.amount, 0);
     subtract128(plan.moved, 0, decreases ? plan.amount : heldAmount, 0);
-    plan.detail = decreases ? DECREASES : 0;
+    plan.detail = decreases ? HOLD_DECREASE_DETAIL : 0;
     plan.isBalancing = true;
   }
 
@@ -77,7 +77,7 @@ export class HoldRules {
   apply(row: number, { flags, timeout }: TransferFields, plan: TransferPlan, { offset, time }: ApplyContext): number {
     const { heldAmount, posting } = this;
     if ((flags & TransferFlag.ADJUST) !== 0) {
-      const decreases = plan.detail === DECREASES;
+      const decreases = plan.detail === HOLD_DECREASE_DETAIL;
       if (decreases) posting.release(plan.debit, plan.credit, plan.moved, true);
       else posting.hold(plan.debit, plan.credit, plan.moved);
       this.recordAdjustment(row, timeout, plan, time);

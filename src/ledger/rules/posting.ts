@@ -1,4 +1,11 @@
-import { ACCOUNT_CLOSED, ACCOUNT_HAS_HOLDS, ColdWord, HOT_PAGE_SHIFT, HOT_WORDS, Hot } from '../tables/account-table';
+import {
+  ACCOUNT_CLOSED,
+  ACCOUNT_HAS_HOLDS,
+  ColdWord,
+  HOT_PAGE_SHIFT,
+  HOT_WORDS,
+  HotWord,
+} from '../tables/account-table';
 import { MAX_MINOR } from '../commands/amounts';
 import { invariant } from '../invariant';
 import {
@@ -71,28 +78,30 @@ export class Posting {
     const d = (debit & HOT_MASK) * HOT_WORDS;
     const c = (credit & HOT_MASK) * HOT_WORDS;
     if (
-      debitPage[d + Hot.LEDGER] !== creditPage[c + Hot.LEDGER] ||
-      ((word(debitPage, d + Hot.FLAGS) | word(creditPage, c + Hot.FLAGS)) & (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS)) !== 0
+      debitPage[d + HotWord.LEDGER] !== creditPage[c + HotWord.LEDGER] ||
+      ((word(debitPage, d + HotWord.FLAGS) | word(creditPage, c + HotWord.FLAGS)) &
+        (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS)) !==
+        0
     ) {
       return false;
     }
-    const debitDebits = readSmall(debitPage, d + Hot.DEBITS_POSTED);
-    const debitCredits = readSmall(debitPage, d + Hot.CREDITS_POSTED);
-    const creditDebits = readSmall(creditPage, c + Hot.DEBITS_POSTED);
-    const creditCredits = readSmall(creditPage, c + Hot.CREDITS_POSTED);
+    const debitDebits = readSmall(debitPage, d + HotWord.DEBITS_POSTED);
+    const debitCredits = readSmall(debitPage, d + HotWord.CREDITS_POSTED);
+    const creditDebits = readSmall(creditPage, c + HotWord.DEBITS_POSTED);
+    const creditCredits = readSmall(creditPage, c + HotWord.CREDITS_POSTED);
     if (debitDebits < 0 || debitCredits < 0 || creditDebits < 0 || creditCredits < 0) return false;
-    const floor = this.smallLimit(word(debitPage, d + Hot.LIMITS), HAS_MINIMUM, MINIMUM_WORD);
-    const ceiling = this.smallLimit(word(creditPage, c + Hot.LIMITS), HAS_MAXIMUM, MAXIMUM_WORD);
+    const floor = this.smallLimit(word(debitPage, d + HotWord.LIMITS), HAS_MINIMUM, MINIMUM_WORD);
+    const ceiling = this.smallLimit(word(creditPage, c + HotWord.LIMITS), HAS_MAXIMUM, MAXIMUM_WORD);
     const debits = debitDebits + amount;
     const credits = creditCredits + amount;
     if (debits > debitCredits + floor || credits > creditDebits + ceiling) return false;
-    setSmall(debitPage, d + Hot.DEBITS_POSTED, debits);
-    setSmall(creditPage, c + Hot.CREDITS_POSTED, credits);
+    setSmall(debitPage, d + HotWord.DEBITS_POSTED, debits);
+    setSmall(creditPage, c + HotWord.CREDITS_POSTED, credits);
     incrementVersion(debitPage, d);
     incrementVersion(creditPage, c);
     const isStored =
-      lowerHalf(hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array, d + Hot.DEBITS_POSTED) === debits &&
-      lowerHalf(hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array, c + Hot.CREDITS_POSTED) === credits;
+      lowerHalf(hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array, d + HotWord.DEBITS_POSTED) === debits &&
+      lowerHalf(hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array, c + HotWord.CREDITS_POSTED) === credits;
     invariant(isStored, POST_CHECK_MESSAGE);
     return true;
   }
@@ -107,9 +116,9 @@ export class Posting {
     const hot = accounts.hot.pageOf(debit);
     const at = accounts.hot.startOf(debit);
     const s = this.scratch;
-    copy128(s, LEFT, hot, at + Hot.CREDITS_POSTED);
+    copy128(s, LEFT, hot, at + HotWord.CREDITS_POSTED);
     add128(s, LEFT, limitPage, limitAt + MINIMUM_WORD);
-    copy128(s, RIGHT, hot, at + Hot.DEBITS_POSTED);
+    copy128(s, RIGHT, hot, at + HotWord.DEBITS_POSTED);
     add128(s, RIGHT, accounts.cold.pageOf(debit), accounts.cold.startOf(debit) + ColdWord.DEBITS_PENDING);
     add128(s, RIGHT, amount, 0);
     return compare128(s, LEFT, s, RIGHT) >= 0;
@@ -125,9 +134,9 @@ export class Posting {
     const hot = accounts.hot.pageOf(credit);
     const at = accounts.hot.startOf(credit);
     const s = this.scratch;
-    copy128(s, LEFT, hot, at + Hot.DEBITS_POSTED);
+    copy128(s, LEFT, hot, at + HotWord.DEBITS_POSTED);
     add128(s, LEFT, limitPage, limitAt + MAXIMUM_WORD);
-    copy128(s, RIGHT, hot, at + Hot.CREDITS_POSTED);
+    copy128(s, RIGHT, hot, at + HotWord.CREDITS_POSTED);
     add128(s, RIGHT, accounts.cold.pageOf(credit), accounts.cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     add128(s, RIGHT, amount, 0);
     return compare128(s, LEFT, s, RIGHT) >= 0;
@@ -162,10 +171,10 @@ export class Posting {
   overflows(debit: number, credit: number, amount: Uint32Array): boolean {
     const { hot, cold } = this.tables.accounts;
     const s = this.scratch;
-    copy128(s, LEFT, hot.pageOf(debit), hot.startOf(debit) + Hot.DEBITS_POSTED);
+    copy128(s, LEFT, hot.pageOf(debit), hot.startOf(debit) + HotWord.DEBITS_POSTED);
     add128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
     add128(s, LEFT, amount, 0);
-    copy128(s, RIGHT, hot.pageOf(credit), hot.startOf(credit) + Hot.CREDITS_POSTED);
+    copy128(s, RIGHT, hot.pageOf(credit), hot.startOf(credit) + HotWord.CREDITS_POSTED);
     add128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     add128(s, RIGHT, amount, 0);
     return compare128(s, LEFT, s, MAX_TOTAL) > 0 || compare128(s, RIGHT, s, MAX_TOTAL) > 0;
@@ -180,19 +189,19 @@ export class Posting {
     const debitPage = hot.writablePageOf(debit);
     const d = hot.startOf(debit);
     const s = this.scratch;
-    copy128(s, LEFT, debitPage, d + Hot.DEBITS_POSTED);
+    copy128(s, LEFT, debitPage, d + HotWord.DEBITS_POSTED);
     add128(s, LEFT, amount, 0);
-    copy128(debitPage, d + Hot.DEBITS_POSTED, s, LEFT);
+    copy128(debitPage, d + HotWord.DEBITS_POSTED, s, LEFT);
     incrementVersion(debitPage, d);
     const creditPage = hot.writablePageOf(credit);
     const c = hot.startOf(credit);
-    copy128(s, RIGHT, creditPage, c + Hot.CREDITS_POSTED);
+    copy128(s, RIGHT, creditPage, c + HotWord.CREDITS_POSTED);
     add128(s, RIGHT, amount, 0);
-    copy128(creditPage, c + Hot.CREDITS_POSTED, s, RIGHT);
+    copy128(creditPage, c + HotWord.CREDITS_POSTED, s, RIGHT);
     incrementVersion(creditPage, c);
     const isStored =
-      compare128(hot.pageOf(debit), d + Hot.DEBITS_POSTED, s, LEFT) === 0 &&
-      compare128(hot.pageOf(credit), c + Hot.CREDITS_POSTED, s, RIGHT) === 0;
+      compare128(hot.pageOf(debit), d + HotWord.DEBITS_POSTED, s, LEFT) === 0 &&
+      compare128(hot.pageOf(credit), c + HotWord.CREDITS_POSTED, s, RIGHT) === 0;
     invariant(isStored, POST_CHECK_MESSAGE);
   }
 
@@ -249,8 +258,8 @@ export class Posting {
     journal.saveRow(hot, handle);
     const page = hot.writablePageOf(handle);
     const start = hot.startOf(handle);
-    const flags = word(page, start + Hot.FLAGS);
-    page[start + Hot.FLAGS] = hasHolds ? flags | ACCOUNT_HAS_HOLDS : flags & ~ACCOUNT_HAS_HOLDS;
+    const flags = word(page, start + HotWord.FLAGS);
+    page[start + HotWord.FLAGS] = hasHolds ? flags | ACCOUNT_HAS_HOLDS : flags & ~ACCOUNT_HAS_HOLDS;
     if (bumpsVersion) incrementVersion(page, start);
   }
 
@@ -283,7 +292,7 @@ function setSmall(page: Uint32Array, at: number, value: number): void {
 }
 
 function incrementVersion(page: Uint32Array, row: number): void {
-  const version = word(page, row + Hot.VERSION) + 1;
-  page[row + Hot.VERSION] = version;
-  if (version === WORD) page[row + Hot.VERSION_HIGH] = word(page, row + Hot.VERSION_HIGH) + 1;
+  const version = word(page, row + HotWord.VERSION) + 1;
+  page[row + HotWord.VERSION] = version;
+  if (version === WORD) page[row + HotWord.VERSION_HIGH] = word(page, row + HotWord.VERSION_HIGH) + 1;
 }

@@ -12,7 +12,7 @@ import { compare128, fromBigInt128, toBigInt128 } from '../commands/words';
 import { sameBytes } from '../tables/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { DECREASES, RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
 import { haveSameOwnLabels } from '../labels/labels';
@@ -131,7 +131,7 @@ export class RepeatRules {
     if ((kind & TransferFlag.POST) === 0) {
       return (
         keepsHold |
-        ((kind & TransferFlag.VOID) !== 0 || detail === DECREASES ? OutcomeFlag.RELEASES : OutcomeFlag.HOLDS)
+        ((kind & TransferFlag.VOID) !== 0 || detail === HOLD_DECREASE_DETAIL ? OutcomeFlag.RELEASES : OutcomeFlag.HOLDS)
       );
     }
     const isPartial = keepsHold === 0 && transfers.amount(row) < holds.amount(hold);

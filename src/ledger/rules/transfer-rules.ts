@@ -17,7 +17,7 @@ import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../c
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { DECREASES, type RemoteSide, storeExtras, TransferExtras } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, type RemoteSide, storeExtras, TransferExtras } from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag, SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
@@ -240,7 +240,7 @@ export class TransferRules {
   /** Whether the transfer that `decide` has planned is an adjustment that adds to its hold. */
   increasesHold({ flags }: TransferFields): boolean {
     const { detail, moved } = this.plan;
-    return (flags & TransferFlag.ADJUST) !== 0 && detail !== DECREASES && !isZero128(moved, 0);
+    return (flags & TransferFlag.ADJUST) !== 0 && detail !== HOLD_DECREASE_DETAIL && !isZero128(moved, 0);
   }
 
   private checkAccounts(fields: TransferFields): ResultCode {

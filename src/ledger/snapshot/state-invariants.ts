@@ -20,7 +20,7 @@ export function assertInvariants(tables: Tables): void {
     sum.debitsHeld += accounts.debitsPending(handle);
     sum.creditsHeld += accounts.creditsPending(handle);
     assertWithinLimits(tables, handle);
-    assertFindable(tables, handle);
+    assertNameIsIndexed(tables, handle);
   }
   sums.forEach((sum, i) => {
     const code = tables.ledgers.byNumber(i + 1)?.code ?? '';
@@ -75,7 +75,7 @@ function amountsInFlight(
   return { received: paid > 0n ? released + held : 0n, paid: hasReservations ? paid + held : paid };
 }
 
-function assertFindable(tables: Tables, handle: number): void {
+function assertNameIsIndexed(tables: Tables, handle: number): void {
   const name = Buffer.from(tables.accounts.name(handle), 'utf8');
   invariant(
     tables.accounts.findName(name, 0, name.length) === handle,

@@ -12,7 +12,7 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word
  */
 export const HOT_WORDS = 16;
 export const HOT_PAGE_SHIFT = 14;
-export const Hot = {
+export const HotWord = {
   DEBITS_POSTED: 0,
   CREDITS_POSTED: 4,
   LEDGER: 8,
@@ -113,10 +113,10 @@ export class AccountTable {
     invariant(this.cold.append() === handle, 'The hot and the cold account table must have the same number of rows.');
     const hot = this.hot.writablePageOf(handle);
     const hotAt = this.hot.startOf(handle);
-    hot[hotAt + Hot.LEDGER] = account.ledger;
-    hot[hotAt + Hot.LIMITS] = account.limits;
-    hot[hotAt + Hot.IMPORTED_AT] = lowWord(account.importedAt);
-    hot[hotAt + Hot.IMPORTED_AT + 1] = highWord(account.importedAt);
+    hot[hotAt + HotWord.LEDGER] = account.ledger;
+    hot[hotAt + HotWord.LIMITS] = account.limits;
+    hot[hotAt + HotWord.IMPORTED_AT] = lowWord(account.importedAt);
+    hot[hotAt + HotWord.IMPORTED_AT + 1] = highWord(account.importedAt);
     const cold = this.cold.writablePageOf(handle);
     const at = this.cold.startOf(handle);
     cold[at + ColdWord.USER_DATA] = account.userDataLow;
@@ -132,58 +132,58 @@ export class AccountTable {
   }
 
   ledgerOf(handle: number): number {
-    return word(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.LEDGER);
+    return word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.LEDGER);
   }
 
   limitsOf(handle: number): number {
-    return word(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.LIMITS);
+    return word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.LIMITS);
   }
 
   isClosed(handle: number): boolean {
-    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.FLAGS) & ACCOUNT_CLOSED) !== 0;
+    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.FLAGS) & ACCOUNT_CLOSED) !== 0;
   }
 
   isInTransit(handle: number): boolean {
-    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.FLAGS) & ACCOUNT_IN_TRANSIT) !== 0;
+    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.FLAGS) & ACCOUNT_IN_TRANSIT) !== 0;
   }
 
   setInTransit(handle: number): void {
-    this.hot.writablePageOf(handle)[this.hot.startOf(handle) + Hot.FLAGS] = ACCOUNT_IN_TRANSIT | ACCOUNT_CLOSED;
+    this.hot.writablePageOf(handle)[this.hot.startOf(handle) + HotWord.FLAGS] = ACCOUNT_IN_TRANSIT | ACCOUNT_CLOSED;
   }
 
   setClosed(handle: number, closed: boolean): void {
     const page = this.hot.writablePageOf(handle);
-    const at = this.hot.startOf(handle) + Hot.FLAGS;
+    const at = this.hot.startOf(handle) + HotWord.FLAGS;
     page[at] = closed ? word(page, at) | ACCOUNT_CLOSED : word(page, at) & ~ACCOUNT_CLOSED;
   }
 
   setLimits(handle: number, limits: number): void {
-    this.hot.writablePageOf(handle)[this.hot.startOf(handle) + Hot.LIMITS] = limits;
+    this.hot.writablePageOf(handle)[this.hot.startOf(handle) + HotWord.LIMITS] = limits;
   }
 
   hasHolds(handle: number): boolean {
-    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.FLAGS) & ACCOUNT_HAS_HOLDS) !== 0;
+    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.FLAGS) & ACCOUNT_HAS_HOLDS) !== 0;
   }
 
   /** Microseconds since the Unix epoch; 0 if the account was not imported. */
   importedAt(handle: number): number {
     const page = this.hot.pageOf(handle);
-    const at = this.hot.startOf(handle) + Hot.IMPORTED_AT;
+    const at = this.hot.startOf(handle) + HotWord.IMPORTED_AT;
     return joinWords(word(page, at), word(page, at + 1));
   }
 
   version(handle: number): number {
     const page = this.hot.pageOf(handle);
     const at = this.hot.startOf(handle);
-    return joinWords(word(page, at + Hot.VERSION), word(page, at + Hot.VERSION_HIGH));
+    return joinWords(word(page, at + HotWord.VERSION), word(page, at + HotWord.VERSION_HIGH));
   }
 
   debitsPosted(handle: number): bigint {
-    return toBigInt128(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.DEBITS_POSTED);
+    return toBigInt128(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.DEBITS_POSTED);
   }
 
   creditsPosted(handle: number): bigint {
-    return toBigInt128(this.hot.pageOf(handle), this.hot.startOf(handle) + Hot.CREDITS_POSTED);
+    return toBigInt128(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.CREDITS_POSTED);
   }
 
   debitsPending(handle: number): bigint {

@@ -194,7 +194,7 @@ export class CrossTransferTable {
    * again.
    */
   undecidedWith(hash: number): readonly OpenCrossTransfer[] {
-    return this.undecided.get(hash) ?? NONE;
+    return this.undecided.get(hash) ?? NO_CROSS_TRANSFERS;
   }
 
   /** Adds an open transfer, or replaces the one with the same start offset. */
@@ -229,7 +229,8 @@ export class CrossTransferTable {
    * transaction, so until then the hold neither expires nor can be changed by other transfers.
    */
   isLocked(hold: number): boolean {
-    for (const crossTransfer of this.openByHold.get(hold) ?? NONE) if (locksHold(crossTransfer)) return true;
+    for (const crossTransfer of this.openByHold.get(hold) ?? NO_CROSS_TRANSFERS)
+      if (locksHold(crossTransfer)) return true;
     return false;
   }
 
@@ -384,13 +385,13 @@ export class CrossTransferTable {
     if (rows === undefined) return;
     // The entries are almost sorted, so stop at the first one that must stay. Finished entries after it are removed by
     // a later call, and `isFinished` already reports them as finished.
-    const mustStay = ({ start, status }: IncomingCrossTransfer): boolean =>
+    const mustKeep = ({ start, status }: IncomingCrossTransfer): boolean =>
       !this.isFinished(from, start) || status === 'held';
     const first = rows.get(this.firstIncoming.get(from) ?? -1);
-    if (first !== undefined && mustStay(first)) return;
+    if (first !== undefined && mustKeep(first)) return;
     this.firstIncoming.delete(from);
     for (const entry of rows.values()) {
-      if (mustStay(entry)) return void this.firstIncoming.set(from, entry.start);
+      if (mustKeep(entry)) return void this.firstIncoming.set(from, entry.start);
       rows.delete(entry.start);
     }
   }
@@ -408,7 +409,7 @@ export function locksHold({ multiPayer, kind }: OpenCrossTransfer): boolean {
   return multiPayer !== undefined && usesExistingHold(kind);
 }
 
-const NONE: readonly OpenCrossTransfer[] = [];
+const NO_CROSS_TRANSFERS: readonly OpenCrossTransfer[] = [];
 /** Field values for a transfer that refers to neither a hold nor an earlier transfer. */
 export const NO_REFERENCES = { hold: 0, holdStart: 0, reversed: -1 } as const;
 

@@ -19,12 +19,12 @@ import { AttributeValues } from '../commands/attribute-values';
  *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 transaction  
  *  128 u32 row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1
  * ```
- * The detail is the number of decimal places of a decimal amount, the number of the condition that failed, or DECREASES
- * for an adjustment that released money.
+ * The detail is the number of decimal places of a decimal amount, the number of the condition that failed, or
+ * HOLD_DECREASE_DETAIL for an adjustment that released money.
  */
 export const EXTRAS_HEADER_BYTES = 16;
 
-export const DECREASES = 1;
+export const HOLD_DECREASE_DETAIL = 1;
 /**
  * How the extras identify an account.
  * - NONE: the command inherits the account from the transfer that it posts, voids or reverses.

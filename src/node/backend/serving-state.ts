@@ -177,8 +177,8 @@ export class ServingState implements PartitionSource {
 
   /** Returns whether the node can serve calls, with the reason. */
   readiness(): Readiness {
-    const obstacle = this.obstacle();
-    if (obstacle !== undefined) return { ready: false, reason: obstacle };
+    const reason = this.notReadyReason();
+    if (reason !== undefined) return { ready: false, reason };
     return {
       ready: true,
       reason: 'a leader is known and what was committed at the start is applied',
@@ -186,7 +186,7 @@ export class ServingState implements PartitionSource {
     };
   }
 
-  private obstacle(): string | undefined {
+  private notReadyReason(): string | undefined {
     const { parts } = this;
     if (this.isStopping) return 'the node is stopping';
     if (!parts) return 'the node does not belong to a cluster yet';

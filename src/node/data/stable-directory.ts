@@ -17,7 +17,7 @@ import type { NodeConfig } from '../config/node-config';
 import { StartupError } from '../../platform/startup-error';
 
 const NODE_ID_BYTES = 8;
-const STABLE = 'stable';
+const STABLE_DIRECTORY = 'stable';
 
 export function newNodeId(): string {
   return randomBytes(NODE_ID_BYTES).toString('hex');
@@ -36,7 +36,7 @@ export interface StableDirectoryOptions {
  */
 export async function openStable(options: StableDirectoryOptions): Promise<StableStore> {
   const { config, files, events } = options;
-  const problems = await auditLevel(files, join(config.dataDir, STABLE));
+  const problems = await auditLevel(files, join(config.dataDir, STABLE_DIRECTORY));
   for (const problem of problems)
     events.warn({ ...problem }, 'a file of the database for votes and identity is damaged or torn');
   const opened = await openUnlessDamaged(options, problems);
@@ -74,13 +74,13 @@ async function openUnlessDamaged(
     store = await LevelStableStore.open({ dataDir, files });
   } catch (error) {
     if (!(error instanceof StableStoreError)) throw error;
-    const location = problems[0] ? describeProblem(problems[0]) : ` (${join(dataDir, STABLE)} from byte 0 on)`;
+    const location = problems[0] ? describeProblem(problems[0]) : ` (${join(dataDir, STABLE_DIRECTORY)} from byte 0 on)`;
     if (error.code === 'UNREADABLE' || error.code === 'IDENTITY_LOST') return `${error.message}${location}`;
     throw new StartupError(`${dataDir}: ${error.message} (${error.code})`, 1);
   }
   if (store.identity?.clusterId !== '' || !(await ownerFromVoteFiles(files, dataDir))) return store;
   await store.close();
-  return `The database in ${join(dataDir, STABLE)} has forgotten from byte 0 on that this node belongs to a cluster.`;
+  return `The database in ${join(dataDir, STABLE_DIRECTORY)} has forgotten from byte 0 on that this node belongs to a cluster.`;
 }
 
 async function recreateStore({ config, files, events }: StableDirectoryOptions, reason: string): Promise<StableStore> {
@@ -99,7 +99,7 @@ async function recreateStore({ config, files, events }: StableDirectoryOptions, 
 }
 
 async function quarantineStable(files: FileSystem, dataDir: string): Promise<string | undefined> {
-  const path = join(dataDir, STABLE);
+  const path = join(dataDir, STABLE_DIRECTORY);
   if (!(await files.exists(path))) return undefined;
   const numbers = (await files.list(dataDir)).map((name) => Number(/^stable\.damaged-(\d+)$/.exec(name)?.[1] ?? 0));
   const quarantinePath = `${path}.damaged-${Math.max(0, ...numbers) + 1}`;

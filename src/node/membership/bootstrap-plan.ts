@@ -34,7 +34,7 @@ export function isBootstrapMember({ configuration }: BootstrapPlan, nodeId: Node
 }
 
 /** Validates a plan from a peer or a file. */
-export const BOOTSTRAP_PLAN: z.ZodType<BootstrapPlan> = z.object({
+export const BOOTSTRAP_PLAN_SCHEMA: z.ZodType<BootstrapPlan> = z.object({
   clusterId: z.string().regex(CLUSTER_ID),
   partitions: z.int(),
   configuration: z.unknown().transform((configuration) => {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { compareText } from '../../platform/values';
 import type { NodeId, Server } from '../../raft/core';
-import { BOOTSTRAP_PLAN, type BootstrapPlan } from './bootstrap-plan';
+import { BOOTSTRAP_PLAN_SCHEMA, type BootstrapPlan } from './bootstrap-plan';
 
 /*
  * Nodes that bootstrap a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos
@@ -15,7 +15,7 @@ export type Ballot = z.infer<typeof BALLOT_SCHEMA>;
 export const NO_BALLOT: Ballot = { round: 0, proposer: '' };
 
 /** A bootstrap plan with the ballot in which it is proposed. */
-export const PROPOSED_PLAN_SCHEMA = z.object({ ballot: BALLOT_SCHEMA, founding: BOOTSTRAP_PLAN });
+export const PROPOSED_PLAN_SCHEMA = z.object({ ballot: BALLOT_SCHEMA, founding: BOOTSTRAP_PLAN_SCHEMA });
 
 /** A node's promise and accepted proposal. The record must be durable before the node responds. */
 export const VOTE_RECORD_SCHEMA = z.object({ promised: BALLOT_SCHEMA, accepted: PROPOSED_PLAN_SCHEMA.optional() });

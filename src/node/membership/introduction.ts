@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decodeBody, decodeJson, PEER_IDENTITY_SCHEMA } from '../../group/peers/peer-calls';
 import type { Configuration } from '../../raft/core';
-import { BOOTSTRAP_PLAN, type BootstrapPlan, isBootstrapMember } from './bootstrap-plan';
+import { BOOTSTRAP_PLAN_SCHEMA, type BootstrapPlan, isBootstrapMember } from './bootstrap-plan';
 
 /** The node that asks another node to identify itself. */
 export interface Requester {
@@ -13,7 +13,7 @@ export interface Requester {
 export type BootstrapMode = 'alone' | number;
 
 /** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
-export const INTRODUCTION = PEER_IDENTITY_SCHEMA.extend({
+export const INTRODUCTION_SCHEMA = PEER_IDENTITY_SCHEMA.extend({
   name: z.string(),
   /** Empty if the node has no cluster. */
   clusterId: z.string(),
@@ -22,10 +22,10 @@ export const INTRODUCTION = PEER_IDENTITY_SCHEMA.extend({
   /** Whether the cluster has a member with the requester's name. */
   knowsAsker: z.boolean().optional(),
   /** The cluster's bootstrap plan, if the requester is one of its bootstrap members. */
-  founding: BOOTSTRAP_PLAN.optional(),
+  founding: BOOTSTRAP_PLAN_SCHEMA.optional(),
 });
 
-export type Introduction = Readonly<z.infer<typeof INTRODUCTION>>;
+export type Introduction = Readonly<z.infer<typeof INTRODUCTION_SCHEMA>>;
 
 /**
  * Decodes the caller's identity. Returns undefined for callers running version 0.1.0, which do not identify themselves.

@@ -6,7 +6,7 @@ import { decodeBody, decodeJson, encodeJson, PEER_CALLS } from '../../group/peer
 import type { EventLog, Random } from '../../platform/environment';
 import type { Server } from '../../raft/core';
 import { CallError, type PeerTransport } from '../../raft/transport';
-import { BOOTSTRAP_PLAN, type BootstrapPlan, firstConfiguration, isBootstrapMember } from './bootstrap-plan';
+import { BOOTSTRAP_PLAN_SCHEMA, type BootstrapPlan, firstConfiguration, isBootstrapMember } from './bootstrap-plan';
 import {
   ACCEPT_ANSWER_SCHEMA,
   BALLOT_SCHEMA,
@@ -67,7 +67,7 @@ export class JointBootstrap {
       return encodeJson(await vote.accept(ballot, founding));
     });
     transport.handle(PEER_CALLS.bootstrapped, async ({ body }) => {
-      await this.enterIfMember(this.decode(z.object({ founding: BOOTSTRAP_PLAN }), body).founding);
+      await this.enterIfMember(this.decode(z.object({ founding: BOOTSTRAP_PLAN_SCHEMA }), body).founding);
       return encodeJson({});
     });
     return this;

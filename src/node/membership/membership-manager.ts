@@ -2,7 +2,7 @@ import type { GossipMember } from '../../discovery/member';
 import type { CoreStatus, Server } from '../../raft/core';
 import type { EventLog } from '../../platform/environment';
 import type { Replica } from '../../raft/replica/replica';
-import { type Introduction, INTRODUCTION } from './introduction';
+import { type Introduction, INTRODUCTION_SCHEMA } from './introduction';
 import { nextMembershipAction, type Candidate, type MembershipAction } from './membership-policy';
 import { newestMembers } from './newest-members';
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
@@ -166,7 +166,10 @@ export class MembershipManager {
   }
 
   private async identify(rpcAddr: string): Promise<Introduction> {
-    return decodeBody(INTRODUCTION, await this.options.callAddress(rpcAddr, PEER_CALLS.identify, encodeJson({})));
+    return decodeBody(
+      INTRODUCTION_SCHEMA,
+      await this.options.callAddress(rpcAddr, PEER_CALLS.identify, encodeJson({})),
+    );
   }
 
   /**

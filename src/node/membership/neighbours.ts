@@ -2,7 +2,7 @@ import { isLive, type GossipMember } from '../../discovery/member';
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
-import { type Introduction, INTRODUCTION, type Requester } from './introduction';
+import { type Introduction, INTRODUCTION_SCHEMA, type Requester } from './introduction';
 import { newestMembers } from './newest-members';
 
 export interface NeighboursOptions {
@@ -78,7 +78,10 @@ export class Neighbours {
     this.inFlight.add(tags.nodeId);
     try {
       const { self, callAddress } = this.options;
-      const response = decodeBody(INTRODUCTION, await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson(self)));
+      const response = decodeBody(
+        INTRODUCTION_SCHEMA,
+        await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson(self)),
+      );
       if (response.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, response);
     } catch (error) {
       // The node is paused, busy or gone. The next call of `requestIntroductions` retries.

@@ -54,8 +54,8 @@ export class TransferPlacer {
       for (const transfer of transfers) this.placeInPartition(partition, transfer);
       return;
     }
-    const isDone = transfers.every(({ outcome }) => outcome.result === ResultCode.OK);
-    if (isDone && first.command.group && this.executeTransaction(transfers)) return;
+    const allSucceeded = transfers.every(({ outcome }) => outcome.result === ResultCode.OK);
+    if (allSucceeded && first.command.group && this.executeTransaction(transfers)) return;
     // Any other transaction is split into separate transfers. A client that retries it is told that they already exist.
     for (const { command, ...rest } of transfers) {
       const transfer = { ...rest, command: { ...command, group: undefined } };
@@ -65,7 +65,7 @@ export class TransferPlacer {
     // Use up the id of a refused send's first leg. A retry may compute different legs than the one that failed, but it
     // always has a first leg.
     if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
-      this.useUpId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
+      this.spendId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
     }
   }
 
@@ -75,11 +75,11 @@ export class TransferPlacer {
   placeWithoutLegs({ id, request }: SplitCommand, { result, replayed }: OutcomeRow, subject: string): void {
     if (request?.order.action !== 'send' || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
     this.changedRefusals++;
-    this.useUpId(id, request.order.sources[0]?.account ?? '', subject);
+    this.spendId(id, request.order.sources[0]?.account ?? '', subject);
   }
 
   /** Uses up an id with a transfer that is refused. */
-  private useUpId(id: TransferId, payer: string, subject: string): void {
+  private spendId(id: TransferId, payer: string, subject: string): void {
     const parties = { debit: { name: payer }, credit: { handle: UNUSED_HANDLE } };
     const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
     const record = encodeCommand({ kind: 'transfer', id, amount: { minor: 1n }, ...parties, ...rest });
@@ -288,10 +288,10 @@ function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: Ou
   throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
 }
 
-function outcomeMismatchError(id: string, oldReader: OutcomeRow, newOutcome: OutcomeRow): StartupError {
+function outcomeMismatchError(id: string, oldOutcome: OutcomeRow, newOutcome: OutcomeRow): StartupError {
   const formatOutcome = ({ result, amount }: OutcomeRow): string => `${resultName(result)} with ${amount}`;
   return new StartupError(
-    `transfer ${id} was ${formatOutcome(oldReader)}, but would be ${formatOutcome(newOutcome)} in the new partitions`,
+    `transfer ${id} was ${formatOutcome(oldOutcome)}, but would be ${formatOutcome(newOutcome)} in the new partitions`,
     1,
   );
 }

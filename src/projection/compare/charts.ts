@@ -1,5 +1,5 @@
 /** Compares `ledger.charts`: each row with the log, and the newest chart of each ledger with the state. */
-import { SET_CHART } from '../../ledger/accounting/accounting-codec';
+import { SET_CHART_CODEC } from '../../ledger/accounting/accounting-codec';
 import { type ChartDefinition } from '../../ledger/accounting/chart';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
@@ -20,7 +20,7 @@ export const CHART_TABLE: ComparedTable = {
 export function chartRows(records: readonly DecidedRecord[]): ExpectedRow[] {
   return records.flatMap(({ command, offset, outcome }) =>
     command?.kind === 'set_chart' && outcome.result === ResultCode.OK
-      ? [{ offset, values: [command.ledger, bytesText(SET_CHART.encode(command))] }]
+      ? [{ offset, values: [command.ledger, bytesText(SET_CHART_CODEC.encode(command))] }]
       : [],
   );
 }
@@ -37,7 +37,9 @@ export async function compareCurrentCharts(
   const { rows } = await queries.table(
     `SELECT DISTINCT ON (ledger) ledger, encode(command, 'hex') FROM ledger.charts ORDER BY ledger, log_offset DESC`,
   );
-  const found = new Map(rows.map(([ledger, command]) => [ledger, SET_CHART.decode(Buffer.from(command ?? '', 'hex'))]));
+  const found = new Map(
+    rows.map(([ledger, command]) => [ledger, SET_CHART_CODEC.decode(Buffer.from(command ?? '', 'hex'))]),
+  );
   for (const { code } of reader.ledgers()) {
     if (definitionText(found.get(code)) === definitionText(reader.books(code).chart)) continue;
     differences.add(`Ledger "${code}" has another chart in the rows than in the state.`);
@@ -50,5 +52,5 @@ export async function compareCurrentCharts(
 function definitionText(chart: ChartDefinition | undefined): string | undefined {
   if (chart === undefined) return undefined;
   const { strict, entries } = chart;
-  return bytesText(SET_CHART.encode({ kind: 'set_chart', ledger: '', strict, entries, revision: 0 }));
+  return bytesText(SET_CHART_CODEC.encode({ kind: 'set_chart', ledger: '', strict, entries, revision: 0 }));
 }

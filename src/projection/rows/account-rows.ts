@@ -1,4 +1,4 @@
-import { SET_CHART } from '../../ledger/accounting/accounting-codec';
+import { SET_CHART_CODEC } from '../../ledger/accounting/accounting-codec';
 import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit } from '../../ledger/commands/amounts';
 import {
@@ -78,7 +78,7 @@ export class AccountRows {
     charts.row();
     charts.int8(offset);
     charts.ascii(command.ledger);
-    charts.bytes(SET_CHART.encode(command));
+    charts.bytes(SET_CHART_CODEC.encode(command));
   }
 
   /** Adds the row for an account that the record opened explicitly. */

@@ -1,4 +1,4 @@
-import { SET_CHART } from '../../ledger/accounting/accounting-codec';
+import { SET_CHART_CODEC } from '../../ledger/accounting/accounting-codec';
 import { type LedgerView } from '../../ledger/reader';
 import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
 import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
@@ -74,7 +74,7 @@ export async function loadLedgers(database: Database): Promise<LedgerCache> {
     `SELECT DISTINCT ON (ledger) encode(command, 'hex') AS command FROM ledger.charts ORDER BY ledger, log_offset DESC`,
   );
   for (const row of charts.rows) {
-    const command = SET_CHART.decode(Buffer.from(row['command'] ?? '', 'hex'));
+    const command = SET_CHART_CODEC.decode(Buffer.from(row['command'] ?? '', 'hex'));
     if (!command) throw new Error('A row of ledger.charts is corrupt. Rebuild the projection.');
     ledgers.setChart(command);
   }

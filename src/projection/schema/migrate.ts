@@ -5,7 +5,7 @@ import { BOOTSTRAP_SQL, schemaSteps } from './schema';
  * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
  * group has its own.
  */
-export const SCHEMA_LOCK = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
+export const SCHEMA_LOCK_SQL = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
 
 /**
  * The last migration that a program must know to use the schema. A program refuses a schema whose `ledger.migrations`
@@ -27,7 +27,7 @@ export async function migrate(
   steps: ReturnType<typeof schemaSteps> = schemaSteps(database.persistence),
 ): Promise<void> {
   await database.transaction(async (transaction) => {
-    await transaction.query(SCHEMA_LOCK);
+    await transaction.query(SCHEMA_LOCK_SQL);
     await assertOwnSchema(transaction);
     await transaction.script(BOOTSTRAP_SQL);
     const requiredCount = await lastVersionIn(transaction, 'ledger.migrations');

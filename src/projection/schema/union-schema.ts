@@ -4,11 +4,11 @@
  * functions over all partitions, under the same names as for a single-partition ledger.
  */
 import { type Database, type Transaction } from '../database';
-import { appliedVersion, SCHEMA_LOCK } from './migrate';
+import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 
 /** Size of the handle range of each partition. The views add a multiple of it to make handles globally unique. */
-const PARTITION_HANDLES = 2 ** 32;
+const HANDLES_PER_PARTITION = 2 ** 32;
 
 /**
  * Returns the name of the schema that contains a partition's tables.
@@ -53,7 +53,7 @@ export function createUnionViews(database: Database, partitions: number): Promis
 
 /** Like {@link createUnionViews}, as part of a larger transaction. */
 export async function createUnionViewsIn(transaction: Transaction, partitions: number): Promise<void> {
-  await transaction.query(SCHEMA_LOCK);
+  await transaction.query(SCHEMA_LOCK_SQL);
   const all = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
   for (const schema of all) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
   const unionVersion = await unionVersionOf(transaction);
@@ -72,7 +72,7 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
   for (const [name, handles] of Object.entries(UNION_RELATIONS)) {
     await transaction.script(await unionViewSql(transaction, all, name, handles));
   }
-  await transaction.script(SAGAS);
+  await transaction.script(SAGAS_VIEW_SQL);
   await transaction.script(await copiedFunctionsSql(transaction));
   await transaction.script(unionFunctionsSql(all));
   await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
@@ -84,7 +84,7 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
  */
 export async function dropOutdatedUnionViews(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
-    await transaction.query(SCHEMA_LOCK);
+    await transaction.query(SCHEMA_LOCK_SQL);
     const unionVersion = await unionVersionOf(transaction);
     if (unionVersion !== undefined && unionVersion < SCHEMA_VERSION) await dropUnion(transaction);
   });
@@ -135,7 +135,9 @@ async function unionViewSql(
   const columns = rows.map((row) => row['column'] ?? '');
   const parts = schemas.map((schema, partition) => {
     const selected = columns.map((column) =>
-      handles.includes(column) && partition > 0 ? `${column} + ${partition * PARTITION_HANDLES} AS ${column}` : column,
+      handles.includes(column) && partition > 0
+        ? `${column} + ${partition * HANDLES_PER_PARTITION} AS ${column}`
+        : column,
     );
     if (!columns.includes('partition')) selected.push(`${partition} AS partition`);
     if (VIEWS_WITH_TRANSIT_FLAG.has(name)) selected.push(`starts_with(account, 'in-transit:') AS in_transit`);
@@ -144,7 +146,7 @@ async function unionViewSql(
   return `CREATE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
 }
 
-const SAGAS = `
+const SAGAS_VIEW_SQL = `
 CREATE VIEW ledger.sagas AS
 SELECT p.id,
        p.debit_account,
@@ -195,7 +197,7 @@ function unionFunctionsSql(schemas: readonly string[]): string {
   return `
 CREATE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint) RETURNS ${totals}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
-  ${forEachPartition((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${PARTITION_HANDLES}, at_offset) WHERE of_account / ${PARTITION_HANDLES} = ${i}`, '\n  UNION ALL ')}
+  ${forEachPartition((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${HANDLES_PER_PARTITION}, at_offset) WHERE of_account / ${HANDLES_PER_PARTITION} = ${i}`, '\n  UNION ALL ')}
 $function$;
 CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totals}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$

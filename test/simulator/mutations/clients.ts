@@ -223,9 +223,9 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/posting.ts',
-        original: `    copy128(s, RIGHT, creditPage, c + Hot.CREDITS_POSTED);
+        original: `    copy128(s, RIGHT, creditPage, c + HotWord.CREDITS_POSTED);
     add128(s, RIGHT, amount, 0);`,
-        replacement: `    copy128(s, RIGHT, creditPage, c + Hot.CREDITS_POSTED);`,
+        replacement: `    copy128(s, RIGHT, creditPage, c + HotWord.CREDITS_POSTED);`,
       },
     ],
   },

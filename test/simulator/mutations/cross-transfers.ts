@@ -321,7 +321,7 @@ const BUGS: readonly Mutation[] = [
       {
         file: PAYEE,
         original: `import { type Tables }`,
-        replacement: `import { Hot } from '../tables/account-table';
+        replacement: `import { HotWord } from '../tables/account-table';
 import { type Tables }`,
       },
       {
@@ -329,7 +329,7 @@ import { type Tables }`,
         original: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);`,
         replacement: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
     const { hot } = tables.accounts;
-    hot.writablePageOf(debit)[hot.startOf(debit) + Hot.CREDITS_POSTED] += 1;`,
+    hot.writablePageOf(debit)[hot.startOf(debit) + HotWord.CREDITS_POSTED] += 1;`,
       },
     ],
   },
