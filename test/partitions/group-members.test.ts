@@ -45,6 +45,13 @@ describe('moving a group to its desired members', () => {
     expect(voters).toEqual([3, 4, 3]);
   });
 
+  test('swaps a voter that has left the cluster for its replacement, so that the other two remain a majority', () => {
+    const learning = changedConfiguration(members(1, 2, 9), { type: 'addLearner', server: server(3) }) as Configuration;
+    const swap = nextMemberChange(view(learning, ids(1, 2, 3)));
+    expect(swap).toEqual({ type: 'setVoters', voters: ids(1, 2, 3) });
+    expect(changedConfiguration(learning, swap!)).toMatchObject({ voters: ids(1, 2, 3), votersOutgoing: ids(1, 2, 9) });
+  });
+
   test('removes the leader last', () => {
     const first = nextMemberChange(view(members(1, 2, 3), ids(3)));
     expect(first).toEqual({ type: 'remove', id: id(2) });

@@ -29,13 +29,25 @@ export function nextMemberChange(view: MembersView): MemberChange | undefined {
   if (configuration.votersOutgoing.length > 0 || targetMembers.length === 0) return undefined;
   const joining = targetMembers.find((id) => !voters.includes(id) && (mayVote(id) || !learners.includes(id)));
   if (joining !== undefined) {
-    if (learners.includes(joining)) return caughtUp(joining) ? { type: 'promote', id: joining } : undefined;
+    if (learners.includes(joining)) return caughtUp(joining) ? promotionOf(joining, view) : undefined;
     const server = servers.find(({ id }) => id === joining);
     return server && { type: 'addLearner', server };
   }
   const leaving = [...learners, ...voters].filter((id) => !targetMembers.includes(id));
   const next = leaving.find((id) => id !== self) ?? leaving[0];
   return next === undefined ? nextDemotion(view) : { type: 'remove', id: next };
+}
+
+/**
+ * Makes a learner a voter. If it replaces a voter that has left the cluster, the two swap places in one change. Otherwise
+ * the group would have four voters for a moment, one of them gone, and would lose its majority if the new one failed too.
+ */
+function promotionOf(learner: NodeId, { self, configuration, targetMembers, servers }: MembersView): MemberChange {
+  const hasLeft = (id: NodeId): boolean =>
+    id !== self && !targetMembers.includes(id) && !servers.some((server) => server.id === id);
+  const remaining = configuration.voters.filter((id) => !hasLeft(id));
+  if (remaining.length === configuration.voters.length) return { type: 'promote', id: learner };
+  return { type: 'setVoters', voters: [...remaining, learner] };
 }
 
 /**
