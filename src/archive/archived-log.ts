@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { errorText } from '../platform/error-text';
+import { BOUNDARY_SCHEMA } from '../raft/backup';
 import { type Archive } from './archive';
 import { type ArchiveError } from './archive-error';
 import {
@@ -16,17 +17,6 @@ import {
   SEEN_OFFSETS_SCHEMA,
 } from './log-object';
 import { LIST_PAGE_SIZE } from './store/object-store';
-
-export const BOUNDARY_SCHEMA = z.object({
-  index: COUNT_SCHEMA,
-  term: COUNT_SCHEMA,
-  nextOffset: COUNT_SCHEMA,
-  time: COUNT_SCHEMA,
-  hash: z.codec(z.string().regex(/^[0-9a-f]{64}$/), z.custom<Buffer>(), {
-    decode: (text) => Buffer.from(text, 'hex'),
-    encode: (bytes) => bytes.toString('hex'),
-  }),
-});
 
 const HEAD_SCHEMA = z.object({
   clusterName: z.string(),

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { type Attachment } from '../raft/snapshot';
 import { ArchiveError } from './archive-error';
-import { type ArchivedLog, BOUNDARY_SCHEMA } from './archived-log';
+import { BOUNDARY_SCHEMA } from '../raft/backup';
+import { type ArchivedLog } from './archived-log';
 import { COUNT_SCHEMA, paddedIndex } from './log-object';
 
 const FILE_SCHEMA = z.object({ name: z.string().regex(/^[0-9a-z][0-9a-z.-]{0,199}$/), bytes: COUNT_SCHEMA });

@@ -3,6 +3,7 @@
  * seed. See docs/internals/on-disk-layout.md.
  */
 import { crc32 } from 'node:zlib';
+import { f64, FixedLayout, u32 } from '../platform/fixed-layout';
 import { type FilterParts, IdFilter } from './id-filter';
 import { runFile, parseRunFileName, type RunName } from './run-format';
 
@@ -16,14 +17,15 @@ const VERSION = 2;
 const CRC_AT = 8;
 const MAX_BITS = 30;
 
-interface IndexHeader {
-  readonly rows: number;
-  readonly seed: number;
-  readonly bits: number;
-  readonly minPrefix: number;
-  readonly maxPrefix: number;
-  readonly filterChecksum: number;
-}
+const HEADER = new FixedLayout(INDEX_HEADER_BYTES, {
+  rows: u32(12),
+  seed: u32(16),
+  bits: u32(20),
+  minPrefix: f64(24),
+  maxPrefix: f64(32),
+  filterChecksum: u32(40),
+});
+type IndexHeader = ReturnType<typeof HEADER.decode>;
 
 const RUN_SUFFIX = '.rows';
 export const INDEX_SUFFIX = '.index';
@@ -42,18 +44,12 @@ export function parseIndexFileName(file: string): RunName | undefined {
 }
 
 export function encodeIndexHeader(filter: IdFilter, seed: number): Buffer {
-  const header = Buffer.alloc(INDEX_HEADER_BYTES);
+  const { bits, minPrefix, maxPrefix } = filter;
+  const rows = filter.remainders.length;
+  const filterChecksum = filterBytes(filter).reduce((sum, part) => crc32(part, sum), 0);
+  const header = HEADER.encode({ rows, seed: seed >>> 0, bits, minPrefix, maxPrefix, filterChecksum });
   header.writeUInt32LE(MAGIC, 0);
   header.writeUInt16LE(VERSION, 4);
-  header.writeUInt32LE(filter.remainders.length, 12);
-  header.writeUInt32LE(seed >>> 0, 16);
-  header.writeUInt32LE(filter.bits, 20);
-  header.writeDoubleLE(filter.minPrefix, 24);
-  header.writeDoubleLE(filter.maxPrefix, 32);
-  header.writeUInt32LE(
-    filterBytes(filter).reduce((sum, part) => crc32(part, sum), 0),
-    40,
-  );
   header.writeUInt32LE(crc32(header.subarray(CRC_AT + 4)), CRC_AT);
   return header;
 }
@@ -62,16 +58,8 @@ export function encodeIndexHeader(filter: IdFilter, seed: number): Buffer {
 export function decodeIndexHeader(header: Buffer): IndexHeader | undefined {
   if (header.length < INDEX_HEADER_BYTES || header.readUInt32LE(0) !== MAGIC) return undefined;
   if (crc32(header.subarray(CRC_AT + 4, INDEX_HEADER_BYTES)) !== header.readUInt32LE(CRC_AT)) return undefined;
-  const bits = header.readUInt32LE(20);
-  if (header.readUInt16LE(4) !== VERSION || bits > MAX_BITS) return undefined;
-  return {
-    rows: header.readUInt32LE(12),
-    seed: header.readUInt32LE(16),
-    bits,
-    minPrefix: header.readDoubleLE(24),
-    maxPrefix: header.readDoubleLE(32),
-    filterChecksum: header.readUInt32LE(40),
-  };
+  const decoded = HEADER.decode(header);
+  return header.readUInt16LE(4) === VERSION && decoded.bits <= MAX_BITS ? decoded : undefined;
 }
 
 /** Returns the filter's arrays as byte views, without copying. */

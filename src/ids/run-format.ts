@@ -3,7 +3,8 @@
  * metadata and references). See docs/internals/on-disk-layout.md.
  */
 import { crc32 } from 'node:zlib';
-import { readU64, writeU64 } from '../platform/u64';
+import { fixedBytes, FixedLayout, u64 } from '../platform/fixed-layout';
+import { writeU64 } from '../platform/u64';
 import { CHAIN_BYTES, CHAIN_ROWS } from '../ledger/tables/row-chain';
 import { EXTRAS_LENGTH_MASK, Row, TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 
@@ -92,19 +93,20 @@ export function extrasPosition({ count }: Pick<RunName, 'count'>): number {
   return RUN_HEADER_BYTES + (count / BLOCK_ROWS) * BLOCK_BYTES;
 }
 
+const HEADER = new FixedLayout<RunHeader>(RUN_HEADER_BYTES, {
+  first: u64(16),
+  count: u64(24),
+  chainBefore: fixedBytes(32, CHAIN_BYTES),
+  chainAfter: fixedBytes(32 + CHAIN_BYTES, CHAIN_BYTES),
+  lengthsFrom: u64(96),
+  extras: u64(104),
+});
+
 export function encodeRunHeader(header: RunHeader): Buffer {
-  const bytes = Buffer.alloc(RUN_HEADER_BYTES);
+  const bytes = HEADER.encode(header.extras > 0 ? header : { ...header, lengthsFrom: 0 });
   bytes.writeUInt32LE(MAGIC, 0);
   bytes.writeUInt16LE(header.extras === 0 ? VERSION_WITHOUT_EXTRAS : VERSION, 4);
   bytes.writeUInt32LE(TRANSFER_WORDS, 12);
-  writeU64(bytes, header.first, 16);
-  writeU64(bytes, header.count, 24);
-  header.chainBefore.copy(bytes, 32);
-  header.chainAfter.copy(bytes, 32 + CHAIN_BYTES);
-  if (header.extras > 0) {
-    writeU64(bytes, header.lengthsFrom, 96);
-    writeU64(bytes, header.extras, 104);
-  }
   bytes.writeUInt32LE(crc32(bytes.subarray(CRC_AT + 4)), CRC_AT);
   return bytes;
 }
@@ -120,14 +122,7 @@ export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): Run
   const version = bytes.readUInt16LE(4);
   const isKnown = version === VERSION_WITHOUT_EXTRAS || version === VERSION;
   if (!isKnown || bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRunFormatError(file);
-  const header = {
-    first: readU64(bytes, 16),
-    count: readU64(bytes, 24),
-    chainBefore: Buffer.from(bytes.subarray(32, 32 + CHAIN_BYTES)),
-    chainAfter: Buffer.from(bytes.subarray(32 + CHAIN_BYTES, 32 + 2 * CHAIN_BYTES)),
-    lengthsFrom: version === VERSION ? readU64(bytes, 96) : Infinity,
-    extras: version === VERSION ? readU64(bytes, 104) : 0,
-  };
+  const header = { ...HEADER.decode(bytes), ...(version !== VERSION && { lengthsFrom: Infinity, extras: 0 }) };
   const matchesName = header.first === name.first && header.count === name.count && header.extras === name.extras;
   if (!matchesName || header.chainAfter.toString('hex') !== name.chain)
     throw damageError('its header does not match its name');

@@ -3,8 +3,6 @@ import { periodMovements, type PeriodMovements } from './accounting/period-movem
 import { type Chunk, chunksIfValid, RecordType } from '../log/chunk';
 import { decodeProducedRecord } from '../log/produced-record';
 import {
-  type AccessCommand,
-  type CatalogCommand,
   type Command,
   CommandRange,
   decodeEncodedStep,
@@ -21,19 +19,15 @@ import { TransferFields } from './commands/transfer-fields';
 import { WireReader } from './commands/wire';
 import { wordsOf } from './commands/words';
 import { invariant } from './invariant';
+import { applyMetadata, isMetadataCommand } from './metadata/metadata-rules';
 import { type LedgerReader, StateReader } from './reader';
-import { AccessRules } from './metadata/access-rules';
 import { ApplyContext } from './rules/apply-context';
-import { CatalogRules } from './metadata/catalog-rules';
 import { MoneyRules } from './rules/money-rules';
-import { PositionRules } from './metadata/position-rules';
 import { SnapshotReader } from './snapshot/snapshot-reader';
-import { WebhookRules } from './metadata/webhook-rules';
 import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
 import { recordDigest } from './metadata/idempotency-key-table';
-import { setReplication } from './metadata/replication';
 import { noteKey, NoteKind } from './tables/note-table';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
@@ -88,10 +82,6 @@ export class LedgerState {
   private readonly range = new CommandRange();
   private readonly wire = new WireReader();
   private readonly fields = new TransferFields();
-  private readonly accessRules: AccessRules;
-  private readonly catalogRules: CatalogRules;
-  private readonly webhookRules: WebhookRules;
-  private readonly positionRules: PositionRules;
   /** The rules are created lazily, because a node may host a thousand stream partitions, which never need them. */
   private moneyRules: MoneyRules | undefined;
   private idCollector: IdCollector | undefined;
@@ -101,10 +91,6 @@ export class LedgerState {
   private hasPreloaded = false;
 
   constructor(private readonly tables: Tables = new Tables(0)) {
-    this.accessRules = new AccessRules(tables.access);
-    this.catalogRules = new CatalogRules(tables.catalog, tables.positions);
-    this.webhookRules = new WebhookRules(tables);
-    this.positionRules = new PositionRules(tables.catalog, tables.positions);
     this.reader = new StateReader(tables);
   }
 
@@ -423,32 +409,14 @@ export class LedgerState {
       case 'set_dedup_age':
         this.applySetting(command);
         break;
-      case 'create_access_key':
-      case 'revoke_access_key':
-      case 'set_access_policy':
-        this.applyAccess(command);
-        break;
-      case 'create_stream':
-      case 'delete_stream':
-      case 'place_group':
-      case 'set_replication':
-      case 'commit_positions':
-      case 'delete_consumer':
-        this.applyCatalog(command);
-        break;
       case 'set_chart':
       case 'close_period':
       case 'seal_period':
         this.rules.accounting.apply(command, context);
         break;
-      case 'create_webhook':
-      case 'delete_webhook':
-      case 'report_webhook':
-      case 'rotate_webhook_secret':
-        this.webhookRules.apply(command, context);
-        break;
       default:
-        if (!this.rules.crossTransfers.apply(command, context)) return this.refuseMalformed();
+        if (isMetadataCommand(command)) applyMetadata(command, this.tables, context);
+        else if (!this.rules.crossTransfers.apply(command, context)) return this.refuseMalformed();
     }
     context.nextRecord();
   }
@@ -464,23 +432,6 @@ export class LedgerState {
       else tables.notes.add(NoteKind.PLACEMENT_KEYS, noteKey(0), new Uint8Array(0));
     }
     context.write(ResultCode.OK, 0, 0, 0, undefined);
-  }
-
-  private applyAccess(command: AccessCommand): void {
-    const { accessRules, context } = this;
-    if (command.kind === 'create_access_key') accessRules.createKey(command, context);
-    else if (command.kind === 'revoke_access_key') accessRules.revokeKey(command, context);
-    else accessRules.setPolicy(command, context);
-  }
-
-  private applyCatalog(command: CatalogCommand): void {
-    const { catalogRules, context } = this;
-    if (command.kind === 'create_stream') catalogRules.createStream(command, context);
-    else if (command.kind === 'delete_stream') catalogRules.deleteStream(command, context);
-    else if (command.kind === 'set_replication') setReplication(command, this.tables, context);
-    else if (command.kind === 'place_group') catalogRules.placeGroup(command, context);
-    else if (command.kind === 'delete_consumer') this.positionRules.delete(command, context);
-    else this.positionRules.commit(command, context);
   }
 
   private refuseMalformed(): void {

@@ -14,7 +14,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { readU64, writeU64 } from '../platform/u64';
+import { fixedBytes, FixedLayout, u32, u64 } from '../platform/fixed-layout';
 import { HASH_BYTES } from './batch';
 import { SEGMENT_ID_BYTES } from './flush-mark';
 import type { LogBoundary } from './log-store';
@@ -23,10 +23,24 @@ export const SEGMENT_HEADER_BYTES = 512;
 
 export const SEGMENT_SUFFIX = '.log';
 
+/** The stored form of a boundary, in the headers of segments and of snapshots. */
+export const BOUNDARY_LAYOUT = new FixedLayout<LogBoundary>(64, {
+  index: u64(0),
+  term: u64(8),
+  nextOffset: u64(16),
+  time: u64(24),
+  hash: fixedBytes(32, HASH_BYTES),
+});
+
 const MAGIC = 0x47534c31;
 const VERSION = 1;
 const CRC_AT = 8;
-const FILE_BYTES_AT = 96;
+const BOUNDARY_AT = 32;
+const HEADER = new FixedLayout(SEGMENT_HEADER_BYTES, {
+  group: u32(12),
+  id: fixedBytes(16, SEGMENT_ID_BYTES),
+  fileBytes: u64(96),
+});
 const NAME_DIGITS = 20;
 const FILE_NAME_PATTERN = new RegExp(`^(\\d{${NAME_DIGITS}})\\${SEGMENT_SUFFIX}$`);
 
@@ -53,17 +67,10 @@ export function firstIndexOf(name: string): number | undefined {
 }
 
 export function encodeSegmentHeader({ group, id, before, fileBytes }: SegmentHeader): Buffer {
-  const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
+  const header = HEADER.encode({ group, id, fileBytes });
   header.writeUInt32LE(MAGIC, 0);
   header.writeUInt32LE(VERSION, 4);
-  header.writeUInt32LE(group, 12);
-  id.copy(header, 16);
-  writeU64(header, before.index + 1, 32);
-  writeU64(header, before.term, 40);
-  writeU64(header, before.nextOffset, 48);
-  writeU64(header, before.time, 56);
-  before.hash.copy(header, 64);
-  writeU64(header, fileBytes, FILE_BYTES_AT);
+  BOUNDARY_LAYOUT.write(header, { ...before, index: before.index + 1 }, BOUNDARY_AT);
   header.writeUInt32LE(checksum(header), CRC_AT);
   return header;
 }
@@ -78,18 +85,8 @@ export function decodeSegmentHeader(buf: Buffer): SegmentHeader | SegmentHeaderP
   // for a newer version.
   if (checksum(buf) !== buf.readUInt32LE(CRC_AT)) return 'damaged';
   if (buf.readUInt32LE(4) !== VERSION) return 'unsupported';
-  return {
-    group: buf.readUInt32LE(12),
-    id: Buffer.from(buf.subarray(16, 16 + SEGMENT_ID_BYTES)),
-    before: {
-      index: readU64(buf, 32) - 1,
-      term: readU64(buf, 40),
-      nextOffset: readU64(buf, 48),
-      time: readU64(buf, 56),
-      hash: Buffer.from(buf.subarray(64, 64 + HASH_BYTES)),
-    },
-    fileBytes: readU64(buf, FILE_BYTES_AT),
-  };
+  const before = BOUNDARY_LAYOUT.decode(buf, BOUNDARY_AT);
+  return { ...HEADER.decode(buf), before: { ...before, index: before.index - 1 } };
 }
 
 function checksum(header: Buffer): number {

@@ -109,7 +109,12 @@ export class MerkleTree {
     const blocks: LeavesOfBlocks = new Map(block && [[Math.floor(leaf / BLOCK_LEAVES), block]]);
     this.leavesOf(Math.floor(leaf / BLOCK_LEAVES), blocks);
     const path: Buffer[] = [];
-    this.collectPath(leaf, 0, this.size, (lo, hi) => this.rangeRoot(lo, hi, blocks), path);
+    for (let [lo, hi] = [0, this.size]; hi - lo > 1;) {
+      const middle = lo + splitPoint(hi - lo);
+      path.unshift(leaf < middle ? this.rangeRoot(middle, hi, blocks) : this.rangeRoot(lo, middle, blocks));
+      if (leaf < middle) hi = middle;
+      else lo = middle;
+    }
     return path;
   }
 
@@ -212,24 +217,6 @@ export class MerkleTree {
       // A hash that completes a pair also determines the pair's parent, which is added on the next level.
       if (column.length % 2 === 1) return;
       hash = nodeHash(column.at(column.length - 2), column.at(column.length - 1));
-    }
-  }
-
-  private collectPath(
-    leaf: number,
-    lo: number,
-    hi: number,
-    rootOfRange: (lo: number, hi: number) => Buffer,
-    path: Buffer[],
-  ): void {
-    if (hi - lo === 1) return;
-    const middle = lo + splitPoint(hi - lo);
-    if (leaf < middle) {
-      this.collectPath(leaf, lo, middle, rootOfRange, path);
-      path.push(rootOfRange(middle, hi));
-    } else {
-      this.collectPath(leaf, middle, hi, rootOfRange, path);
-      path.push(rootOfRange(lo, middle));
     }
   }
 

@@ -34,6 +34,12 @@ export interface RecordSource {
   end(): InputRecord[];
 }
 
+/** Yields the records that each part of the input completes. */
+export async function* splitRecords(input: AsyncIterable<Buffer>, source: RecordSource): AsyncGenerator<InputRecord[]> {
+  for await (const part of input) yield source.push(part);
+  yield source.end();
+}
+
 /**
  * State of the CSV scanner: at the start of a field, in an unquoted field, in a quoted field, or just after a quote in
  * a quoted field.

@@ -83,14 +83,14 @@ export class ConsumerMember implements ConsumerMembership {
   /** Returns the member's state, for a new leader. */
   report(): ConsumerHeartbeat {
     const { consumer, stream, name: member } = this.options;
-    const holds = this.held.map((assigned) => ({ ...assigned, nextOffset: this.processedOffsetOf(assigned) }));
+    const { createdAt, round } = this;
     return {
       consumer,
       stream,
-      createdAt: this.createdAt,
+      createdAt,
       member,
-      round: this.round,
-      holds,
+      round,
+      holds: this.positionsOf(this.held),
       gaveBack: [],
       leaves: false,
     };
@@ -145,16 +145,10 @@ export class ConsumerMember implements ConsumerMembership {
   }
 
   private async heartbeat(deadlineMs: number): Promise<void> {
-    const { consumer, stream, name: member, now } = this.options;
-    const { createdAt, isLeaving: leaves } = this;
-    const sentAt = now();
-    const round = (this.round += 1);
-    const position = (assigned: AssignedPartition): PartitionPosition => ({
-      ...assigned,
-      nextOffset: this.processedOffsetOf(assigned),
-    });
-    const [holds, gaveBack] = [this.held.map(position), this.gaveBack.map(position)];
-    const heartbeat = { consumer, stream, createdAt, member, round, holds, gaveBack, leaves };
+    const leaves = this.isLeaving;
+    const sentAt = this.options.now();
+    this.round += 1;
+    const heartbeat = { ...this.report(), gaveBack: this.positionsOf(this.gaveBack), leaves };
     const response = await this.options.heartbeat(heartbeat, deadlineMs);
     this.lastAckedHeartbeatAt = sentAt;
     this.createdAt = response.createdAt;
@@ -176,6 +170,10 @@ export class ConsumerMember implements ConsumerMembership {
 
   private processedOffsetOf(assigned: AssignedPartition): number {
     return this.processedOffsets.get(assigned) ?? assigned.nextOffset;
+  }
+
+  private positionsOf(partitions: readonly AssignedPartition[]): PartitionPosition[] {
+    return partitions.map((assigned) => ({ ...assigned, nextOffset: this.processedOffsetOf(assigned) }));
   }
 
   /** Releases all partitions, because the leader may reassign them from now on. */

@@ -15,3 +15,6 @@ export const MetadataResult = {
   /** The partition has since been assigned to another member of the consumer. */
   STALE_EPOCH: ResultCode.EXISTS,
 } as const;
+
+/** The result of a command, or `replayed` if it repeats one that succeeded. */
+export type MetadataDecision = ResultCode | 'replayed';

@@ -6,11 +6,14 @@
  * ```
  * Idempotency keys are stored in separate frames, which are the pages of IdempotencyKeyTable.
  */
+import { FixedLayout, u32 } from '../../platform/fixed-layout';
+import { i64 } from '../commands/int64';
 import { type ProducerState, type ProducerTable } from './producer-table';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 
-const HEADER_BYTES = 32;
-const RUN_BYTES = 24;
+/** The id at the start of the header is a bigint, and is read and written separately. */
+const HEADER = new FixedLayout(32, { epoch: u32(8), runs: u32(12), next: i64(16), time: i64(24) });
+const RUN = new FixedLayout(24, { sequence: i64(0), offset: i64(8), count: i64(16) });
 const FRAME_BYTES = 64 << 10;
 
 export function encodeProducers(producers: ProducerTable): readonly Buffer[] {
@@ -30,34 +33,22 @@ export function encodeProducers(producers: ProducerTable): readonly Buffer[] {
 }
 
 function encodeProducer(id: bigint, { epoch, next, time, runs }: ProducerState): Buffer {
-  const bytes = Buffer.allocUnsafe(HEADER_BYTES + runs.length * RUN_BYTES);
+  const bytes = Buffer.allocUnsafe(HEADER.size + runs.length * RUN.size);
   bytes.writeBigUInt64LE(id, 0);
-  bytes.writeUInt32LE(epoch, 8);
-  bytes.writeUInt32LE(runs.length, 12);
-  bytes.writeBigUInt64LE(BigInt(next), 16);
-  bytes.writeBigUInt64LE(BigInt(time), 24);
-  for (const [i, { sequence, offset, count }] of runs.entries()) {
-    const at = HEADER_BYTES + i * RUN_BYTES;
-    bytes.writeBigUInt64LE(BigInt(sequence), at);
-    bytes.writeBigUInt64LE(BigInt(offset), at + 8);
-    bytes.writeBigUInt64LE(BigInt(count), at + 16);
-  }
+  HEADER.write(bytes, { epoch, runs: runs.length, next, time }, 0);
+  runs.forEach((run, i) => RUN.write(bytes, run, HEADER.size + i * RUN.size));
   return bytes;
 }
 
 /** Adds the producers in one frame to the table. */
 export function decodeProducers(frame: Buffer, producers: ProducerTable): void {
-  const readInteger = (at: number): number => Number(frame.readBigUInt64LE(at));
   for (let at = 0; at < frame.length;) {
-    const runsAt = at + HEADER_BYTES;
-    const end = runsAt > frame.length ? Infinity : runsAt + frame.readUInt32LE(at + 12) * RUN_BYTES;
-    if (end > frame.length) throw new SnapshotFormatError('A producer in the snapshot is truncated.');
-    const runs = Array.from({ length: (end - runsAt) / RUN_BYTES }, (_, i) => {
-      const runStart = runsAt + i * RUN_BYTES;
-      return { sequence: readInteger(runStart), offset: readInteger(runStart + 8), count: readInteger(runStart + 16) };
-    });
-    const [epoch, next, time] = [frame.readUInt32LE(at + 8), readInteger(at + 16), readInteger(at + 24)];
-    producers.restore(frame.readBigUInt64LE(at), { epoch, next, time, runs });
+    const runsAt = at + HEADER.size;
+    const header = runsAt > frame.length ? undefined : HEADER.decode(frame, at);
+    const end = runsAt + (header?.runs ?? 0) * RUN.size;
+    if (!header || end > frame.length) throw new SnapshotFormatError('A producer in the snapshot is truncated.');
+    const runs = Array.from({ length: header.runs }, (_, i) => RUN.decode(frame, runsAt + i * RUN.size));
+    producers.restore(frame.readBigUInt64LE(at), { ...header, runs });
     at = end;
   }
 }

@@ -3,10 +3,9 @@
  * on all nodes.
  */
 import { type SetReplicationCommand } from '../commands/commands';
-import { type ApplyContext } from '../rules/apply-context';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
-import { MetadataResult } from './metadata-result';
+import { type MetadataDecision, MetadataResult } from './metadata-result';
 
 /** The number of replicas per partition. More would make writes slower without tolerating many more failures. */
 export const REPLICAS = 3;
@@ -28,12 +27,12 @@ export function replicationOf({ notes }: Tables): Replication | undefined {
   return value && { replicas: value.readUInt8(0), isFromStart: value.readUInt8(1) === 1 };
 }
 
-export function setReplication({ replicas }: SetReplicationCommand, tables: Tables, context: ApplyContext): void {
-  if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) return context.writeResult(MetadataResult.MALFORMED);
+export function setReplication({ replicas }: SetReplicationCommand, tables: Tables): MetadataDecision {
+  if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) return MetadataResult.MALFORMED;
   const previous = replicationOf(tables);
   if (replicas !== (previous?.replicas ?? ON_ALL_NODES)) {
     const isFromStart = previous?.isFromStart ?? tables.ledgers.count === 0;
     tables.notes.add(NoteKind.REPLICATION, noteKey(0), Uint8Array.of(replicas, isFromStart ? 1 : 0));
   }
-  context.writeResult(MetadataResult.OK);
+  return MetadataResult.OK;
 }

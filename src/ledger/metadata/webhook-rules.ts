@@ -3,15 +3,12 @@ import {
   type DeleteWebhookCommand,
   type ReportWebhookCommand,
   type RotateWebhookSecretCommand,
-  type WebhookCommand,
 } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
-import { OutcomeFlag } from '../commands/outcome-row';
 import { type Tables } from '../tables/tables';
 import { type Webhook, WebhookState } from './webhook-table';
-import { type ApplyContext } from '../rules/apply-context';
 import { MAX_LEDGER_PARTITIONS, MAX_POSITIONS } from './position-rules';
-import { MetadataResult } from './metadata-result';
+import { type MetadataDecision, MetadataResult } from './metadata-result';
 
 export const MAX_WEBHOOKS = 100;
 export const WEBHOOK_NAME_MAX = 100;
@@ -39,95 +36,76 @@ export function isConsumerOfWebhook(consumer: string): boolean {
   return consumer.startsWith(CONSUMER_PREFIX);
 }
 
-/** Applies the webhook commands. */
-export class WebhookRules {
-  constructor(private readonly tables: Tables) {}
+export function createWebhook(command: CreateWebhookCommand, tables: Tables, time: number): MetadataDecision {
+  const { webhooks, positions, nextOffset } = tables;
+  const { name, url, secret, filter, from, others = [], createdBy } = command;
+  if (!isValid(command)) return MetadataResult.MALFORMED;
+  const existing = webhooks.find(name);
+  if (existing) return existing.secret.equals(secret) ? 'replayed' : MetadataResult.NAME_TAKEN;
+  if (webhooks.count >= MAX_WEBHOOKS || positions.partitions + others.length >= MAX_POSITIONS)
+    return MetadataResult.TOO_MANY;
+  webhooks.set({
+    name,
+    url,
+    secret,
+    oldSecrets: [],
+    filter,
+    createdBy,
+    createdAt: time,
+    state: WebhookState.ACTIVE,
+    reason: '',
+    since: time,
+  });
+  const partitions = 1 + others.length;
+  const consumer = consumerOfWebhook(name);
+  const position = positions.extend(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
+  position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
+  // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
+  const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
+  position.epochs.forEach((previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)));
+  return MetadataResult.OK;
+}
 
-  apply(command: WebhookCommand, context: ApplyContext): void {
-    if (command.kind === 'create_webhook') this.create(command, context);
-    else if (command.kind === 'delete_webhook') this.delete(command, context);
-    else if (command.kind === 'rotate_webhook_secret') this.rotate(command, context);
-    else this.report(command, context);
-  }
+export function deleteWebhook({ name }: DeleteWebhookCommand, { webhooks, positions }: Tables): MetadataDecision {
+  if (!webhooks.find(name)) return MetadataResult.UNKNOWN_NAME;
+  webhooks.remove(name);
+  positions.delete(consumerOfWebhook(name), '');
+  return MetadataResult.OK;
+}
 
-  private create(command: CreateWebhookCommand, context: ApplyContext): void {
-    const { webhooks, positions, nextOffset } = this.tables;
-    const { name, url, secret, filter, from, others = [], createdBy } = command;
-    if (!isValid(command)) return context.writeResult(MetadataResult.MALFORMED);
-    const existing = webhooks.find(name);
-    if (existing) {
-      const isRepeat = existing.secret.equals(secret);
-      return context.writeResult(
-        isRepeat ? MetadataResult.OK : MetadataResult.NAME_TAKEN,
-        isRepeat ? OutcomeFlag.REPLAYED : 0,
-      );
-    }
-    if (webhooks.count >= MAX_WEBHOOKS || positions.partitions + others.length >= MAX_POSITIONS) {
-      return context.writeResult(MetadataResult.TOO_MANY);
-    }
-    const { time } = context;
-    webhooks.set({
-      name,
-      url,
-      secret,
-      oldSecrets: [],
-      filter,
-      createdBy,
-      createdAt: time,
-      state: WebhookState.ACTIVE,
-      reason: '',
-      since: time,
-    });
-    const partitions = 1 + others.length;
-    const consumer = consumerOfWebhook(name);
-    const position = positions.extend(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
-    position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
-    // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
-    const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
-    position.epochs.forEach(
-      (previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)),
-    );
-    context.writeResult(MetadataResult.OK);
-  }
+/**
+ * Replaces a webhook's secret. All unexpired old secrets are kept, because the receiver may never have been given the
+ * most recent one.
+ */
+export function rotateWebhookSecret(
+  { name, secret, overlapMs }: RotateWebhookSecretCommand,
+  { webhooks }: Tables,
+  time: number,
+): MetadataDecision {
+  if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) return MetadataResult.MALFORMED;
+  const webhook = webhooks.find(name);
+  if (!webhook) return MetadataResult.UNKNOWN_NAME;
+  if (webhook.secret.equals(secret)) return 'replayed';
+  const end = time + overlapMs * MICROS_PER_MS;
+  const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
+    .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
+    .filter(({ expiresAt }) => expiresAt > time)
+    .slice(0, MAX_OLD_SECRETS);
+  webhooks.set({ ...webhook, secret, oldSecrets });
+  return MetadataResult.OK;
+}
 
-  private delete({ name }: DeleteWebhookCommand, context: ApplyContext): void {
-    const { webhooks, positions } = this.tables;
-    if (!webhooks.find(name)) return context.writeResult(MetadataResult.UNKNOWN_NAME);
-    webhooks.remove(name);
-    positions.delete(consumerOfWebhook(name), '');
-    context.writeResult(MetadataResult.OK);
-  }
-
-  /**
-   * Replaces a webhook's secret. All unexpired old secrets are kept, because the receiver may never have been given the
-   * most recent one.
-   */
-  private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
-    if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
-      return context.writeResult(MetadataResult.MALFORMED);
-    }
-    const webhook = this.tables.webhooks.find(name);
-    if (!webhook) return context.writeResult(MetadataResult.UNKNOWN_NAME);
-    if (webhook.secret.equals(secret)) return context.writeResult(MetadataResult.OK, OutcomeFlag.REPLAYED);
-    const end = context.time + overlapMs * MICROS_PER_MS;
-    const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
-      .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
-      .filter(({ expiresAt }) => expiresAt > context.time)
-      .slice(0, MAX_OLD_SECRETS);
-    this.tables.webhooks.set({ ...webhook, secret, oldSecrets });
-    context.writeResult(MetadataResult.OK);
-  }
-
-  private report({ name, state, reason }: ReportWebhookCommand, context: ApplyContext): void {
-    const webhook = this.tables.webhooks.find(name);
-    if (!STATES.has(state) || Buffer.byteLength(reason) > WEBHOOK_REASON_MAX_BYTES) {
-      return context.writeResult(MetadataResult.MALFORMED);
-    }
-    if (!webhook) return context.writeResult(MetadataResult.UNKNOWN_NAME);
-    const since = webhook.state === state ? webhook.since : context.time;
-    this.tables.webhooks.set({ ...webhook, state: state as Webhook['state'], reason, since });
-    context.writeResult(MetadataResult.OK);
-  }
+export function reportWebhook(
+  { name, state, reason }: ReportWebhookCommand,
+  { webhooks }: Tables,
+  time: number,
+): MetadataDecision {
+  const webhook = webhooks.find(name);
+  if (!STATES.has(state) || Buffer.byteLength(reason) > WEBHOOK_REASON_MAX_BYTES) return MetadataResult.MALFORMED;
+  if (!webhook) return MetadataResult.UNKNOWN_NAME;
+  const since = webhook.state === state ? webhook.since : time;
+  webhooks.set({ ...webhook, state: state as Webhook['state'], reason, since });
+  return MetadataResult.OK;
 }
 
 function isValid({ name, url, secret, filter, others = [] }: CreateWebhookCommand): boolean {

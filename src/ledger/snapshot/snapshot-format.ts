@@ -30,12 +30,13 @@
  *
  * Frames have no checksums, because the file that contains the snapshot has one for its whole content.
  */
+import { fixedBytes, FixedLayout, u32, u8 } from '../../platform/fixed-layout';
 import { type AccessKey } from '../metadata/access-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type SubjectTable } from '../tables/subject-table';
 import { RESULT_CODE_COUNT } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
-import { readInteger, writeInteger } from '../commands/int64';
+import { i64, readInteger, writeInteger } from '../commands/int64';
 
 export const FrameKind = {
   HEAD: 1,
@@ -185,53 +186,42 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
 
 const AUTO_OPEN = 1;
 const HALF_UP = 2;
-const LEDGER_BYTES = 24;
+const LEDGER = new FixedLayout(24, {
+  scale: u8(0),
+  flags: u8(1),
+  defaultLimits: u32(4),
+  createdAt: i64(8),
+  offset: i64(16),
+});
 
 export function encodeLedger(ledger: LedgerEntry): Buffer {
-  const bytes = Buffer.alloc(LEDGER_BYTES + ledger.codeBytes.length);
-  bytes.writeUInt8(ledger.scale, 0);
-  bytes.writeUInt8((ledger.autoOpen ? AUTO_OPEN : 0) | (ledger.halfUp ? HALF_UP : 0), 1);
-  bytes.writeUInt32LE(ledger.defaultLimits, 4);
-  writeInteger(bytes, ledger.createdAt, 8);
-  writeInteger(bytes, ledger.offset, 16);
-  bytes.set(ledger.codeBytes, LEDGER_BYTES);
-  return bytes;
+  const flags = (ledger.autoOpen ? AUTO_OPEN : 0) | (ledger.halfUp ? HALF_UP : 0);
+  return LEDGER.encode({ ...ledger, flags }, ledger.codeBytes);
 }
 
 export function decodeLedger(bytes: Buffer): Omit<LedgerEntry, 'number' | 'codeBytes'> {
-  if (bytes.length <= LEDGER_BYTES) throw new SnapshotFormatError('A ledger in the snapshot is truncated.');
-  const flags = bytes.readUInt8(1);
-  return {
-    code: bytes.toString('latin1', LEDGER_BYTES),
-    scale: bytes.readUInt8(0),
-    autoOpen: (flags & AUTO_OPEN) !== 0,
-    halfUp: (flags & HALF_UP) !== 0,
-    defaultLimits: bytes.readUInt32LE(4),
-    createdAt: readInteger(bytes, 8),
-    offset: readInteger(bytes, 16),
-  };
+  if (bytes.length <= LEDGER.size) throw new SnapshotFormatError('A ledger in the snapshot is truncated.');
+  const { flags, ...stored } = LEDGER.decode(bytes);
+  const code = bytes.toString('latin1', LEDGER.size);
+  return { code, ...stored, autoOpen: (flags & AUTO_OPEN) !== 0, halfUp: (flags & HALF_UP) !== 0 };
 }
 
-const ACCESS_KEY_BYTES = 41;
+const ACCESS_KEY = new FixedLayout(41, { createdAt: i64(0), hash: fixedBytes(8, 32), nameBytes: u8(40) });
 
 /** Encodes an access key: u64 creation time, 32 bytes of hash, u8 length of the name, name, creator. */
 export function encodeAccessKey({ name, hash, createdAt, createdBy }: AccessKey): Buffer {
-  const head = Buffer.alloc(ACCESS_KEY_BYTES);
-  writeInteger(head, createdAt, 0);
-  hash.copy(head, 8);
-  head.writeUInt8(Buffer.byteLength(name), 40);
-  return Buffer.concat([head, Buffer.from(name + createdBy, 'utf8')]);
+  return ACCESS_KEY.encode({ createdAt, hash, nameBytes: Buffer.byteLength(name) }, Buffer.from(name + createdBy));
 }
 
 export function decodeAccessKey(bytes: Buffer): AccessKey {
-  if (bytes.length <= ACCESS_KEY_BYTES) throw new SnapshotFormatError('An access key in the snapshot is truncated.');
-  const nameEnd = ACCESS_KEY_BYTES + bytes.readUInt8(40);
+  if (bytes.length <= ACCESS_KEY.size) throw new SnapshotFormatError('An access key in the snapshot is truncated.');
+  const { createdAt, hash, nameBytes } = ACCESS_KEY.decode(bytes);
+  const end = ACCESS_KEY.size + nameBytes;
   return {
-    createdAt: readInteger(bytes, 0),
-    // Copy the bytes, because the frame's buffer is reused.
-    hash: Buffer.from(bytes.subarray(8, 40)),
-    name: bytes.toString('utf8', ACCESS_KEY_BYTES, nameEnd),
-    createdBy: bytes.toString('utf8', nameEnd),
+    createdAt,
+    hash,
+    name: bytes.toString('utf8', ACCESS_KEY.size, end),
+    createdBy: bytes.toString('utf8', end),
   };
 }
 

@@ -9,33 +9,13 @@ import {
 import { formatAccountRef } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { COLUMNS } from '../rows/table-rows';
 import { type DecidedRecord, isMalformed, type LogRecord } from './records';
-import { type ComparedTable, type ExpectedRow } from './table';
+import { comparedTable, type ExpectedRow } from './table';
 import { type ExpectedValue, minorOrNull, numberOrNull } from './text';
 import { type RecordContext } from './transfer-row';
 
-const COLUMNS = [
-  'partition',
-  'time',
-  'result',
-  'account',
-  'unknown_account',
-  'min_balance_before',
-  'max_balance_before',
-  'closed_before',
-  'min_balance',
-  'max_balance',
-  'closed',
-];
-
-export const CHANGE_TABLE: ComparedTable = {
-  rowNoun: 'change of an account',
-  name: 'compared_changes',
-  columns: COLUMNS,
-  select: `SELECT log_offset, ${COLUMNS.join(', ')} FROM ledger.account_changes`,
-  partition: 'partition',
-  offset: 'log_offset',
-};
+export const CHANGE_TABLE = comparedTable('account_changes', 'change of an account', COLUMNS.account_changes);
 
 const DEFAULT_LIMITS = { min: { kind: 'default' }, max: { kind: 'default' } } as const;
 

@@ -4,18 +4,13 @@ import { type ChartDefinition } from '../../ledger/accounting/chart';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Queries } from '../database';
+import { COLUMNS } from '../rows/table-rows';
 import { type Differences } from './differences';
 import { type DecidedRecord } from './records';
-import { type ComparedTable, type ExpectedRow } from './table';
+import { comparedTable, type ExpectedRow } from './table';
 import { bytesText } from './text';
 
-export const CHART_TABLE: ComparedTable = {
-  rowNoun: 'chart',
-  name: 'compared_charts',
-  columns: ['ledger', 'command'],
-  select: 'SELECT log_offset, ledger, command FROM ledger.charts',
-  offset: 'log_offset',
-};
+export const CHART_TABLE = comparedTable('charts', 'chart', COLUMNS.charts);
 
 export function chartRows(records: readonly DecidedRecord[]): ExpectedRow[] {
   return records.flatMap(({ command, offset, outcome }) =>

@@ -7,7 +7,7 @@ import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
 import { type AnyTransfer, type DecidedRecord } from './records';
-import { type ComparedTable, type ExpectedRow } from './table';
+import { type ComparedTable, comparedTable, type ExpectedRow } from './table';
 
 const ENDED_COLUMNS = [
   'side',
@@ -23,12 +23,8 @@ const ENDED_COLUMNS = [
 
 /** The rows of `ledger.crossings` whose side has ended. */
 export const ENDED_SIDE_TABLE: ComparedTable = {
-  rowNoun: 'side of a cross-partition transfer',
-  name: 'compared_crossings',
-  columns: ENDED_COLUMNS,
-  select: `SELECT ended_offset, ${ENDED_COLUMNS.join(', ')} FROM ledger.crossings`,
+  ...comparedTable('crossings', 'side of a cross-partition transfer', ENDED_COLUMNS, 'ended_offset'),
   partition: 'partition',
-  offset: 'ended_offset',
 };
 
 /** The expected row of `ledger.transfers` for a step. */

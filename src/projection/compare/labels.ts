@@ -8,18 +8,12 @@ import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { type Queries, type TextRow } from '../database';
 import { type Differences } from './differences';
 import { type DecidedRecord } from './records';
-import { type ComparedTable, type ExpectedRow } from './table';
+import { comparedTable, type ExpectedRow } from './table';
 import { labelsText } from './text';
 
 const PAGE_SIZE = 2_000;
 
-export const LABEL_CHANGE_TABLE: ComparedTable = {
-  rowNoun: 'change of labels',
-  name: 'compared_label_changes',
-  columns: ['kind', 'key'],
-  select: 'SELECT log_offset, kind, key FROM ledger.label_changes',
-  offset: 'log_offset',
-};
+export const LABEL_CHANGE_TABLE = comparedTable('label_changes', 'change of labels', ['kind', 'key']);
 
 export function labelChangeRows(records: readonly DecidedRecord[]): ExpectedRow[] {
   return records.flatMap(({ command, offset, outcome }): ExpectedRow[] => {

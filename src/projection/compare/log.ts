@@ -5,44 +5,24 @@
  */
 import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
+import { COLUMNS } from '../rows/table-rows';
 import { AccountChanges, CHANGE_TABLE } from './account-changes';
 import { CHART_TABLE, chartRows } from './charts';
 import { LABEL_CHANGE_TABLE, labelChangeRows } from './labels';
 import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
-import { type ComparedTable, type ExpectedRow, TableComparison } from './table';
+import { type ComparedTable, comparedTable, type ExpectedRow, TableComparison } from './table';
 import { bytesText, timeText } from './text';
 import { BackwardTotals, changesBalances } from './totals';
 import { type RecordContext, TRANSFER_TABLE, transferColumns } from './transfer-row';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
-const BATCH_TABLE: ComparedTable = {
-  rowNoun: 'batch',
-  name: 'compared_batches',
-  columns: ['partition', 'first_offset', 'time'],
-  select: 'SELECT last_offset, partition, first_offset, time FROM ledger.batches',
-  partition: 'partition',
-  offset: 'last_offset',
-};
+const BATCH_TABLE = comparedTable('batches', 'batch', COLUMNS.batches, 'last_offset');
 
-const MALFORMED_TABLE: ComparedTable = {
-  rowNoun: 'malformed record',
-  name: 'compared_malformed',
-  columns: ['partition', 'time', 'bytes'],
-  select: 'SELECT log_offset, partition, time, bytes FROM ledger.malformed_records',
-  partition: 'partition',
-  offset: 'log_offset',
-};
+const MALFORMED_TABLE = comparedTable('malformed_records', 'malformed record', COLUMNS.malformed_records);
 
-const CALLER_TABLE: ComparedTable = {
-  rowNoun: 'row of callers',
-  name: 'compared_callers',
-  columns: ['partition', 'first_offset', 'subject'],
-  select: 'SELECT last_offset, partition, first_offset, subject FROM ledger.callers',
-  partition: 'partition',
-  offset: 'last_offset',
-};
+const CALLER_TABLE = comparedTable('callers', 'row of callers', COLUMNS.callers, 'last_offset');
 
 const TABLES = [
   TRANSFER_TABLE,

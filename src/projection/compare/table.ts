@@ -20,6 +20,22 @@ export interface ComparedTable {
   readonly offset: string;
 }
 
+/**
+ * Describes a table whose columns are compared as they are stored.
+ * @param stored the columns, in the order of the expected values; the offset may be among them
+ */
+export function comparedTable(
+  table: string,
+  rowNoun: string,
+  stored: readonly string[],
+  offset = 'log_offset',
+): ComparedTable {
+  const columns = stored.filter((column) => column !== offset);
+  const select = `SELECT ${offset}, ${columns.join(', ')} FROM ledger.${table}`;
+  const partition = columns.includes('partition') && { partition: 'partition' };
+  return { rowNoun, name: `compared_${table}`, columns, select, offset, ...partition };
+}
+
 export interface ExpectedRow {
   readonly offset: number;
   /** The expected values, in the order of {@link ComparedTable.columns}. */

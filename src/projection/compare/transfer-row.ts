@@ -5,55 +5,22 @@
  */
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
 import { type AccountRef, type AmountSpec } from '../../ledger/commands/command-codec';
-import { formatId, formatUuid, normaliseId } from '../../ledger/commands/identifiers';
+import { formatAccountRef, formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type HoldView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { COLUMNS } from '../rows/table-rows';
 import { type StepRow } from './cross-transfers';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable } from './table';
 import { amountOrNull, bytesText, type ExpectedValue, labelsText, numberOrNull, timeOrNull } from './text';
 import { releasedAmount, type SideTotals } from './totals';
 
-const TRANSFER_COLUMNS = [
-  'partition',
-  'time',
-  'id',
-  'kind',
-  'result',
-  'spends_id',
-  'debit_account',
-  'credit_account',
-  'ledger',
-  'amount',
-  'amount_moved',
-  'code',
-  'user_data',
-  'balancing',
-  'unknown_debit',
-  'unknown_credit',
-  'unscaled_amount',
-  'amount_held',
-  'amount_released',
-  'hold',
-  'expires_at',
-  'metadata',
-  'effective_time',
-  'imported_time',
-  'refers_to',
-  'group_id',
-  'group_index',
-  'group_size',
-  'payer_debits',
-  'payer_credits',
-  'payer_debits_pending',
-  'payer_credits_pending',
-  'payee_debits',
-  'payee_credits',
-  'payee_debits_pending',
-  'payee_credits_pending',
-];
+const STORED_COLUMNS = COLUMNS.transfers.filter((column) => column !== 'log_offset' && column !== 'labels');
+const isTotal = (column: string): boolean => /^paye[re]_/.test(column);
+/** The columns in the order of `transferColumns`, which gives the running totals last. */
+const TRANSFER_COLUMNS = [...STORED_COLUMNS.filter((column) => !isTotal(column)), ...STORED_COLUMNS.filter(isTotal)];
 /** Columns of the hold that the transfer created or ended. */
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
@@ -150,9 +117,8 @@ function identityColumns(
 ): ExpectedValue[] {
   const prefix = role === 'arrival' ? 'arrival_' : '';
   if (transfer === 'expiry') return [null, `${prefix}expiry`, 'ok', 'f'];
-  const id = transfer.id.kind === 'uuid' ? formatUuid(transfer.id.bytes) : transfer.id.text;
   const kind = role === 'crossing' ? role : prefix + kindOf(transfer);
-  return [id, kind, resultName(result), role === 'own' && isSpent() ? 't' : 'f'];
+  return [formatId(transfer.id), kind, resultName(result), role === 'own' && isSpent() ? 't' : 'f'];
 }
 
 function kindOf(transfer: AnyTransfer): string {
@@ -178,7 +144,7 @@ function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHa
   const { code, credit, debit, kind, userData } = transfer;
   const isBalancing = kind === 'transfer' && (transfer.flags & TransferFlag.BALANCING) !== 0;
   const unknownAccountText = (handle: number, accountRef: AccountRef | undefined): string | null =>
-    handle !== 0 || accountRef === undefined ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
+    handle !== 0 || accountRef === undefined ? null : formatAccountRef(accountRef);
   return [
     String(code),
     String(userData),

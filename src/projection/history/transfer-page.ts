@@ -126,12 +126,7 @@ export async function queryTransfers(
       await lagging.fetchMore();
     }
   }
-  const next = page.isFull
-    ? page.last
-    : firstInListOrder(
-        sources.flatMap((source) => source.horizon ?? []),
-        query,
-      );
+  const next = page.isFull ? page.last : firstInListOrder(sources, (source) => source.horizon, query)?.horizon;
   const fetchMore = sources.some((source) => source.head !== undefined || source.horizon !== undefined);
   return {
     asOf: range.visible,
@@ -208,28 +203,25 @@ function nextScanToAdvance(sources: readonly ScanCursor[], query: PastTransfersQ
   const laggingScans = sources.filter(
     ({ head: own, horizon }) => !own && horizon && (!upperBound || isBefore(horizon, upperBound, query)),
   );
-  return laggingScans.reduce<ScanCursor | undefined>(
-    (first, source) => (!first || isBefore(source.horizon!, first.horizon!, query) ? source : first),
-    undefined,
-  );
+  return firstInListOrder(laggingScans, (source) => source.horizon, query);
 }
 
 function nextHead(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
-  const { by } = query;
-  const withHead = sources.filter((source) => source.head !== undefined);
-  return withHead.reduce<ScanCursor | undefined>(
-    (first, source) =>
-      !first || isBefore(listPositionOf(source.head!, by), listPositionOf(first.head!, by), query) ? source : first,
-    undefined,
-  );
+  return firstInListOrder(sources, ({ head }) => head && listPositionOf(head, query.by), query);
 }
 
-/** Returns the position that comes first in list order. */
-function firstInListOrder(places: readonly ListCursor[], query: PastTransfersQuery): ListCursor | undefined {
-  return places.reduce<ListCursor | undefined>(
-    (first, place) => (!first || isBefore(place, first, query) ? place : first),
-    undefined,
-  );
+/** Returns the scan whose position comes first in list order. Scans without a position are ignored. */
+function firstInListOrder(
+  sources: readonly ScanCursor[],
+  positionOf: (source: ScanCursor) => ListCursor | undefined,
+  query: PastTransfersQuery,
+): ScanCursor | undefined {
+  let first: { source: ScanCursor; position: ListCursor } | undefined;
+  for (const source of sources) {
+    const position = positionOf(source);
+    if (position && (!first || isBefore(position, first.position, query))) first = { source, position };
+  }
+  return first?.source;
 }
 
 function isBefore(a: ListCursor, b: ListCursor, { newestFirst = false }: PastTransfersQuery): boolean {

@@ -35,7 +35,7 @@ const PLAIN_TRANSFER_COLUMNS = [
 ] as const;
 const PLAIN_TOTAL_COLUMNS = ['payer_debits', 'payer_credits', 'payee_debits', 'payee_credits'] as const;
 
-const COLUMNS = {
+export const COLUMNS = {
   ledgers: [
     'code',
     'number',

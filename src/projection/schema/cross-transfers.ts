@@ -3,6 +3,7 @@
  * consistency token that covers several partitions.
  */
 import { HISTORY_WITH_SUBJECT, STATEMENT_WITH_SUBJECT } from './callers';
+import { waitForOffsetSql } from './transfer-kind-views';
 
 /**
  * Returns SQL for the name of an account of `row` that is in another partition, or null for a local account. A hold's
@@ -145,23 +146,5 @@ BEGIN
 END
 $procedure$;
 
-CREATE OR REPLACE PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
-LANGUAGE plpgsql AS $procedure$
-DECLARE
-  give_up_at timestamptz := clock_timestamp() + timeout;
-  reached bigint;
-BEGIN
-  ${requirePartitionSql('of_partition')}
-  LOOP
-    SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
-    EXIT WHEN reached >= wanted;
-    IF clock_timestamp() >= give_up_at THEN
-      RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
-        USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
-    END IF;
-    COMMIT;
-    PERFORM pg_sleep(0.01);
-  END LOOP;
-END
-$procedure$;
+CREATE OR REPLACE ${waitForOffsetSql(`  ${requirePartitionSql('of_partition')}\n`)}
 `;

@@ -1,6 +1,6 @@
 /** Schema migration 12: labels of transfers and accounts, and holds that change. */
 import { HISTORY_VIEW_SQL, STATEMENT_VIEW_SQL } from './cross-transfers';
-import { ACCOUNT_BALANCES_SQL } from './transfer-kind-views';
+import { ACCOUNT_BALANCES_SQL } from './views';
 
 /** The index of one part of `ledger.transfers`, whose name replaces each `%`. Rows without labels cost nothing. */
 export const LABEL_INDEX =

@@ -1,4 +1,6 @@
-/** The transfer history view. It and the next two views are exported so that later migrations can recreate them. */
+import { ACCOUNT_BALANCES_SQL } from './views';
+
+/** The transfer history view. It and the next view are exported so that later migrations can recreate them. */
 export const TRANSFER_HISTORY_SQL = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
@@ -69,25 +71,27 @@ SELECT a.name AS account,
  WHERE e.result = 'ok';
 `;
 
-export const ACCOUNT_BALANCES_SQL = `\
-CREATE VIEW ledger.account_balances AS
-SELECT a.name AS account,
-       a.ledger,
-       b.posted,
-       b.posted - b.debits_pending - a.min_balance AS available,
-       b.debits_posted,
-       b.credits_posted,
-       b.debits_pending,
-       b.credits_pending,
-       a.min_balance,
-       a.max_balance,
-       a.closed,
-       b.version,
-       b.as_of_offset,
-       a.handle
-  FROM ledger.accounts a
-  JOIN ledger.balances b ON b.account = a.handle;
-`;
+/** @param checks lines of PL/pgSQL that run before the procedure waits */
+export function waitForOffsetSql(checks = ''): string {
+  return `PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
+LANGUAGE plpgsql AS $procedure$
+DECLARE
+  give_up_at timestamptz := clock_timestamp() + timeout;
+  reached bigint;
+BEGIN
+${checks}  LOOP
+    SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
+    EXIT WHEN reached >= wanted;
+    IF clock_timestamp() >= give_up_at THEN
+      RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
+        USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
+    END IF;
+    COMMIT;
+    PERFORM pg_sleep(0.01);
+  END LOOP;
+END
+$procedure$;`;
+}
 
 /** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
 export const TRANSFER_KIND_VIEWS_SQL = `
@@ -131,24 +135,7 @@ COMMENT ON FUNCTION ledger.balance_at_offset(bigint, bigint) IS
   'The totals of an account (by its handle) after the record at an offset.';
 
 -- The same as waiting for a consistency token, for callers that have an offset instead.
-CREATE PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
-LANGUAGE plpgsql AS $procedure$
-DECLARE
-  give_up_at timestamptz := clock_timestamp() + timeout;
-  reached bigint;
-BEGIN
-  LOOP
-    SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
-    EXIT WHEN reached >= wanted;
-    IF clock_timestamp() >= give_up_at THEN
-      RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
-        USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
-    END IF;
-    COMMIT;
-    PERFORM pg_sleep(0.01);
-  END LOOP;
-END
-$procedure$;
+CREATE ${waitForOffsetSql()}
 COMMENT ON PROCEDURE ledger.wait_for_offset(bigint, interval, integer) IS
   'Waits until the record at an offset has been projected. Call it outside a transaction.';
 

@@ -157,7 +157,18 @@ export function encodeBackupHeader(header: BackupHeader): Buffer {
   return Buffer.from(JSON.stringify({ ...header, before: { ...before, hash: before.hash.toString('hex') } }));
 }
 
-const countSchema = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const countSchema = z.int().min(0);
+/** A boundary in JSON, with its hash in hexadecimal digits. */
+export const BOUNDARY_SCHEMA = z.object({
+  index: countSchema,
+  term: countSchema,
+  nextOffset: countSchema,
+  time: countSchema,
+  hash: z.codec(z.string().regex(/^[0-9a-f]{64}$/), z.custom<Buffer>(), {
+    decode: (text) => Buffer.from(text, 'hex'),
+    encode: (bytes) => bytes.toString('hex'),
+  }),
+});
 const headerSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   nodeName: z.string().min(1),
@@ -165,13 +176,7 @@ const headerSchema = z.object({
   group: countSchema,
   partitions: countSchema,
   createdAt: countSchema,
-  before: z.object({
-    index: countSchema,
-    term: countSchema,
-    nextOffset: countSchema,
-    time: countSchema,
-    hash: z.string().regex(/^[0-9a-f]{64}$/),
-  }),
+  before: BOUNDARY_SCHEMA,
   lastIndex: countSchema,
   nextOffset: countSchema,
   commitIndex: countSchema,
@@ -192,13 +197,8 @@ const headerSchema = z.object({
  */
 export function decodeBackupHeader(data: Buffer, position: number): BackupHeader {
   try {
-    const { before, configuration, snapshot, ...rest } = headerSchema.parse(JSON.parse(data.toString('utf8')));
-    return {
-      ...rest,
-      before: { ...before, hash: Buffer.from(before.hash, 'hex') },
-      configuration: decodeConfiguration(Buffer.from(JSON.stringify(configuration))),
-      snapshot,
-    };
+    const { configuration, snapshot, ...rest } = headerSchema.parse(JSON.parse(data.toString('utf8')));
+    return { ...rest, configuration: decodeConfiguration(Buffer.from(JSON.stringify(configuration))), snapshot };
   } catch (cause) {
     const isFormatError =
       cause instanceof z.ZodError || cause instanceof SyntaxError || cause instanceof ConfigurationFormatError;

@@ -106,6 +106,16 @@ export class ReadyLoop {
     }
   }
 
+  /** Calls the core and then carries out what the call requires. Like `runOrStop`, it treats any error as fatal. */
+  update<T>(call: () => T): T | undefined {
+    let result: T | undefined;
+    this.runOrStop(() => {
+      result = call();
+      this.drain();
+    });
+    return result;
+  }
+
   /** Handles every `Ready` that the core has now. */
   drain(): void {
     if (this.draining || this.stopped) return;
@@ -251,10 +261,7 @@ export class ReadyLoop {
     this.runInBackground(
       this.options.snapshots.send(to, term).then((index) => {
         this.sendingSnapshots.delete(to);
-        this.runOrStop(() => {
-          this.core.snapshotStatus(to, index !== undefined, index);
-          this.drain();
-        });
+        this.update(() => this.core.snapshotStatus(to, index !== undefined, index));
       }),
     );
   }
@@ -265,10 +272,9 @@ export class ReadyLoop {
       this.persisted
         .then(() => this.options.snapshots.install(meta))
         .then(() =>
-          this.runOrStop(() => {
+          this.update(() => {
             this.core.snapshotInstalled(meta);
             this.handlers.configurationMayHaveChanged();
-            this.drain();
           }),
         ),
     );

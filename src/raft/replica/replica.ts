@@ -92,11 +92,7 @@ export class Replica {
     );
     this.rounds = new ReadRounds(
       randomReadContext(options.random),
-      (context) =>
-        this.loop.runOrStop(() => {
-          this.core.readIndex(context);
-          this.loop.drain();
-        }),
+      (context) => this.loop.update(() => this.core.readIndex(context)),
       () => clock.monotonicMs(),
       timing.tickMs * timing.heartbeatTicks * 2,
       limits.waitingReads,
@@ -120,20 +116,12 @@ export class Replica {
    * Ends quiescence because a request is waiting on this group. A quiescent member would not notice a failed leader.
    */
   wake(): void {
-    if (!this.core.isQuiescent) return;
-    this.loop.runOrStop(() => {
-      this.core.wake();
-      this.loop.drain();
-    });
+    if (this.core.isQuiescent) this.loop.update(() => this.core.wake());
   }
 
   /** Reports that the connection to this peer was lost or re-established. */
   linkChanged(peer: NodeId): void {
-    if (this.stopped) return;
-    this.loop.runOrStop(() => {
-      this.core.linkChanged(peer);
-      this.loop.drain();
-    });
+    if (!this.stopped) this.loop.update(() => this.core.linkChanged(peer));
   }
 
   receive(message: Message): void {
@@ -182,40 +170,22 @@ export class Replica {
 
   /** Proposes a membership change. Returns the reason if it cannot be made now. */
   changeConfiguration(change: ConfigurationChange): ConfigurationRefusal | undefined {
-    let refusal: ConfigurationRefusal | undefined;
-    this.loop.runOrStop(() => {
-      const answer = this.core.proposeConfiguration(change);
-      refusal = typeof answer === 'string' ? answer : undefined;
-      this.loop.drain();
-    });
-    return refusal;
+    const answer = this.loop.update(() => this.core.proposeConfiguration(change));
+    return typeof answer === 'string' ? answer : undefined;
   }
 
   /** Starts a leadership transfer, whose outcome shows in `leaderId`. Returns the reason if it cannot start. */
   transferLeadership(to: NodeId): string | undefined {
-    let refusal: string | undefined;
-    this.loop.runOrStop(() => {
-      refusal = this.core.transferLeadership(to);
-      this.loop.drain();
-    });
-    return refusal;
+    return this.loop.update(() => this.core.transferLeadership(to));
   }
 
   unreachable(peer: NodeId): void {
-    if (this.stopped) return;
-    this.loop.runOrStop(() => {
-      this.core.unreachable(peer);
-      this.loop.drain();
-    });
+    if (!this.stopped) this.loop.update(() => this.core.unreachable(peer));
   }
 
   /** Reports that the peer's process has exited; see RaftCore.peerGone. */
   peerGone(peer: NodeId): void {
-    if (this.stopped) return;
-    this.loop.runOrStop(() => {
-      this.core.peerGone(peer);
-      this.loop.drain();
-    });
+    if (!this.stopped) this.loop.update(() => this.core.peerGone(peer));
   }
 
   status(): CoreStatus {

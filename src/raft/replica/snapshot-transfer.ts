@@ -1,3 +1,4 @@
+import { writeU64 } from '../../platform/u64';
 import type { Message, NodeId, SnapshotMeta } from '../core';
 import {
   isAttachment,
@@ -48,8 +49,6 @@ const CHUNK_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 10_000;
 /** Assumed read rate of a slow disk (16 MB per second). It extends the timeout of calls that verify a file. */
 const VERIFIED_BYTES_PER_MS = 16_000;
-const BEGIN_BYTES = 24;
-const RECEIVED_BYTES = 8;
 const OFFSET_BYTES = 8;
 const FINISH_BYTES = 8;
 
@@ -74,7 +73,8 @@ export class SnapshotTransfer {
     try {
       const reader = await store.read(newest.meta.index);
       try {
-        let at = readU64(await this.callPeer(to, this.options.calls.begin, encodeBegin(newest)), 0);
+        const begin = u64(newest.meta.index, newest.meta.term, newest.bytes);
+        let at = readU64(await this.callPeer(to, this.options.calls.begin, begin), 0);
         while (at < newest.bytes) {
           const bytes = await reader.read(at, Math.min(CHUNK_BYTES, newest.bytes - at));
           await this.sendChunk(to, this.options.calls.chunk, at, bytes);
@@ -248,14 +248,6 @@ async function withCallErrors<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-function encodeBegin({ meta, bytes }: StoredSnapshot): Buffer {
-  const body = Buffer.alloc(BEGIN_BYTES);
-  body.writeBigUInt64LE(BigInt(meta.index), 0);
-  body.writeBigUInt64LE(BigInt(meta.term), 8);
-  body.writeBigUInt64LE(BigInt(bytes), 16);
-  return body;
-}
-
 /** Encodes the file length as a u64, followed by the file name. */
 function encodeAttachment({ name, bytes }: Attachment): Buffer {
   return Buffer.concat([u64(bytes), Buffer.from(name, 'utf8')]);
@@ -267,9 +259,9 @@ function decodeAttachment(body: Buffer): Attachment {
   throw new CallError('INVALID_ARGUMENT', 'NO_ATTACHMENT', 'the body does not name an attachment', { sent: true });
 }
 
-function u64(value: number): Buffer {
-  const bytes = Buffer.alloc(RECEIVED_BYTES);
-  bytes.writeBigUInt64LE(BigInt(value), 0);
+function u64(...values: number[]): Buffer {
+  const bytes = Buffer.alloc(8 * values.length);
+  values.forEach((value, i) => writeU64(bytes, value, 8 * i));
   return bytes;
 }
 

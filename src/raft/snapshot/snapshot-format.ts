@@ -1,7 +1,8 @@
 import { crc32 } from 'node:zlib';
 import type { LogBoundary } from '../../log/log-store';
 import { HASH_BYTES } from '../../log/batch';
-import { readU64, writeU64 } from '../../platform/u64';
+import { BOUNDARY_LAYOUT } from '../../log/segment-header';
+import { writeU64 } from '../../platform/u64';
 import { ConfigurationFormatError, decodeConfiguration, encodeConfiguration, type Configuration } from '../core';
 import { decodeAttachments, encodeAttachments, type Attachment } from './attachment';
 import { SnapshotError } from './snapshot-error';
@@ -52,6 +53,7 @@ const MAX_HEADER_BYTES = 1024 * 1024;
 
 const MAGIC = 0x53534e4c;
 const CRC_AT = 12;
+const BOUNDARY_AT = 56;
 const CLUSTER_ID_BYTES = 32;
 
 /** The last batch that a snapshot contains, and the membership at that batch. */
@@ -78,11 +80,7 @@ export function encodeHeader(owner: SnapshotOwner, meta: SnapshotFileMeta): Buff
   header.write(owner.clusterId, 16, CLUSTER_ID_BYTES, 'latin1');
   header.writeUInt32LE(owner.group, 48);
   header.writeUInt32LE(configuration.length, 52);
-  writeU64(header, meta.index, 56);
-  writeU64(header, meta.term, 64);
-  writeU64(header, meta.nextOffset, 72);
-  writeU64(header, meta.time, 80);
-  meta.hash.copy(header, 88);
+  BOUNDARY_LAYOUT.write(header, meta, BOUNDARY_AT);
   configuration.copy(header, HEADER_FIXED_BYTES);
   attachments.copy(header, HEADER_FIXED_BYTES + configuration.length);
   header.writeUInt32LE(headerChecksum(header), CRC_AT);
@@ -113,18 +111,13 @@ export function decodeHeader(header: Buffer): { readonly owner: SnapshotOwner; r
   const configurationEnd = HEADER_FIXED_BYTES + header.readUInt32LE(52);
   if (configurationEnd > header.length) throw damagedError('its configuration ends beyond its header');
   const clusterId = header.toString('latin1', 16, 16 + CLUSTER_ID_BYTES);
-  const numbers = {
-    index: readU64(header, 56),
-    term: readU64(header, 64),
-    nextOffset: readU64(header, 72),
-    time: readU64(header, 80),
-  };
+  const { hash, ...numbers } = BOUNDARY_LAYOUT.decode(header, BOUNDARY_AT);
   if (Object.values(numbers).some((value) => value < 0)) throw damagedError('a number in its header is beyond 2^53');
   return {
     owner: { clusterId: clusterId.startsWith('\0') ? '' : clusterId, group: header.readUInt32LE(48) },
     meta: {
       ...numbers,
-      hash: Buffer.from(header.subarray(88, 88 + HASH_BYTES)),
+      hash,
       configuration: readConfiguration(header.subarray(HEADER_FIXED_BYTES, configurationEnd)),
       attachments:
         version === VERSION_WITHOUT_ATTACHMENTS ? undefined : readAttachments(header.subarray(configurationEnd)),

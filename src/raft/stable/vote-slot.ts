@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { readU64, writeU64 } from '../../platform/u64';
+import { FixedLayout, fixedText, u32, u64 } from '../../platform/fixed-layout';
 import { isNodeId } from '../core/membership/configuration';
 import type { HardState, NodeId } from '../core/types';
 
@@ -50,18 +50,21 @@ export type Slot =
   | { readonly kind: 'valid'; readonly record: SlotRecord }
   | { readonly kind: 'damaged'; readonly reason: string };
 
+const SLOT = new FixedLayout(SLOT_BYTES, {
+  group: u32(12),
+  sequence: u64(16),
+  levelSequence: u64(24),
+  term: u64(32),
+  vote: fixedText(40, 16),
+  nodeId: fixedText(56, 16),
+  incarnation: u32(72),
+  clusterId: fixedText(80, 32),
+});
+
 export function encodeSlot(record: SlotRecord): Buffer {
-  const slot = Buffer.alloc(SLOT_BYTES);
+  const slot = SLOT.encode({ ...record, ...record.hardState });
   slot.writeUInt32LE(MAGIC, 0);
   slot.writeUInt16LE(FORMAT_VERSION, 8);
-  slot.writeUInt32LE(record.group, 12);
-  writeU64(slot, record.sequence, 16);
-  writeU64(slot, record.levelSequence, 24);
-  writeU64(slot, record.hardState.term, 32);
-  slot.write(record.hardState.vote, 40, 16, 'latin1');
-  slot.write(record.nodeId, 56, 16, 'latin1');
-  slot.writeUInt32LE(record.incarnation, 72);
-  slot.write(record.clusterId, 80, 32, 'latin1');
   slot.writeUInt32LE(checksum(slot), CRC_AT);
   return slot;
 }
@@ -74,15 +77,8 @@ export function decodeSlot(slot: Buffer): Slot {
   if (slot.readUInt32LE(CRC_AT) !== checksum(slot)) return { kind: 'damaged', reason: 'its checksum does not match' };
   const version = slot.readUInt16LE(8);
   if (version !== FORMAT_VERSION) return { kind: 'damaged', reason: `it has format version ${version}` };
-  const record: SlotRecord = {
-    group: slot.readUInt32LE(12),
-    sequence: readU64(slot, 16),
-    levelSequence: readU64(slot, 24),
-    hardState: { term: readU64(slot, 32), vote: readText(slot, 40, 16) },
-    nodeId: readText(slot, 56, 16),
-    incarnation: slot.readUInt32LE(72),
-    clusterId: readText(slot, 80, 32),
-  };
+  const { term, vote, ...stored } = SLOT.decode(slot);
+  const record = { ...stored, hardState: { term, vote } };
   return isValid(record) ? { kind: 'valid', record } : { kind: 'damaged', reason: 'its fields are invalid' };
 }
 
@@ -103,9 +99,4 @@ function isValid({ sequence, levelSequence, hardState, nodeId }: SlotRecord): bo
 
 function checksum(slot: Buffer): number {
   return crc32(slot.subarray(8), crc32(slot.subarray(0, 4)));
-}
-
-function readText(slot: Buffer, at: number, length: number): string {
-  const end = slot.subarray(at, at + length).every((byte) => byte === 0) ? at : at + length;
-  return slot.toString('latin1', at, end);
 }

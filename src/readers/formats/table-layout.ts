@@ -1,5 +1,6 @@
 /** Detects the layout of a table: its separator and its header line, which may follow some title rows. */
 import { UsageError } from '../../errors/command-errors';
+import { DIRECTION_WORDS, STATUS_WORDS, Vocabulary } from '../statement/words';
 import { AmountFormat, type DecimalMark } from './amount-format';
 import { csvFields } from './csv-fields';
 import { columnName, splitCurrency } from '../profiles/column-mapping';
@@ -8,7 +9,6 @@ import { type ImportProfile, mappingOf, namedColumns } from '../profiles/import-
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { ColumnSurvey } from '../statement/column-survey';
 import { StatementAmounts } from '../statement/row-amounts';
-import { directionWords, statusWords } from '../statement/words';
 import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
 import { TimeZone } from './time-zone';
 
@@ -61,8 +61,8 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
 }
 
 function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile: boolean): StatementRules {
-  const directions = directionWords(profile.direction);
-  const statuses = statusWords(profile.status);
+  const directions = new Vocabulary(DIRECTION_WORDS, profile.direction);
+  const statuses = new Vocabulary(STATUS_WORDS, profile.status);
   const amounts = new StatementAmounts(format, directions, profile);
   return { amounts, directions, statuses, survey: new ColumnSurvey(directions, statuses), isBankFile };
 }

@@ -9,7 +9,7 @@ import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { unescapeFormula } from '../../text/spreadsheet-text';
 import { csvFields } from '../formats/csv-fields';
-import { type InputRecord, RecordSplitter } from '../input-records';
+import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 import { UsageError } from '../../errors/command-errors';
 import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 
@@ -43,11 +43,9 @@ export async function writeExportAsJson(
   path: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const splitter = new RecordSplitter(true);
   const converter = new ExportConverter(columns);
   async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
-    for await (const part of parts) yield converter.convert(splitter.push(part));
-    yield converter.convert(splitter.end());
+    for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
   }
   await pipeline(input, convert, createWriteStream(path), { signal });
 }

@@ -1,5 +1,5 @@
 import { type Readable } from 'node:stream';
-import { type InputRecord, type RecordSource, RecordSplitter } from '../input-records';
+import { type InputRecord, type RecordSource, RecordSplitter, splitRecords } from '../input-records';
 import { type ReaderOptions } from '../row-reader';
 import { JsonDocuments } from './json-documents';
 import { NumberedRecords } from './numbered-records';
@@ -12,8 +12,6 @@ function recordSource({ format, records = 'lines', table }: ReaderOptions): Reco
 }
 
 /** Yields the records of an input, one array for each read from the stream. */
-export async function* recordsOf(input: Readable, options: ReaderOptions): AsyncGenerator<InputRecord[]> {
-  const source = recordSource(options);
-  for await (const part of input as AsyncIterable<Buffer>) yield source.push(part);
-  yield source.end();
+export function recordsOf(input: Readable, options: ReaderOptions): AsyncGenerator<InputRecord[]> {
+  return splitRecords(input, recordSource(options));
 }

@@ -29,7 +29,7 @@ function wordsOf<T extends string>(lists: Readonly<Partial<Record<T, string>>>):
   );
 }
 
-const DIRECTION_WORDS = wordsOf<Direction>({
+export const DIRECTION_WORDS = wordsOf<Direction>({
   in: `in, +, c, cr, cr., crdt, credit, credits, received, deposit, income, incoming, inflow, money in, paid in,
     h, haben, gutschrift, eingang, einnahme, bij, entrée, recette, abono, ingreso, haber, crédito, avere, accredito,
     entrata, entrada, kredit, uznanie`,
@@ -38,7 +38,7 @@ const DIRECTION_WORDS = wordsOf<Direction>({
     uscita, saída, obciążenie`,
 });
 
-const STATUS_WORDS = wordsOf<Status>({
+export const STATUS_WORDS = wordsOf<Status>({
   booked: `completed, complete, cleared, posted, booked, book, settled, processed, executed, reconciled, paid, done, ok,
     approved, confirmed, success, successful, succeeded, available, refunded, partially refunded, abgeschlossen, gebucht, umsatz gebucht,
     ausgeführt, terminé, effectué, exécuté, comptabilisé, completado, completada, contabilizado, completato,
@@ -73,12 +73,4 @@ export class Vocabulary<T extends string> {
   isUserDefined(text: string): boolean {
     return this.userDefined.some(([pattern]) => pattern.test(text.trim()));
   }
-}
-
-export function directionWords(userDefined?: Readonly<Record<string, Direction>>): Vocabulary<Direction> {
-  return new Vocabulary(DIRECTION_WORDS, userDefined);
-}
-
-export function statusWords(userDefined?: Readonly<Record<string, Status>>): Vocabulary<Status> {
-  return new Vocabulary(STATUS_WORDS, userDefined);
 }

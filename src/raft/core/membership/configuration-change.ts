@@ -72,16 +72,9 @@ function apply(from: Configuration, change: ConfigurationChange): Configuration 
 }
 
 function withLearner(from: Configuration, server: Server): Configuration {
-  const { voters, votersOutgoing, learners, servers } = from;
   // Adding a permanently removed server readmits it.
-  const removed = from.removed?.filter(({ id }) => id !== server.id);
-  return {
-    voters,
-    votersOutgoing,
-    learners: [...learners, server.id],
-    servers: [...servers, server],
-    ...withRemoved(removed),
-  };
+  const removed = (from.removed ?? []).filter(({ id }) => id !== server.id);
+  return { ...from, learners: [...from.learners, server.id], servers: [...from.servers, server], removed };
 }
 
 function withoutServer(from: Configuration, id: NodeId): Configuration {
@@ -102,9 +95,7 @@ function withPermanentRemoval(from: Configuration, id: NodeId): Configuration {
 
 function withReadmission(from: Configuration, name: string): Configuration | InvalidChange {
   const removed = (from.removed ?? []).filter((server) => server.name !== name);
-  if (removed.length === (from.removed?.length ?? 0)) return 'unchanged';
-  const { voters, votersOutgoing, learners, servers } = from;
-  return { voters, votersOutgoing, learners, servers, ...withRemoved(removed) };
+  return removed.length === (from.removed?.length ?? 0) ? 'unchanged' : { ...from, removed };
 }
 
 function withServer(from: Configuration, server: Server): Configuration | InvalidChange {

@@ -41,12 +41,12 @@ class StatementChild {
    * Returns the amount, signed according to its credit/debit indicator. For a reversal, the indicator is already
    * inverted.
    */
-  signed(amountPath = 'Amt', indicatorPath = 'CdtDbtInd'): string {
-    const amount = this.get(amountPath) ?? '';
-    const indicator = this.get(indicatorPath);
+  signed(): string {
+    const amount = this.get('Amt') ?? '';
+    const indicator = this.get('CdtDbtInd');
     if (!/^\+?(?:\d+\.?\d*|\.\d+)$/.test(amount)) throw new BankFileError(this.line, `"${amount}" is not an amount`);
     if (indicator !== 'CRDT' && indicator !== 'DBIT') {
-      throw new BankFileError(this.line, `${indicatorPath} is ${indicator ?? 'missing'}, but must be CRDT or DBIT`);
+      throw new BankFileError(this.line, `CdtDbtInd is ${indicator ?? 'missing'}, but must be CRDT or DBIT`);
     }
     return `${indicator === 'DBIT' ? '-' : ''}${amount.replace('+', '')}`;
   }

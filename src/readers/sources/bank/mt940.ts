@@ -1,6 +1,6 @@
 /** Reads SWIFT MT940 customer statements, with the envelopes and deviations that banks add. */
 import { type Readable } from 'node:stream';
-import { RecordSplitter } from '../../input-records';
+import { RecordSplitter, splitRecords } from '../../input-records';
 import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
 const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
@@ -24,13 +24,11 @@ interface Field {
 }
 
 export async function* mt940Rows(input: Readable): AsyncGenerator<BankRow[]> {
-  const lines = new RecordSplitter(false);
   const reader = new Mt940Reader();
-  for await (const part of input as AsyncIterable<Buffer>) {
-    for (const { line, bytes } of lines.push(part)) reader.line(bytes.toString('utf8'), line);
+  for await (const lines of splitRecords(input, new RecordSplitter(false))) {
+    for (const { line, bytes } of lines) reader.line(bytes.toString('utf8'), line);
     yield reader.rows.splice(0);
   }
-  for (const { line, bytes } of lines.end()) reader.line(bytes.toString('utf8'), line);
   reader.end();
   yield reader.rows;
 }
