@@ -1,7 +1,6 @@
 /** Validates the header of a table for the kind of import, before any row is read. */
 import { UsageError } from '../../errors/command-errors';
 import { columnName, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
-import { mappingOf } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from '../row-columns';
 import { type Columns } from '../row-values';
 import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
@@ -12,7 +11,14 @@ export const MAPPED_COLUMNS: Columns = new Map([...TRANSFER_COLUMNS, ...STATEMEN
 /** Fields that a statement derives from its own account and the counter account, and never reads from a column. */
 const PARTY_FIELDS = new Set(['from', 'to']);
 
-const NO_MAPPING = mappingOf({});
+const NO_MAPPING: MappingRules = {
+  map: new Map(),
+  optional: new Set(),
+  set: new Map(),
+  only: new Map(),
+  skip: new Map(),
+  ignoresColumns: false,
+};
 
 export interface HeaderOptions {
   /** If undefined, the kind is inferred from the columns. */
