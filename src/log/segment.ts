@@ -4,7 +4,7 @@ import { FLUSH_MARK_BYTES, nextMarkPosition } from './flush-mark';
 import type { LogBoundary } from './log-store';
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header';
 
-const LARGE_BATCH_BYTES = 256 * 1024;
+const LARGE_FLUSH_BYTES = 48 * 1024;
 
 export interface SegmentFile {
   readonly path: string;
@@ -32,9 +32,9 @@ export class Segment {
   private reserved = 0;
   private firstTime: number | undefined;
   private closed = false;
-  /** Number and total size of the batches that this process has written to the segment. */
-  private batches = 0;
-  private batchBytes = 0;
+  /** The bytes that this process has written to the segment, and how many of them were in large flushes. */
+  private writtenBytes = 0;
+  private largeFlushBytes = 0;
   /** Whether the file ends with a mark or the header, which proves that everything before it is durable. */
   endsWithMark = true;
   /** Whether its file exists. A segment is planned before its file is created. */
@@ -75,9 +75,9 @@ export class Segment {
     return this.lastIndex < this.firstIndex;
   }
 
-  /** Whether the batches written to the segment are large on average; undefined until the first one is written. */
+  /** Whether most of the segment was written in large flushes; undefined until the first batch is written. */
   get hasLargeBatches(): boolean | undefined {
-    return this.batches === 0 ? undefined : this.batchBytes >= LARGE_BATCH_BYTES * this.batches;
+    return this.writtenBytes === 0 ? undefined : 2 * this.largeFlushBytes > this.writtenBytes;
   }
 
   /** Returns the space that a batch needs if it is flushed on its own. */
@@ -126,8 +126,9 @@ export class Segment {
    * @param reservedBytes space that was reserved for its batches
    */
   recordFlush(end: number, reservedBytes: number, batches: number): void {
-    this.batches += batches;
-    if (batches > 0) this.batchBytes += end - this.position;
+    const bytes = batches === 0 ? 0 : end - this.position;
+    this.writtenBytes += bytes;
+    if (bytes >= LARGE_FLUSH_BYTES) this.largeFlushBytes += bytes;
     this.position = nextMarkPosition(end);
     this.reserved -= reservedBytes;
     this.endsWithMark = false;

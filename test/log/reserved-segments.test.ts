@@ -22,7 +22,8 @@ const open = (dir) =>
   });
 
 test.each([
-  ['large batches get room', 400 * 1024, 12, true],
+  ['large batches get reserved space', 400 * 1024, 12, true],
+  ['medium batches get reserved space', 64 * 1024, 80, true],
   ['small batches get zeros', 20 * 1024, 240, false],
 ])('segments after %s, and opening the log finds every batch', async (name, bytes, count, isReserved) => {
   const dir = join(folder, name);
