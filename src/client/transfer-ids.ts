@@ -5,7 +5,7 @@
 import { normaliseName } from '../ledger/commands/identifiers';
 import { partitionOfAccount, partitionOfHandle, type Placement } from '../partitions/account-placement';
 import { type TransferInput } from './types';
-import { uuidV7 } from './uuid-v7';
+import { uuidV7, uuidV7EndingIn } from './uuid-v7';
 
 /**
  * Returns a new UUIDv7 for a transfer whose payer is in this partition of the ledger. Its last byte is the partition.
@@ -17,7 +17,7 @@ export function uuidForPartition(partition: number): string {
   if (!Number.isInteger(partition) || partition < 0 || partition > 0xff) {
     throw new RangeError(`A partition is an integer from 0 to 255, but it is ${partition}.`);
   }
-  return uuidV7().slice(0, -2) + partition.toString(16).padStart(2, '0');
+  return uuidV7EndingIn(partition);
 }
 
 /** Returns a new id for a transfer that this account pays. The handle has not been validated yet. */

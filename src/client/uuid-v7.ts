@@ -19,6 +19,18 @@ const bytes = new Uint8Array(16);
  * @param nowMs milliseconds since the Unix epoch
  */
 export function uuidV7(nowMs: number = Date.now()): string {
+  return formatUuid(newUuidBytes(nowMs));
+}
+
+/** Returns a new UUIDv7 whose last byte is not random. */
+export function uuidV7EndingIn(lastByte: number): string {
+  const uuid = newUuidBytes(Date.now());
+  uuid[15] = lastByte;
+  return formatUuid(uuid);
+}
+
+/** The result is overwritten by the next call. */
+function newUuidBytes(nowMs: number): Uint8Array {
   if (used + RANDOM_BYTES > POOL_BYTES) {
     randomFillSync(pool);
     used = 0;
@@ -27,5 +39,5 @@ export function uuidV7(nowMs: number = Date.now()): string {
   for (let i = 0; i < RANDOM_BYTES; i++) bytes[TIME_BYTES + i] = pool[used++]!;
   bytes[6] = 0x70 | (bytes[6]! & 0x0f);
   bytes[8] = 0x80 | (bytes[8]! & 0x3f);
-  return formatUuid(bytes);
+  return bytes;
 }
