@@ -10,11 +10,14 @@ export interface PartitionCostOptions extends Rounds {
 }
 
 const ACCOUNTS = 1_000;
-/** Each node of the larger cluster sees only a share of the transfers, so V8 takes longer to optimize its code. */
-const WIDE_ROUND_FACTOR = 3;
+/** V8 is still optimizing the code of a node until about this many transfers have been made for each node of its cluster. */
+const WARM_UP_TRANSFERS_PER_NODE = 200_000;
+const MAX_WARM_UP_ROUNDS = 30;
 const IN_FLIGHT = 4_096;
 const FEW_CROSS: Mix = { crossShare: 0.1, inFlight: IN_FLIGHT };
 const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
+/** The larger cluster divides the transfers among more leaders, so its comparison keeps twice as many in flight. */
+const WIDE_FEW_CROSS: Mix = { crossShare: 0.1, inFlight: 2 * IN_FLIGHT };
 const LOCAL_ALONE: Mix = { crossShare: 0, inFlight: 1 };
 const CROSS_ALONE: Mix = { crossShare: 1, inFlight: 1 };
 
@@ -58,29 +61,33 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
       const wideName = `${wideNodes} partitions on ${wideNodes} nodes, 10 % cross-partition`;
       sayResult([...MEASURED_HEADER, ...measured].join('\n'));
       onStep(wideName);
-      const [wide = []] = await PartitionedCluster.use(
-        { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS, isSpread: true },
-        (cluster) => alternate([[cluster, FEW_CROSS]], { ...options, seconds: WIDE_ROUND_FACTOR * options.seconds }),
+      // Partition 0 of such a cluster has only metadata, so it does not count.
+      const [narrow = [], wide = []] = await PartitionedCluster.use(
+        { nodes: wideNodes, partitions: wideNodes + 1, accounts: ACCOUNTS, isSpread: true },
+        (cluster) => alternate([[one, WIDE_FEW_CROSS], [cluster, WIDE_FEW_CROSS]], options),
       );
-      measured.push(measuredRow(wideName, wide));
+      measured.push(measuredRow('1 partition on 3 nodes, in the rounds of the next row', narrow), measuredRow(wideName, wide));
       ratios.push(
-        ratioRow(`${wideName}: CPU time of the busiest node`, ratioOf(wide, base, 'busiestCpuMicros'), 'at most 0.5'),
-        ratioRow(`${wideName}: disk bytes of the busiest node`, ratioOf(wide, base, 'busiestDiskBytes'), 'at most 0.5'),
+        ratioRow(`${wideName}: CPU time of the busiest node`, ratioOf(wide, narrow, 'busiestCpuMicros'), 'at most 0.5'),
+        ratioRow(`${wideName}: disk bytes of the busiest node`, ratioOf(wide, narrow, 'busiestDiskBytes'), 'at most 0.5'),
       );
     }
     return [...MEASURED_HEADER, ...measured, '', ...RATIO_HEADER, ...ratios].join('\n');
   });
 }
 
-/** Runs one round more than it reports, because the code is slow until V8 has optimized it. */
 async function alternate(loads: readonly (readonly [PartitionedCluster, Mix])[], rounds: Rounds): Promise<Results[]> {
-  const runs = loads.map(
-    ([cluster, mix]) =>
-      (seconds: number) =>
-        cluster.run(mix, seconds, rounds.signal),
-  );
-  const results = await runAlternating(runs, { ...rounds, rounds: rounds.rounds + 1 });
-  return results.map((all) => all.slice(1));
+  for (const [cluster, mix] of loads) await warmUp(cluster, mix, rounds);
+  const runs = loads.map(([cluster, mix]) => (seconds: number) => cluster.run(mix, seconds, rounds.signal));
+  return runAlternating(runs, rounds);
+}
+
+/** Runs the load for at least one round, and until the cluster is warm. */
+async function warmUp(cluster: PartitionedCluster, mix: Mix, { seconds, signal }: Rounds): Promise<void> {
+  for (let round = 0; round < MAX_WARM_UP_ROUNDS && !signal.aborted; round++) {
+    await cluster.run(mix, seconds, signal);
+    if (cluster.transfersPerNode >= WARM_UP_TRANSFERS_PER_NODE) return;
+  }
 }
 
 function ratioOf(results: Results, base: Results, key: keyof MixResult): number {

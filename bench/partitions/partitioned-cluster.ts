@@ -33,6 +33,8 @@ const OPEN_BATCH_SIZE = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 
 export class PartitionedCluster {
+  private transfers = 0;
+
   private constructor(
     private readonly cluster: ClusterProcess,
     private readonly client: LedgerClient,
@@ -59,6 +61,11 @@ export class PartitionedCluster {
     }
   }
 
+  /** The number of transfers that have been made so far, divided by the number of nodes. */
+  get transfersPerNode(): number {
+    return this.transfers / this.cluster.nodes.length;
+  }
+
   async run({ crossShare, inFlight }: Mix, seconds: number, signal: AbortSignal): Promise<MixResult> {
     const call = async (n: number): Promise<number> => {
       const [debitAccount, creditAccount] = accountsOfCall(this.accounts, crossShare, n);
@@ -67,6 +74,7 @@ export class PartitionedCluster {
     const before = this.usage();
     const result = await runClosedLoop({ inFlight, seconds, signal, call });
     const after = this.usage();
+    this.transfers += result.items;
     const perTransfer = (key: 'cpuMicros' | 'diskBytes'): number[] =>
       after.map((node, i) => (node[key] - before[i]![key]) / result.items);
     return {
