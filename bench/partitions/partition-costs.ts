@@ -64,12 +64,26 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
       // Partition 0 of such a cluster has only metadata, so it does not count.
       const [narrow = [], wide = []] = await PartitionedCluster.use(
         { nodes: wideNodes, partitions: wideNodes + 1, accounts: ACCOUNTS, isSpread: true },
-        (cluster) => alternate([[one, WIDE_FEW_CROSS], [cluster, WIDE_FEW_CROSS]], options),
+        (cluster) =>
+          alternate(
+            [
+              [one, WIDE_FEW_CROSS],
+              [cluster, WIDE_FEW_CROSS],
+            ],
+            options,
+          ),
       );
-      measured.push(measuredRow('1 partition on 3 nodes, in the rounds of the next row', narrow), measuredRow(wideName, wide));
+      measured.push(
+        measuredRow('1 partition on 3 nodes, in the rounds of the next row', narrow),
+        measuredRow(wideName, wide),
+      );
       ratios.push(
         ratioRow(`${wideName}: CPU time of the busiest node`, ratioOf(wide, narrow, 'busiestCpuMicros'), 'at most 0.5'),
-        ratioRow(`${wideName}: disk bytes of the busiest node`, ratioOf(wide, narrow, 'busiestDiskBytes'), 'at most 0.5'),
+        ratioRow(
+          `${wideName}: disk bytes of the busiest node`,
+          ratioOf(wide, narrow, 'busiestDiskBytes'),
+          'at most 0.5',
+        ),
       );
     }
     return [...MEASURED_HEADER, ...measured, '', ...RATIO_HEADER, ...ratios].join('\n');
@@ -78,7 +92,11 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
 
 async function alternate(loads: readonly (readonly [PartitionedCluster, Mix])[], rounds: Rounds): Promise<Results[]> {
   for (const [cluster, mix] of loads) await warmUp(cluster, mix, rounds);
-  const runs = loads.map(([cluster, mix]) => (seconds: number) => cluster.run(mix, seconds, rounds.signal));
+  const runs = loads.map(
+    ([cluster, mix]) =>
+      (seconds: number) =>
+        cluster.run(mix, seconds, rounds.signal),
+  );
   return runAlternating(runs, rounds);
 }
 

@@ -6,6 +6,7 @@ const JUDGEMENT = 'src/log/tail-analysis.ts';
 export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'torn-tail-taken-for-rot',
+    runs: ['--partitions', '1', '--nodes', '3', '--only', 'ambush,power,power-everywhere,slow-disk'],
     source: 'NATS 2.12, TigerBeetle’s paper on recovery',
     breaks: 'A torn write at the end of the log is mistaken for corruption of acknowledged entries.',
     edits: [

@@ -108,7 +108,7 @@ const BUGS: readonly Mutation[] = [
       {
         file: ROUTES,
         original: `const command = { kind: 'start_crossing', transfer: named, from, to } as const;`,
-        replacement: `const text = formatId(transfer.id) + ' ' + (globalThis.attempts = (globalThis.attempts ?? 0) + 1);
+        replacement: `const text = 'attempt ' + (globalThis.attempts = (globalThis.attempts ?? 0) + 1);
     const command = { kind: 'start_crossing', transfer: { ...named, id: { kind: 'text', text } }, from, to };`,
       },
     ],

@@ -19,6 +19,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'configuration-not-rolled-back',
+    runs: ['--partitions', '1', '--only', 'rush,set-voters,joint-split,isolated-leader,stranded-leader'],
     source: '4.1; NATS',
     breaks: 'A configuration stays in force although its entry was truncated.',
     edits: [
