@@ -79,6 +79,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'skipped-told-as-refused',
+    runs: ['--partitions', '1', '--nodes', '3', '--only', 'overtaken'],
     source: '6.3',
     breaks: 'A client whose write may be in a snapshot that was installed is told that nothing happened.',
     edits: [
