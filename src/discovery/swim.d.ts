@@ -36,7 +36,6 @@ declare module 'swim' {
 
     interface Net<Meta> extends EventEmitter {
       udpSocket: Socket;
-      messageListener: (datagram: Buffer, from: unknown) => void;
       listen(callback: (error?: Error) => void): void;
       close(): void;
       /** Piggybacks pending updates on the message. */

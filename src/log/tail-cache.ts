@@ -1,3 +1,5 @@
+import { lastIndexWhere } from './binary-search';
+
 /**
  * Keeps the newest batches in memory, up to a total size. Batches that are not written yet are always kept, because
  * they exist nowhere else. Raft limits how many there can be.
@@ -98,14 +100,8 @@ export class TailCache {
    * @returns index of the first batch for which `test` is true, or of the next batch if there is none
    */
   firstWhere(test: (batch: Buffer) => boolean): number {
-    let low = this.head;
-    let high = this.batches.length;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (test(this.batches[middle]!)) high = middle;
-      else low = middle + 1;
-    }
-    return this.firstIndex + (low - this.head);
+    const lastBefore = lastIndexWhere(this.batches, (batch) => batch === undefined || !test(batch));
+    return this.firstIndex + (lastBefore + 1 - this.head);
   }
 
   private dropOldest(): void {

@@ -27,10 +27,9 @@ export function commitPositions(
   const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
     partition < partitions && epoch <= MAX_EPOCH && Number.isSafeInteger(nextOffset);
   if (!positions.every(isValid)) return MetadataResult.MALFORMED;
-  const existing = table.find(consumer, stream);
-  const addedPartitions = partitions - (existing?.epochs.length ?? 0);
+  const addedPartitions = partitions - (table.find(consumer, stream)?.epochs.length ?? 0);
   if (addedPartitions > 0 && table.partitions + addedPartitions > MAX_POSITIONS) return MetadataResult.TOO_MANY;
-  const { epochs, offsets } = existing ? table.extend(existing, partitions) : table.add(consumer, stream, partitions);
+  const { epochs, offsets } = table.extend(consumer, stream, partitions);
   let result: ResultCode = MetadataResult.OK;
   for (const { partition, epoch, nextOffset } of positions) {
     const current = epochs[partition] as number;

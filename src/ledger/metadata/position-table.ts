@@ -27,27 +27,18 @@ export class PositionTable {
     return [...this.byStream.values()].flatMap((consumers) => [...consumers.values()]);
   }
 
-  /** Adds a consumer that starts at the first record of every partition. */
-  add(consumer: string, stream: string, partitions: number): ConsumerPositions {
-    const positions = {
-      consumer,
-      stream,
-      epochs: new Uint32Array(partitions),
-      offsets: new Float64Array(partitions),
-    };
-    this.restore(positions);
-    return positions;
-  }
-
-  /** Extends a consumer to at least `partitions` partitions. In the added partitions, it starts at the first record. */
-  extend(positions: ConsumerPositions, partitions: number): ConsumerPositions {
-    const { consumer, stream, epochs, offsets } = positions;
-    if (epochs.length >= partitions) return positions;
+  /**
+   * Returns the positions of a consumer, which is first added or extended to at least `partitions` partitions. In the
+   * added partitions, it starts at the first record.
+   */
+  extend(consumer: string, stream: string, partitions: number): ConsumerPositions {
+    const existing = this.find(consumer, stream);
+    if (existing && existing.epochs.length >= partitions) return existing;
     const extended = { consumer, stream, epochs: new Uint32Array(partitions), offsets: new Float64Array(partitions) };
-    extended.epochs.set(epochs);
-    extended.offsets.set(offsets);
-    this.byStream.get(stream)?.set(consumer, extended);
-    this.partitions += partitions - epochs.length;
+    extended.epochs.set(existing?.epochs ?? []);
+    extended.offsets.set(existing?.offsets ?? []);
+    this.partitions -= existing?.epochs.length ?? 0;
+    this.restore(extended);
     return extended;
   }
 

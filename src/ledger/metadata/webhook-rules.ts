@@ -56,9 +56,7 @@ export function createWebhook(command: CreateWebhookCommand, tables: Tables, tim
     reason: '',
     since: time,
   });
-  const partitions = 1 + others.length;
-  const consumer = consumerOfWebhook(name);
-  const position = positions.extend(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
+  const position = positions.extend(consumerOfWebhook(name), '', 1 + others.length);
   position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
   // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
   const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;

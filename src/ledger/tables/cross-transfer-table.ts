@@ -156,10 +156,6 @@ export class CrossTransferTable {
   /** @param hashOf computes the hash of an id; see TransferTable */
   constructor(private readonly hashOf: (id: Uint32Array) => number) {}
 
-  get isEmpty(): boolean {
-    return this.openByStart.size === 0 && this.finishedBefore.size === 0;
-  }
-
   /** Returns the start offsets of the open transfers, oldest first. */
   starts(): readonly number[] {
     return [...this.openByStart.keys()];

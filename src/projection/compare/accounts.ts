@@ -18,7 +18,7 @@ export async function compareLedgers(queries: Queries, reader: LedgerReader, dif
   const { rows } = await queries.table(`SELECT ${columns.join(', ')} FROM ledger.ledgers ORDER BY number`);
   const found = new Map(rows.map((row) => [row[0] ?? '', row]));
   for (const ledger of reader.ledgers()) {
-    compare(`Ledger "${ledger.code}"`, ledgerColumns(ledger), found.get(ledger.code), differences);
+    compareRow(`Ledger "${ledger.code}"`, ledgerColumns(ledger), found.get(ledger.code), differences);
     found.delete(ledger.code);
   }
   for (const code of found.keys()) differences.add(`The rows have a ledger with code "${code}", the state has none.`);
@@ -41,7 +41,7 @@ export async function compareAccounts(
     const found = new Map(rows.map((row) => [Number(row.at(-1)), row]));
     for (let handle = from; handle < Math.min(from + PAGE_SIZE, accounts + 1); handle++) {
       const name = reader.accountByHandle(handle)?.name ?? '';
-      compare(`Account "${name}"`, accountColumns(reader, handle, lastChangeOf), found.get(handle), differences);
+      compareRow(`Account "${name}"`, accountColumns(reader, handle, lastChangeOf), found.get(handle), differences);
     }
   }
   await findOrphanRows(queries, accounts, differences);
@@ -64,7 +64,8 @@ async function findOrphanRows(queries: Queries, accounts: number, differences: D
   }
 }
 
-function compare(
+/** Reports a missing row, or each of its columns that differs from the state. */
+export function compareRow(
   description: string,
   columns: Columns,
   found: readonly (string | null)[] | undefined,

@@ -1,6 +1,7 @@
 /** Compares `ledger.holds` with the state. log.ts checks which transfers created and ended each hold. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type HoldView, type LedgerReader } from '../../ledger/reader';
+import { compareRow } from './accounts';
 import { timeOrNull } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
@@ -44,28 +45,19 @@ function compareHold(
   reader: LedgerReader,
   differences: Differences,
 ): void {
-  if (row === undefined) {
-    differences.add(`Hold ${hold.number} is missing in the rows; the state has it.`);
-    return;
-  }
-  const [, account, amount = null, expiresAt = null, status = null, endedOffset = null] = row;
+  const [account, endedOffset] = [row?.[1], row?.[5]];
   // The account is not checked here, because a wrong account is reported with the transfer that created the hold.
   const { ledger, name = '' } = reader.accountByHandle(Number(account)) ?? {};
   // The payee's partition does not store a hold's expiry time, because only the payer's partition expires holds.
   const isIncoming = hold.expiresAt === undefined && name.startsWith('in-transit:');
   const columns = [
-    ['amount', amount, ledger === undefined ? amount : formatMinor(hold.amount, ledger.scale)],
-    ['expires_at', expiresAt, isIncoming ? expiresAt : timeOrNull(hold.expiresAt)],
-    ['status', status, hold.status],
+    ['amount', ledger && formatMinor(hold.amount, ledger.scale)],
+    ['expires_at', isIncoming ? undefined : timeOrNull(hold.expiresAt)],
+    ['status', hold.status],
     // Any offset is accepted here. Its value is checked with the transfer that ended the hold.
-    ['ended_offset', endedOffset, hold.status === 'pending' ? null : (endedOffset ?? 'one')],
+    ['ended_offset', hold.status === 'pending' ? null : (endedOffset ?? 'one')],
   ] as const;
-  for (const [column, found, expected] of columns) {
-    if (found === expected) continue;
-    differences.add(
-      `Hold ${hold.number} has ${column} ${found ?? 'null'} in the rows; the state has ${column} ${expected ?? 'null'}.`,
-    );
-  }
+  compareRow(`Hold ${hold.number}`, columns, row?.slice(2), differences);
 }
 
 function reportUnexpectedHold(number: string, differences: Differences): void {

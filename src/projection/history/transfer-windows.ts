@@ -99,17 +99,12 @@ SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'tim
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
-for (const index of ['all', 'debit', 'credit', 'ids', 'labels', 'refused', 'notPlain'] as const) {
-  for (const hasEffectiveTime of [false, true]) {
-    for (const newestFirst of [false, true]) {
-      const scan = { index, hasEffectiveTime, newestFirst };
-      STATEMENTS.set(keyOf(scan), statementOf(scan));
-    }
-  }
-}
 
-function keyOf({ index, hasEffectiveTime, newestFirst }: IndexScan): string {
-  return `${index} ${hasEffectiveTime} ${newestFirst}`;
+function cachedStatementOf(scan: IndexScan): HistoryStatement {
+  const key = `${scan.index} ${scan.hasEffectiveTime} ${scan.newestFirst}`;
+  const statement = STATEMENTS.get(key) ?? statementOf(scan);
+  STATEMENTS.set(key, statement);
+  return statement;
 }
 
 /**
@@ -154,8 +149,6 @@ export async function readWindow(
   bounds: Bounds,
   size: { readonly scanLimit: number; readonly resultLimit: number },
 ): Promise<Window> {
-  const statement = STATEMENTS.get(keyOf(scan));
-  if (!statement) throw new Error(`There is no statement that scans the index ${scan.index}.`);
   const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = query;
   const jsonParameter = (values: object | undefined): string | null =>
     values === undefined ? null : JSON.stringify(values);
@@ -169,7 +162,7 @@ export async function readWindow(
     debit: numberParameter(account),
     credit: numberParameter(account),
   };
-  const found = await database.rows(statement, [
+  const found = await database.rows(cachedStatementOf(scan), [
     String(group),
     keys[scan.index],
     String(bounds.after.time),

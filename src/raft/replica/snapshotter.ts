@@ -1,4 +1,5 @@
-import { NO_HASH, type BatchHeader } from '../../log/batch';
+import { type BatchHeader } from '../../log/batch';
+import { INITIAL_BOUNDARY } from '../../log/continuity';
 import { type FreeSpaceMonitor, DiskFullError } from '../../platform/disk-space';
 import type { LogBoundary } from '../../log/log-store';
 import type { SegmentedLog } from '../../log/segmented-log';
@@ -54,8 +55,6 @@ function isDiskFullError(error: unknown): boolean {
   return error instanceof DiskFullError;
 }
 
-const EMPTY_LOG: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH, time: 0 };
-
 /**
  * Takes, restores and installs the snapshots of one group, each a single file. Writes continue while a snapshot is
  * taken: the state machine returns a consistent view and copies rows before they change. Trims the log that snapshots
@@ -64,7 +63,7 @@ const EMPTY_LOG: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH
 export class Snapshotter {
   private replica: SnapshottedReplica | undefined;
   /** The last applied batch. */
-  private end: LogBoundary = EMPTY_LOG;
+  private end: LogBoundary = INITIAL_BOUNDARY;
   private bytesSinceSnapshot = 0;
   private snapshotInProgress: Promise<number> | undefined;
   private installing: Promise<void> | undefined;

@@ -144,9 +144,7 @@ export class SnapshotStore {
    * MISSING.
    */
   async read(index: number): Promise<SnapshotReader> {
-    const snapshot = this.list()
-      .filter((file) => file.meta.index === index)
-      .at(-1);
+    const snapshot = this.list().findLast((file) => file.meta.index === index);
     if (snapshot === undefined) throw new SnapshotError('MISSING', `There is no snapshot at index ${index}.`);
     return SnapshotReader.open(this.options.files, this.pathOf(snapshot.file));
   }
