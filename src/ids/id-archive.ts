@@ -159,18 +159,18 @@ export class IdArchive implements RowArchive {
   }
 
   private readRowSync(row: number): Uint32Array {
-    return rowIn(this.blockSync(row).bytes, row % BLOCK_ROWS);
+    return rowIn(this.loadBlockSync(row).bytes, row % BLOCK_ROWS);
   }
 
   private readExtrasSync(row: number): Uint8Array {
-    const last = this.blockSync(row);
+    const last = this.loadBlockSync(row);
     const location = last.run.extrasIn(row, last.bytes);
     if (!location) return NO_EXTRAS;
     last.extras ??= last.run.readExtrasSync(location);
     return last.run.extrasOfRow(row, last.bytes, last.extras);
   }
 
-  private blockSync(row: number): NonNullable<IdArchive['last']> {
+  private loadBlockSync(row: number): NonNullable<IdArchive['last']> {
     const run = this.runOf(row);
     const block = Math.floor(row / BLOCK_ROWS);
     if (this.last?.run === run && this.last.block === block) return this.last;

@@ -1,5 +1,5 @@
 /** The options that limit callers' resource use. Each limit has one flag per caller and one for the whole node. */
-import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../service/limits/quotas';
+import { DEFAULT_QUOTAS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../service/limits/quotas';
 import { OptionError, parseSize } from './units';
 
 const LIMITS = [
@@ -23,7 +23,7 @@ const BUFFER_DEFAULTS = { node: 'half of the heap, at most 1GiB', caller: 'a qua
 export const LIMIT_OPTIONS = FLAGS.map(({ name, scope, key, help }) =>
   key === 'bufferBytes'
     ? { name, kind: 'value' as const, placeholder: 'SIZE|off', help: `${help} (default: ${BUFFER_DEFAULTS[scope]})` }
-    : { name, kind: 'value' as const, placeholder: 'N|off', help, default: String(DEFAULT_COUNTS[scope][key]) },
+    : { name, kind: 'value' as const, placeholder: 'N|off', help, default: String(DEFAULT_QUOTAS[scope][key]) },
 );
 
 /** Parses the limit flags. Throws an OptionError that names the invalid flag. */

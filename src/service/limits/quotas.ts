@@ -35,7 +35,7 @@ export const MIN_BUFFER_BYTES = 32 * MIB;
 const MAX_DEFAULT_BUFFER_BYTES = 1024 * MIB;
 
 /** The default limits. Those per caller are high, because many programs without credentials may share one address. */
-export const DEFAULT_COUNTS = {
+export const DEFAULT_QUOTAS = {
   caller: { connections: 4096, calls: 10_000, streams: 2000, requestRate: 200_000 },
   node: { connections: 8192, calls: 20_000, streams: 5000, requestRate: 400_000 },
 } as const;
@@ -45,7 +45,7 @@ export function quotasOf(overrides: QuotaOverrides = {}, heapBytes = getHeapStat
   const nodeBytes = overrides.node?.bufferBytes ?? Math.min(MAX_DEFAULT_BUFFER_BYTES, Math.floor(heapBytes / 2));
   const callerBytes = Math.max(MIN_BUFFER_BYTES, Math.floor(nodeBytes / 4));
   return {
-    caller: { ...DEFAULT_COUNTS.caller, bufferBytes: callerBytes, ...overrides.caller },
-    node: { ...DEFAULT_COUNTS.node, bufferBytes: Math.max(MIN_BUFFER_BYTES, nodeBytes), ...overrides.node },
+    caller: { ...DEFAULT_QUOTAS.caller, bufferBytes: callerBytes, ...overrides.caller },
+    node: { ...DEFAULT_QUOTAS.node, bufferBytes: Math.max(MIN_BUFFER_BYTES, nodeBytes), ...overrides.node },
   };
 }
