@@ -119,10 +119,10 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .action(actionFor(largeState));
   program
     .command('partitions')
-    .description('what partitions cost, compared with one partition on three nodes; takes about two minutes')
+    .description('what partitions cost, compared with one partition on three nodes; takes about four minutes')
     .option('--partitions <n>', 'partitions on three nodes', '4')
     .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '9')
-    .option('--rounds <n>', 'rounds, after one that warms up', '3')
+    .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '3')
     .action(actionFor(partitionCosts));
   program
