@@ -49,16 +49,17 @@ const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
 const MAX_U32 = 0xffff_ffff;
 /**
- * Size limits that keep one transfer from overflowing a batch. They are far above the ledger's own limits (1,024 bytes
- * of metadata), so a value between the two limits is sent, and the ledger refuses it with a result code.
+ * Size limits that keep one transfer from overflowing a batch. They are far above the ledger's own limits, such as
+ * 1,024 bytes of metadata. A value that exceeds only the ledger's limit is still sent, and the ledger refuses it with a
+ * result code.
  */
 const MAX_TEXT_LENGTH = 1_000;
 const MAX_METADATA_BYTES = 4_096;
 const MAX_LABELS_LENGTH = 16_384;
 
 /**
- * Whether a value is well-formed text. A string with an unpaired surrogate is not: it has no UTF-8 encoding, so the
- * server would receive different text.
+ * Whether a value is well-formed text. A string with an unpaired surrogate is not well-formed: it has no UTF-8
+ * encoding, so the server would receive different text.
  */
 function isText(value: unknown): value is string {
   return typeof value === 'string' && (value as WellFormedText).isWellFormed();
@@ -78,7 +79,10 @@ export const amount = plain<string>(
   'text, such as "0.50" (a number may have lost digits)',
   (value) => value !== '' && isText(value) && value.length <= MAX_TEXT_LENGTH,
 );
-/** An amount or the empty string, which means "no amount" in objects that the client returns. */
+/**
+ * An amount or the empty string. The empty string is accepted because it means "no amount" in objects that the client
+ * returns.
+ */
 const amountOrNone: Shape<string> = (value) => (value === '' ? undefined : amount(value));
 export const limit = plain<string | null>(
   'text, such as "0.50", or null for no limit',
@@ -156,8 +160,8 @@ function isUInt64(value: unknown): boolean {
 }
 
 /**
- * Hints for unknown fields. Maps a name that other payment APIs use to the equivalent field here, or gives advice if
- * the field belongs to another method.
+ * Hints for unknown fields, keyed by field name. For a name that other payment APIs use, the hint is the equivalent
+ * field of this API. For a field that belongs to another method, the hint is advice.
  */
 const TRANSFER_FIELD_HINTS = {
   idempotencykey: 'id',

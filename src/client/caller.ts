@@ -22,8 +22,8 @@ const MAX_BACKOFF_MS = 500;
 /** Time allowed for connecting before another server is tried. */
 const CONNECT_TIMEOUT_MS = 500;
 /**
- * Errors that are specific to one server, so another may be able to answer. If all servers return one, retrying does
- * not help.
+ * Errors that are specific to one server, so another server may be able to answer. If every server returns such an
+ * error, retrying does not help.
  */
 const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
   'STALE_READ',
@@ -35,8 +35,8 @@ const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
 const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
 
 /**
- * Maximum number of batched reads in flight, and of batched writes. They are limited separately, so that writes that
- * wait for a leader do not hold up reads.
+ * Maximum number of batched calls in flight. The limit applies separately to reads and to writes, so that writes that
+ * are waiting for a leader do not hold up reads.
  */
 const MAX_BATCHED_IN_FLIGHT = 2048;
 /** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
@@ -149,9 +149,9 @@ export class Caller {
   }
 
   /**
-   * Repeats an idempotent write while its result says that it is still waiting for a partition. The server knows only the
-   * timeout of one attempt, so it gives such a result long before the call's own timeout. The result is returned once there
-   * is no time for another full attempt.
+   * Repeats an idempotent write while the result says that the write is still waiting for a partition. The server knows
+   * only the timeout of one attempt, so the server returns this "in progress" result long before the whole call times
+   * out. The caller gets that result only when there is no time for another full attempt.
    */
   untilDecided<Outcome extends WriteOutcome>(
     limits: CallLimits,
@@ -257,8 +257,8 @@ export class Caller {
     const { signal, timeoutMs } = plan;
     // The error to report if the call times out.
     let errorToReport: LedgerError | undefined;
-    // Addresses of the servers that cannot answer this call, and whether any server is catching up and will soon be
-    // able to.
+    // `excluded` holds the addresses of the servers that cannot answer this call. `isCatchingUp` says whether any
+    // server is catching up and will soon be able to answer.
     const excluded = new Set<string>();
     let isCatchingUp = false;
     for (let tries = 0; ; tries++) {
@@ -329,8 +329,8 @@ export class Caller {
   }
 
   /**
-   * Chooses a server for a read. The reads of one event loop iteration go to the same server until they fill a batch,
-   * because each batch costs a message to the server and a confirmation by the leader.
+   * Chooses a server for a read. All reads of one event loop iteration go to the same server until they fill a batch.
+   * Fewer batches are cheaper, because each batch needs a message to the server and a confirmation by the leader.
    */
   private forRead(): ServerConnection {
     if (this.reading === undefined) this.options.timers.soon(() => (this.reading = undefined));

@@ -50,7 +50,10 @@ export interface NodeStatus {
   readonly projection: string;
   /** The state of archiving: `off`, `running`, or `failing: ` and the reason. */
   readonly archive: string;
-  /** Upper bound for the age of the oldest write that is not archived, in the groups that this node leads. */
+  /**
+   * An upper bound on how long the oldest unarchived write has been waiting. It covers only the Raft groups that this
+   * node leads.
+   */
   readonly archiveLagMs: number;
   /** True if the disk of the data directory is full. If the node is the leader, it rejects writes. */
   readonly diskFull: boolean;
@@ -90,7 +93,7 @@ export interface LedgerPartitionView {
   readonly moving: boolean;
 }
 
-/** The number of nodes that hold each partition of the ledger other than 0. */
+/** The number of nodes that hold a copy of each ledger partition. It does not apply to partition 0. */
 export type PartitionReplicas = 3 | 'all';
 
 export interface PartitionList {
@@ -128,7 +131,7 @@ export interface SqlRows {
   readonly truncated: boolean;
   /** Offset of the last record that the rows reflect; -1 for none. */
   readonly offset: number;
-  /** The last reflected offset for each partition of the ledger. */
+  /** For each partition of the ledger, the offset of the last record that the rows reflect. */
   readonly offsets: readonly number[];
 }
 

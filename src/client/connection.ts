@@ -19,7 +19,8 @@ const LEADER_KEY = 'ledger-leader';
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 const CHANNEL_OPTIONS = {
-  // By default gRPC waits up to two minutes between attempts, much longer than a server takes to restart.
+  // By default gRPC waits up to two minutes between connection attempts. That is much longer than a server takes to
+  // restart.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
   // Keepalive pings detect dead connections, because a record stream may be idle for hours.
@@ -180,7 +181,7 @@ export class Connection {
 }
 
 /**
- * A single TCP connection, which guarantees a single process at the other end. A plain gRPC channel would silently
+ * A single TCP connection, so all calls on a link reach the same server process. A plain gRPC channel would silently
  * reconnect, possibly to a different process.
  */
 class Link {

@@ -66,8 +66,8 @@ export class ClientCredentials {
   }
 
   /**
-   * Rereads the TLS files. While they are being replaced they may not match each other, in which case the previous
-   * contents are used.
+   * Rereads the TLS files. While the files are being replaced, they may not match each other. In that case `previous`
+   * is returned.
    */
   private reloadTls(previous: TlsMaterial): TlsMaterial {
     try {

@@ -1,7 +1,7 @@
 /**
- * Tracks the servers of the cluster, which one is the leader, and which ones are healthy. It always keeps the seed
- * addresses, periodically refreshes the member list, and avoids a failed server only temporarily, so it finds every
- * server that recovers.
+ * Tracks the servers of the cluster, which one is the leader, and which ones are healthy. The directory finds every
+ * server that recovers, because it never drops the seed addresses, refreshes the member list periodically, and avoids a
+ * failed server only temporarily.
  */
 import { type Placement, SINGLE_PARTITION } from '../partitions/account-placement';
 import { clientDefinition } from '../proto/load';
@@ -15,8 +15,8 @@ import { messageOf } from '../platform/error-text';
 const MIN_AVOID_MS = 100;
 const MAX_AVOID_MS = 2_000;
 /**
- * After this many consecutive failures, a server is avoided for much longer, or until it responds to a refresh of the
- * member list.
+ * After this many consecutive failures, a server is avoided for much longer. The server is used again early if it
+ * responds to a refresh of the member list.
  */
 const FAILURES_BEFORE_LONG_AVOID = 5;
 const LONG_AVOID_MS = 60_000;
@@ -25,7 +25,8 @@ const LEADER_HINT_INTERVAL_MS = 100;
 /** Timeout for requesting the member list or the cluster id from one server. */
 const DISCOVERY_TIMEOUT_MS = 1_000;
 /**
- * After the first response, how long to wait for the other seed addresses, in case one belongs to a different cluster.
+ * How long to wait for the other seed addresses after the first has responded. The wait detects a seed address that
+ * belongs to a different cluster.
  */
 const CLUSTER_CONFLICT_WAIT_MS = 250;
 /** Upper limit on the length of a server list. Real clusters are far smaller. */
@@ -73,7 +74,7 @@ export class Directory {
   /** The address of each ledger partition's leader. It is empty if every server holds every partition. */
   private partitionLeaders: readonly (string | undefined)[] = [];
   private refreshedAt = -Infinity;
-  /** The id of the client's cluster. Unless the caller supplied it, it is undefined until the first response. */
+  /** The id of the client's cluster. If the caller did not supply an id, this is undefined until the first response. */
   private ownClusterId: string | undefined;
   /** Maps each address that turned out to belong to another cluster to that cluster's id. */
   private readonly foreignClusterIds = new Map<string, string>();
@@ -163,8 +164,8 @@ export class Directory {
   }
 
   /**
-   * Whether the partitions of the ledger are on different servers, so that a transfer should go to the leader of its
-   * partition.
+   * Whether the partitions of the ledger are on different servers, in which case each transfer should be sent to the
+   * leader of its partition.
    */
   get hasPartitionLeaders(): boolean {
     return this.partitionLeaders.length > 0;
@@ -242,8 +243,8 @@ export class Directory {
   }
 
   /**
-   * Picks a healthy server in round-robin order: a preferred one if possible, otherwise a listed member, otherwise any.
-   * If none is healthy, picks the server whose avoidance period ends first.
+   * Picks a healthy server in round-robin order. The first choice is a server that satisfies `preferred`, then a listed
+   * member, then any other server. If no server is healthy, picks the server whose avoidance period ends first.
    */
   private pick(preferred: (entry: Entry) => boolean): ServerConnection {
     const healthy: Entry[] = [];
@@ -327,7 +328,8 @@ export class Directory {
 }
 
 /**
- * Returns the first server list that satisfies `isAcceptable`, or else the first non-empty one. Rejects if there is neither.
+ * Returns the first server list that satisfies `isAcceptable`, or else the first non-empty list. Rejects if no server
+ * returns either kind of list.
  */
 async function bestServerList(
   requests: readonly Promise<ServerList>[],

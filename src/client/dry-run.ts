@@ -223,7 +223,8 @@ export function dryRunOutcomes(
 
 /**
  * Runs a whole dry run through DryRunStream, as a single part.
- * @param refusal why a single call was not possible. It is thrown if the caller may not use a stream
+ * @param refusal the error that says why a single call was not possible. This error is thrown if the caller may not use
+ *   a stream
  */
 export async function dryRunOnCopy(
   stream: DryRunStream,

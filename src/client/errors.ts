@@ -28,8 +28,8 @@ export class LedgerError extends Error {
   /** Address of the server that reported the error, or undefined if the error originated in the client. */
   readonly address: string | undefined;
   /**
-   * Id of the transfer or transaction, including an id that the client generated. Resending it with this id never
-   * applies it twice.
+   * Id of the transfer or transaction, including an id that the client generated. A write that is resent with this id
+   * is never applied twice.
    */
   readonly id: string | undefined;
   /** For a call with several items: the transfer ids, account names or ledger codes, in order. */
@@ -158,15 +158,16 @@ export function retryStrategyOf(error: LedgerError): RetryStrategy {
   // The server is healthy, and its projection is catching up.
   if (error.reason === 'PROJECTION_BEHIND') return 'later';
   if (error.reason === ClientReason.CONNECTION_LOST || error.code === 'UNAVAILABLE') return 'elsewhere';
-  // gRPC also uses RESOURCE_EXHAUSTED for oversized messages, but without a reason. Waiting does not help in that case.
+  // gRPC also uses RESOURCE_EXHAUSTED for an oversized message, and that error has no `reason`. Waiting does not help
+  // in that case.
   if (error.code === 'RESOURCE_EXHAUSTED' && error.reason !== error.code) return 'later';
   return error.code === 'DEADLINE_EXCEEDED' ? 'elsewhere' : 'none';
 }
 
 /**
- * Returns true if a DISK_FULL error should be reported now instead of retried. An attempt that is still in flight at
- * the deadline would turn a definite refusal into an unknown outcome, so no attempt starts in the last quarter of the
- * timeout.
+ * Returns true if a DISK_FULL error should be reported now instead of retried. No attempt starts in the last quarter of
+ * the timeout. If an attempt were still in flight at the deadline, the caller would get an unknown outcome instead of a
+ * definite refusal.
  */
 export function shouldReportDiskFull(error: LedgerError, remainingMs: number, timeoutMs: number): boolean {
   return error.reason === 'DISK_FULL' && remainingMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
@@ -183,16 +184,16 @@ export function mayHaveBeenApplied(error: LedgerError): boolean {
 }
 
 /**
- * Returns true if the server rejected the caller's credentials or permissions. The call had no effect, except for the
- * requests on a stream that already got their responses.
+ * Returns true if the server rejected the caller's credentials or permissions. The call then had no effect. On a
+ * stream, however, requests that were already answered did take effect.
  */
 export function isAuthError({ code }: LedgerError): boolean {
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED';
 }
 
 /**
- * Returns the OUTCOME_UNKNOWN error for a write that one of its attempts may have applied. `last` is the error of the
- * final attempt.
+ * Returns the OUTCOME_UNKNOWN error for a write that may have been applied by one of the attempts. `last` is the error
+ * of the final attempt.
  */
 export function unknownOutcome(last: LedgerError): LedgerError {
   if (last.outcomeUnknown) return last;

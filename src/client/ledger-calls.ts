@@ -188,7 +188,7 @@ export class LedgerCalls {
     const at = options.at ? pointOut(options.at) : null;
     const request = { account: name, consistency: this.consistency(options), at };
     const response = await this.batchedRead(options, LEDGER.GetBalance, request);
-    // V8 is many times slower at adding a property after a spread.
+    // Use `Object.assign`, because V8 is many times slower when a property follows an object spread.
     return Object.assign(balanceView(response.balance), { position: this.recordPosition(response.position) });
   }
 
@@ -262,8 +262,8 @@ export class LedgerCalls {
   }
 
   /**
-   * Fetches an inclusion proof. Any server can provide one, because each has the whole log and its own key. Check it
-   * with `verifyProof`.
+   * Fetches an inclusion proof. Any server can provide the proof, because every server has the whole log and its own
+   * signing key. Check the proof with `verifyProof`.
    */
   async proof(id: string, options: Timed<ReadOptions>): Promise<TransferProof> {
     const request = { id, consistency: this.consistency(options) };
@@ -337,8 +337,8 @@ export class LedgerCalls {
 }
 
 /**
- * Returns one server's signed head, which covers all entries that it has applied. There is no failover, because the
- * head is a statement by that particular node.
+ * Returns one server's signed head, which covers all entries that the server has applied. There is no failover, because
+ * the head is a statement by that particular node.
  */
 export async function signedHead(server: ServerConnection, partition: number, timeoutMs: number): Promise<SignedHead> {
   return toSignedHead(await server.unary(LEDGER.GetHead, { partition }, timeoutMs));

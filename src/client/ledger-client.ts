@@ -249,7 +249,7 @@ export class LedgerClient {
    * be retried.
    *
    * The whole list is validated before anything is sent. If some transfers get no outcome, the call rejects once all
-   * have settled, and the error's `outcomes` has the outcome or error of each.
+   * have settled, and the error's `outcomes` has the outcome or error of each transfer.
    *
    * @example
    * const outcomes = await client.transfers([
@@ -374,7 +374,7 @@ export class LedgerClient {
   }
 
   /**
-   * Posts the holds of a transaction. A partial amount is divided in proportion to what each has on hold.
+   * Posts the holds of a transaction. A partial amount is divided among the holds in proportion to their open amounts.
    *
    * @example
    * await client.postTransaction('order-1234', { id: 'ship-1', amount: '6.00', keepRest: true });
@@ -394,7 +394,8 @@ export class LedgerClient {
   }
 
   /**
-   * Refunds a transaction. A partial amount is divided in proportion to what each transfer has left.
+   * Refunds a transaction. A partial amount is divided among the transfers in proportion to the amounts that have not
+   * been refunded yet.
    *
    * @example
    * await client.reverseTransaction('order-1234', { id: 'refund-1', amount: '2.50' });
@@ -598,8 +599,8 @@ export class LedgerClient {
   }
 
   /**
-   * Lists the cross-partition transfers in progress, as seen by one partition. Returns the oldest first, at most 1,000
-   * each for the payer's and the payee's side.
+   * Lists the cross-partition transfers in progress, as seen by one partition. Returns the oldest first. The list has
+   * at most 1,000 entries for the payer's side and at most 1,000 for the payee's side.
    *
    * @example
    * for (const { id, side, status } of await client.sagas({ partition: 1 })) console.log(id, side, status);
@@ -649,8 +650,8 @@ export class LedgerClient {
   }
 
   /**
-   * Appends a value to the log and resolves to its offset. If the outcome is unknown, the client retries only with
-   * `idempotencyKey` or `producer`, which prevent duplicates, or with `atLeastOnce`.
+   * Appends a value to the log and resolves to its offset. If the outcome is unknown, the client retries only if
+   * `idempotencyKey`, `producer` or `atLeastOnce` is set. The first two options prevent duplicates.
    *
    * @example
    * const offset = await client.produce('paid', { key: 'order-7', idempotencyKey: 'order-7-paid' });
@@ -796,7 +797,7 @@ export class LedgerClient {
 
   /**
    * Creates a webhook that posts the ledger's records to a URL as they are written. Resolves to the secret that signs
-   * the requests, which cannot be retrieved later.
+   * the requests. The secret cannot be retrieved later.
    *
    * @example
    * const secret = await client.createWebhook('shop', 'https://shop.example/ledger', {
@@ -915,8 +916,8 @@ export class LedgerClient {
   }
 
   /**
-   * Returns one server's signed head, which covers all log entries that it has applied. `server` is a name or an
-   * address, and defaults to the first of `addresses`.
+   * Returns one server's signed head, which covers all log entries that the server has applied. `server` is a name or
+   * an address, and defaults to the first of `addresses`.
    *
    * @example
    * const { size, root } = await client.head('localhost:8300');
@@ -1053,7 +1054,8 @@ export class LedgerClient {
   }
 
   /**
-   * Keeps each partition of the ledger other than 0 on three nodes, or on all. The partitions move in the background.
+   * Sets whether each ledger partition is kept on three nodes or on all nodes. Partition 0 is not affected. The
+   * partitions move in the background.
    *
    * @example
    * await client.setPartitionReplicas(3);
@@ -1222,8 +1224,8 @@ function adviseOnFailure<T>(call: Promise<T>, advice: RetryAdvice | (() => Retry
 }
 
 /**
- * Adds the fields that a convenience method such as `hold` sets. It is an error if the caller has set one of them to a
- * different value, unless the object is a transfer that the client returned.
+ * Adds the fields that a convenience method such as `hold` sets. It is an error if the caller has set one of these
+ * fields to a different value. That check is skipped if `transfer` is an object that the client returned earlier.
  */
 function withFixedFields(method: string, transfer: TransferInput, fixed: Partial<TransferInput>): TransferInput {
   const given = fieldsOf(args.transfer, checked(args.transfer, transfer, 'transfer'));

@@ -31,8 +31,8 @@ const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
   'transaction',
 ] satisfies (keyof ListedTransfer | keyof TransferOutcome | keyof TransactionOutcome | 'position')[]);
 /**
- * Fields that, on their own, don't prove that an object was returned by the client. They are more likely a mistake in a
- * request, such as `hold: true`, which must not be ignored.
+ * Fields that, on their own, don't prove that an object was returned by the client. Such a field is more likely a
+ * mistake in a request, such as `hold: true`, and a mistake must not be ignored.
  */
 const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set(['hold', 'message', 'subject', 'timestamp', 'transaction']);
 
@@ -57,8 +57,9 @@ export function isFieldOfReturnedTransfer(name: string, object: Fields): boolean
 }
 
 /**
- * Returns the amount to send. A void of a whole hold has no amount, but a void that the client returned (recognized by
- * its empty `reverses`) shows the released amount, which is dropped here.
+ * Returns the amount to send. A request to void a whole hold must have no amount. A void that the client returned does
+ * have an amount (the amount released), so that amount is dropped here. A returned void is recognized by its empty
+ * `reverses`.
  */
 export function requestedAmount({ amount, kind, reverses, keepRest }: TransferInput): string {
   return kind === 'void' && reverses === '' && keepRest !== true ? '' : (amount ?? '');

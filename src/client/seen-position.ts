@@ -1,6 +1,9 @@
 import { mergedToken } from '../partitions/merged-token';
 
-/** Length of a consistency token that has one position, and of its prefix that identifies the partition. */
+/**
+ * The length of a consistency token that has a single position, and the length of the token's prefix. The prefix
+ * identifies the partition.
+ */
 const SINGLE_POSITION_LENGTH = 27;
 const PARTITION_PREFIX_LENGTH = 5;
 

@@ -83,8 +83,8 @@ export function listOf<V>(item: Shape<V>): Shape<readonly V[]> {
 }
 
 /**
- * Creates the shape of an object with these fields and no others. Undefined fields count as missing. Class instances
- * may have other fields, unless one of them looks like a misspelling of a field of this shape.
+ * Creates the shape of an object with these fields and no others. Undefined fields count as missing. A class instance
+ * may have extra fields, unless an extra field looks like a misspelling of an expected field.
  *
  * @param label describes the object in error messages, with its article: `a transfer`
  */
@@ -136,8 +136,8 @@ export function objectOf<T extends object>(
       if (advice === undefined || (advice.field !== undefined && object[advice.field] !== undefined)) continue;
       return { path: `.${name}`, message: `is not a field of ${label}.${advice.message}` };
     }
-    // An instance with none of the fields is the wrong kind of object, such as a promise that was not awaited, a Map or
-    // a Date.
+    // If a class instance has none of the expected fields, it is the wrong kind of object, such as a Map, a Date or a
+    // promise that was not awaited.
     return [...shapes.keys()].some((name) => name in object) ? undefined : notAnObjectError(label, object);
   };
 

@@ -1,6 +1,7 @@
 /**
- * Generates ids that the payer's partition can use at once. On a ledger with several partitions, any other id has to be
- * claimed from the partition that it belongs to, which costs one more commit.
+ * Generates transfer ids that belong to the payer's partition. On a ledger with several partitions, every id belongs to
+ * one partition. An id that belongs to a partition other than the payer's must first be claimed from that partition, at
+ * the cost of one more commit.
  */
 import { normaliseName } from '../ledger/commands/identifiers';
 import { partitionOfAccount, partitionOfHandle, type Placement } from '../partitions/account-placement';
@@ -20,7 +21,7 @@ export function uuidForPartition(partition: number): string {
   return uuidV7EndingIn(partition);
 }
 
-/** Returns a new id for a transfer that this account pays. The handle has not been validated yet. */
+/** Returns a new id for a transfer whose payer has this handle. The handle has not been validated yet. */
 export function uuidForHandle(handle: unknown): string {
   const partition = partitionOfHandle(Number(handle));
   return partition >= 0 && partition <= 0xff ? uuidForPartition(partition) : uuidV7();
@@ -33,7 +34,8 @@ export function newTransferId(transfer: TransferInput, placement: Placement): st
 }
 
 /**
- * Returns the payer's partition, or undefined if the transfer, which has not been validated yet, names no valid payer.
+ * Returns the payer's partition, or undefined if the transfer names no valid payer. The transfer has not been validated
+ * yet.
  */
 export function payerPartition({ debitAccount, debitHandle }: TransferInput, placement: Placement): number | undefined {
   const name = typeof debitAccount === 'string' ? normaliseName(debitAccount) : undefined;

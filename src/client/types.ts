@@ -9,8 +9,8 @@
  */
 export interface CredentialOptions {
   /**
-   * PEM file of the authority that signed the servers' certificates, or `system` for those that Node.js trusts. Enables
-   * TLS.
+   * A PEM file with the certificate authority that signed the servers' certificates. The value `system` selects the
+   * authorities that Node.js trusts. Setting this option enables TLS.
    */
   readonly caFile?: string;
   /** The client's certificate and its private key, in PEM. */
@@ -33,7 +33,7 @@ export interface ClientOptions extends CredentialOptions {
   readonly attemptTimeoutMs?: number;
   /** Milliseconds between updates of the list of servers. Default 5,000. */
   readonly refreshIntervalMs?: number;
-  /** Maximum number of batches of single transfers in flight. Default 4. */
+  /** Maximum number of batches in flight for transfers that are submitted individually. Default 4. */
   readonly transferBatchesInFlight?: number;
   /** Maximum number of batches of packed rows in flight. Default 8. */
   readonly rowBatchesInFlight?: number;
@@ -50,8 +50,8 @@ export type Labels = Readonly<Record<string, string>>;
 export type LabelChange = Readonly<Record<string, string | null>>;
 
 /**
- * A condition on one account, which the caller must be allowed to read. If it is not met, the result is
- * `condition_failed`.
+ * A condition on one account. The caller must be allowed to read that account. If the condition is not met, the result
+ * is `condition_failed`.
  */
 export interface Condition {
   readonly account: string;
@@ -128,14 +128,15 @@ export interface ItemOutcome {
   /** A human-readable explanation. Empty if the result is `ok`. */
   readonly message: string;
   /**
-   * Offset of the record in the log, or of the original record for a duplicate. It is -1 if the request was invalid and
-   * therefore not logged.
+   * Offset of the record in the log. For a duplicate, this is the offset of the original record. It is -1 if the
+   * request was invalid and therefore not logged.
    */
   readonly offset: number;
   /** Microseconds since the Unix epoch, on the leader's clock. For a duplicate, the time of the original. */
   readonly timestamp: number;
   /**
-   * True if the request is a duplicate of one that was already applied or refused, and this is the original outcome.
+   * True if the request duplicates an earlier request that was applied or refused. The outcome is then that of the
+   * earlier request.
    */
   readonly replayed: boolean;
 }
@@ -209,7 +210,10 @@ export interface TransferView {
   /** `expiry` appears only in lists. It marks the expiry of a hold, and has no id. */
   readonly kind: TransferKindName | 'expiry';
   readonly balancing: boolean;
-  /** Id of the hold that this transfer posts, voids or expires. Like `reverses`, it is empty if it does not apply. */
+  /**
+   * Id of the hold that this transfer posts, voids or expires. Both this field and `reverses` are empty if they do not
+   * apply.
+   */
   readonly pendingId: string;
   readonly reverses: string;
   /** Ids of the transfers that reverse this one, in log order. */
@@ -251,7 +255,7 @@ export interface TransactionInput {
   readonly id?: string;
   /** 1 to 8,190 transfers of any kind. */
   readonly transfers: readonly TransferInput[];
-  /** Labels for every transfer, except for keys that the transfer sets itself. */
+  /** Labels that are added to every transfer. If a transfer sets the same key, the transfer's value wins. */
   readonly labels?: Labels;
   /** Conditions for the transaction as a whole. */
   readonly if?: readonly Condition[];
@@ -266,12 +270,13 @@ export interface DryRunInput {
 
 export interface DryRunTransfer extends TransferInput {
   readonly transaction?: string;
-  /** Conditions for the whole transaction. Any of its transfers can carry them. */
+  /** Conditions for the whole transaction. They can be set on any transfer of the transaction. */
   readonly transactionIf?: readonly Condition[];
 }
 
 /**
- * The outcomes that real calls would have, except that items that would be newly logged have offset -1 and timestamp 0.
+ * The outcomes that real calls would have. The one difference is that an item that would add a log record has offset -1
+ * and timestamp 0.
  */
 export interface DryRunOutcome {
   readonly accounts: readonly ItemOutcome[];
@@ -479,7 +484,10 @@ export interface SagaOptions extends ReadOptions {
 /** One side of a cross-partition transfer that is in progress. */
 export interface Saga {
   readonly side: 'payer' | 'payee';
-  /** The payer's partition. The next field, `start`, is the offset there of the record that started the transfer. */
+  /**
+   * The payer's partition. The next field, `start`, is the offset of the record that started the transfer in that
+   * partition.
+   */
   readonly from: number;
   readonly start: number;
   /**
@@ -517,7 +525,10 @@ export interface AccountPage {
 /** Selects which time of a transfer is used: when the ledger recorded it (`posting`), or its effective time. */
 export type TimeBasis = 'posting' | 'effective';
 
-/** The state just after the record at `offset`, or after everything up to and including `time`. */
+/**
+ * A point in the ledger's history: either just after the record at `offset`, or after all records up to and including
+ * `time`.
+ */
 export type PointInTime = { readonly offset: number } | { readonly time: number; readonly by?: TimeBasis };
 
 export interface BalanceOptions extends ReadOptions {
@@ -529,7 +540,7 @@ export interface BalanceOptions extends ReadOptions {
 }
 
 export interface TransferFilter {
-  /** Only transfers from or to this account. Each is returned with the account's balance after it. */
+  /** Only transfers from or to this account. Each result includes the account's balance after that transfer. */
   readonly account?: string;
   readonly side?: 'debit' | 'credit';
   /** Only transfers with these ids, at most 1,000. */
@@ -546,7 +557,7 @@ export interface TransferFilter {
   readonly labels?: Labels;
   /** Which time is used for filtering and sorting. Default: `posting`. */
   readonly by?: TimeBasis;
-  /** Reverses the order. Each transfer still shows the balance after it was applied. */
+  /** Reverses the order. The balance shown for each transfer is still the balance after that transfer. */
   readonly newestFirst?: boolean;
   /** The `from` limits are inclusive and the `to` limits exclusive. Offsets can only be used with posting order. */
   readonly fromOffset?: number;
@@ -569,7 +580,9 @@ export interface StatementEntry {
   readonly change: string;
   /** Signed change of the pending total on the side (debit or credit) that the transfer affects. */
   readonly pendingChange: string;
-  /** The posted balance after the transfer. Undefined if filters leave out transfers in between. */
+  /**
+   * The posted balance after the transfer. Undefined in a list by effective time if the filters exclude some transfers.
+   */
   readonly balance: string | undefined;
 }
 
@@ -631,7 +644,7 @@ export interface RecordPlace {
   readonly replayed: boolean;
 }
 
-/** Identifies a record by its position among those that one producer writes to one partition. */
+/** Identifies a record by its position in the sequence of records that one producer writes to one partition. */
 export interface ProducerSequence {
   /** A random non-zero number that identifies the producer. The producer must keep using the same one. */
   readonly id: UInt64;
@@ -725,8 +738,8 @@ export interface ProduceOptions extends CallOptions {
   /** Identifies what the value is about, such as an order. At most 1,024 bytes. */
   readonly key?: Value;
   /**
-   * Your own id for this record, at most 64 bytes. The partition remembers it for a day and does not append duplicates,
-   * so the client can retry if the outcome is unknown.
+   * Your own id for this record, at most 64 bytes. The partition remembers the id for a day and does not append
+   * duplicates, so the client can retry if the outcome is unknown.
    */
   readonly idempotencyKey?: string;
   /** Prevents duplicates like `idempotencyKey`, but with sequence numbers, which suits a producer of many records. */

@@ -64,7 +64,8 @@ export function ledgerOut(ledger: LedgerInput): Partial<wire.LedgerSpec> {
 
 export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
   const { name, ledger, maxBalance, userData = 0, metadata, importedTime = 0 } = account;
-  // In an account that the client returned, undefined means "no minimum" rather than "the ledger's default".
+  // If the account object came from this client, an undefined `minBalance` means "no minimum" rather than "the ledger's
+  // default".
   const { minBalance = isReturnedAccount(account) ? null : undefined } = account;
   return {
     name,

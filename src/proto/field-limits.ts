@@ -12,19 +12,22 @@ export const MAX_TEXT_BYTES = 4096;
 export const MAX_LIST_ITEMS = 8190;
 
 /**
- * Maximum number of known and unknown fields in one encoded request. A full batch with every field set has a third as
- * many.
+ * Maximum number of fields, known or unknown, in one encoded request. A full batch with every field set has about a
+ * third of this number.
  */
 export const MAX_WIRE_FIELDS = 500_000;
 
-/** Maximum size of a bank statement as it is sent. With its options, it stays below the client's message limit of 16 MiB. */
+/**
+ * Maximum size of a bank statement as it is sent. Even with the request's other fields, a statement of this size stays
+ * below the client's message limit of 16 MiB.
+ */
 export const MAX_UPLOAD_BYTES = 15 * 1024 * 1024;
 /** Maximum size of a bank statement after it has been unpacked. */
 export const MAX_STATEMENT_BYTES = 128 * 1024 * 1024;
 
 /**
- * Messages that are items of a batch. An invalid field must refuse only its own item, so their sizes are not limited
- * here. The item's validator checks the sizes first.
+ * Messages that are items of a batch. Their field sizes are not limited here, because an invalid field must cause only
+ * its own item to be refused, not the whole batch. Instead, the item's validator checks the sizes before anything else.
  */
 const BATCH_ITEM_MESSAGES = new Set(['Transfer', 'AccountSpec', 'AccountUpdate', 'LedgerSpec']);
 

@@ -30,7 +30,10 @@ export interface RpcStatus {
   readonly retryAfterMs?: number | undefined;
 }
 
-/** The detail types. A map is written in its wire form, a repeated entry of key and value, which reflection can read. */
+/**
+ * The detail types. A map is declared in its wire form, as a repeated message of key and value, because reflection can
+ * read that form.
+ */
 export const ERROR_DETAILS_PROTO = {
   ErrorInfo: {
     fields: {

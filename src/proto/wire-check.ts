@@ -105,7 +105,7 @@ export interface ExceededLimit {
   readonly field: string;
   readonly unit: 'items' | 'bytes';
   readonly limit: number;
-  /** The number of its items or bytes; undefined if it is only known to exceed the limit. */
+  /** The field's size, in items or bytes. Undefined if the exact size is unknown. */
   readonly size: number | undefined;
   readonly containsMessages: boolean;
 }
@@ -135,8 +135,8 @@ export function checkWire(bytes: Buffer, shape: WireShape): string | ExceededLim
 }
 
 /**
- * Returns the message without its repeated fields and without the top-level field that contains `path`, or undefined if
- * the message is malformed.
+ * Returns a copy of the message without any repeated fields, and without the top-level field that contains `path`.
+ * Returns undefined if the message is malformed.
  */
 export function withoutLists(bytes: Buffer, shape: WireShape, path: string): Buffer | undefined {
   const kept = new Map<FieldShape, [number, number]>();
@@ -174,8 +174,8 @@ class WireWalker {
   private at = 0;
   private fields = 0;
   /**
-   * Occurrence counts of list and message fields. The first field is counted separately, so that a plain batch needs no
-   * map.
+   * How often each list or message field has occurred. The first such field has its own counter, so that no map has to
+   * be allocated for a plain batch.
    */
   private counted: FieldShape | undefined;
   private count = 0;

@@ -27,7 +27,7 @@ export interface NodeStatus extends StatusView {
 
 /** The logs of streams and their named consumers. */
 export interface Streams {
-  /** The destinations that webhooks may send to; undefined if none is allowed. */
+  /** The destinations that webhooks may send to. Undefined if no destination is allowed. */
   readonly webhookTargets: TargetRules | undefined;
 
   /**

@@ -4,7 +4,10 @@ import { asError } from '../platform/error-text';
 
 /** Fraction of the caller's deadline after which the node returns UNAVAILABLE instead of letting the call time out. */
 const WORK_FRACTION = 0.8;
-/** Fraction of the caller's deadline after which the API stops waiting for work that has overrun its own deadline. */
+/**
+ * Fraction of the caller's deadline after which the API stops waiting for the node. This matters only if the node's
+ * work has overrun its own deadline.
+ */
 const TIMEOUT_FRACTION = 0.9;
 
 export interface Budget {
@@ -42,7 +45,8 @@ export type Effect = 'write' | 'read';
 
 /**
  * Settles as `work` does, or rejects with UNAVAILABLE after `ms` milliseconds (reason OUTCOME_UNKNOWN for a write). The
- * node enforces its own deadlines; this timeout is a safety net so that no call can hang. Infinity disables it.
+ * node enforces its own deadlines; this timeout is a safety net so that no call can hang. If `ms` is Infinity, there is
+ * no timeout.
  */
 export function withTimeout<T>(work: Promise<T>, ms: number, effect: Effect): Promise<T> {
   if (ms === Infinity) return work;

@@ -19,7 +19,10 @@ import { RefusedError } from '../security/refused';
 import { codeOf, type Reason } from '../errors/catalogue';
 import { type ErrorCode } from '../errors/reason-table';
 
-/** A reason from the catalogue, or the name of a ledger result or validation error in upper case. */
+/**
+ * An error reason. It is either a reason from the catalogue, or the upper-case name of a ledger result or validation
+ * error.
+ */
 export type ApiReason = Reason | keyof typeof ResultCode | Uppercase<ValidationErrorName>;
 
 export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
@@ -77,7 +80,7 @@ export class ApiError extends Error {
     options: ApiErrorOptions = {},
   ) {
     super(sanitizeMessage(message));
-    // The overloads require a code for every reason that is not in the catalogue.
+    // The constructor's overloads guarantee that `options.code` is set if the reason is not in the catalogue.
     const code = options.code ?? codeOf(reason as Reason);
     this.code = code;
     this.fieldViolations = options.fieldViolations ?? [];

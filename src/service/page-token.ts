@@ -1,6 +1,6 @@
 /**
- * Page tokens of lists. A token holds a position and a digest of the filters, so that it cannot be used with other
- * filters, where it would skip items. It is not secret.
+ * Page tokens of lists. A token holds a position and a digest of the filters. The digest prevents the token from being
+ * used with different filters, because the list would then skip items. Tokens are not secret.
  *
  * Layout (big-endian, base64url): u8 version, a u64 for each number of the position, and 8 bytes of SHA-256.
  */
@@ -18,7 +18,9 @@ export function encodePageToken(position: readonly number[], filters: string): s
   return Buffer.concat([bytes, digestOf(filters)]).toString('base64url');
 }
 
-/** Returns the `count` numbers of the position, each of which has to satisfy `isValid`. */
+/**
+ * Decodes a page token, and returns the `count` numbers that make up its position. Each number must satisfy `isValid`.
+ */
 export function decodePageToken(
   token: string,
   count: number,
@@ -34,7 +36,7 @@ export function decodePageToken(
   throw tokenError('belongs to a list with other filters; ask for its first page.');
 }
 
-/** Returns the page size to use for a request, in which 0 selects the default. */
+/** Returns the page size to use for a request. A `size` of 0 selects the default. */
 export function checkedPageSize(size: number, { pageItems }: Limits): number {
   if (size <= pageItems) return size === 0 ? Math.min(DEFAULT_PAGE_ITEMS, pageItems) : size;
   throw invalid('page_size', 'PAGE_TOO_LARGE', `A page has at most ${pageItems} items, not ${size}.`);

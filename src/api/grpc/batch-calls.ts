@@ -1,8 +1,8 @@
 /**
- * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. A call
- * runs the handler of its method with its own permissions, quotas, deadline and result. Results are sent as soon as they
- * are ready, so a slow call does not delay the others. Similar calls that follow each other may form a group; see
- * groups/call-group.ts.
+ * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. Each
+ * call runs its method's handler and has its own permissions, quotas, deadline and result. Results are sent as soon as
+ * they are ready, so a slow call does not delay the others. Consecutive similar calls may be handled together as a
+ * group; see groups/call-group.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import {
@@ -32,7 +32,10 @@ const BATCHED_METHODS = {
   'ledger.v1.Ledger': ['CreateTransfers', 'Send', 'GetAccount', 'GetBalance', 'GetBalances', 'GetTransfer'],
 } as const;
 
-/** Size at which a response message is sent. The stream also stops reading while this much is waiting to be sent. */
+/**
+ * Once the queued results reach this size, they are sent as one response. The stream also stops reading requests while
+ * this many bytes are waiting to be sent.
+ */
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
 const RESULT_BYTES = 256;
@@ -51,7 +54,10 @@ interface BatchedMethod extends ServedMethod {
 interface OpenCall {
   readonly call: BatchedCall;
   readonly method: BatchedMethod;
-  /** The decoded request. It is cleared when the handler receives it, so that only the handler keeps it in memory. */
+  /**
+   * The decoded request. This field is cleared when the handler starts, so that only the handler keeps the request in
+   * memory.
+   */
   request: unknown;
   /** Whether the method's group handler has decoded the request. */
   readonly isDecodedByGroupHandler: boolean;
@@ -71,7 +77,7 @@ export function batchCalls(api: GrpcApi): (call: Call) => void {
 }
 
 class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
-  /** The stream's lease, which is charged for the results until they are sent. */
+  /** The stream's lease. Results count against this lease until they have been sent. */
   private readonly lease: Lease | undefined;
   private running = 0;
   private hasStartedCalls = false;
@@ -95,7 +101,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     let group: OpenCall[] = [];
     calls.forEach((call, i) => {
       if (call.method !== '') path = call.method;
-      // The first call is not charged to the request rate, because the message itself has already been charged.
+      // The first call does not count against the rate limit, because the message that contains the calls has already
+      // been counted.
       const opened = this.open(call, path, shared.access, i === 0);
       if (opened === undefined) return;
       if (group.length > 0 && !this.canJoin(group, opened)) {

@@ -8,7 +8,10 @@ import { type GrpcApi } from './grpc-api';
 import { type SubscriptionCall, subscriptionStream, writeTo } from './calls/subscription-stream';
 import { offsetOf, recordOut } from './record-codec';
 
-/** Size of the values and keys at which a response is sent. It is small because a reader buffers several responses. */
+/**
+ * A response is sent once its values and keys add up to this size. The size is small because a reader buffers several
+ * responses.
+ */
 const RESPONSE_BYTES = 128 * 1024;
 
 export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {
@@ -40,7 +43,8 @@ function* responsesOf(
   maxRecords: number,
   isFiltered: boolean,
 ): Generator<ConsumeResponseOut> {
-  // Without a filter, the records themselves show the progress. Older clients don't expect messages without a record.
+  // Only a filtered stream gets progress messages without records. In an unfiltered stream the records show the
+  // progress, and older clients don't expect a message without a record.
   if (records.length === 0 && isFiltered) yield { next_offset: nextOffset };
   for (let start = 0; start < records.length;) {
     const end = endOfResponse(records, start, Math.max(1, maxRecords));

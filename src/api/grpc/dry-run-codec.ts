@@ -38,8 +38,8 @@ export function decodeDryRun(bytes: Buffer): DryRunRequest {
 }
 
 /**
- * Returns the consistency level of a request. This also works for a request with too many items, which is refused
- * without ending its stream. Otherwise it throws like `decodeDryRun`.
+ * Returns the consistency level of a request, even if the request has too many items. Such a request is refused, but
+ * its stream stays open. For any other invalid request, this function throws like `decodeDryRun`.
  */
 export function consistencyOfDryRun(bytes: Buffer): DryRunRequest['consistency'] {
   const request = dryRunMethod().requestDeserialize(bytes);

@@ -1,6 +1,6 @@
 /**
  * `ledger.v1.Ledger.DryRunStream`: evaluates more writes than fit in one call, in order, on a copy of the state. This
- * file passes bytes to and from the worker thread, and releases the copy however the call ends.
+ * file passes bytes to and from the worker thread, and always releases the copy when the call ends.
  */
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
@@ -73,7 +73,7 @@ class DryRunSession {
       if (!(cause instanceof StreamEnded)) failStream(call, api.failure(cause, 'DryRunStream'));
     } finally {
       this.isComplete = true;
-      // Drain what the caller still sends, or it would never see the status.
+      // Read and discard any further requests. Otherwise the caller would never receive the status.
       call.resume();
       stop.removeEventListener('abort', onStop);
       disconnected.removeEventListener('abort', onDisconnect);
@@ -129,7 +129,9 @@ class DryRunSession {
     if (!this.call.write(response)) await this.withIdleTimeout(drained(this.call, this.endController.signal));
   }
 
-  /** Settles like `work`, but rejects if the stream ends first. `runDryRun` then closes the work in progress. */
+  /**
+   * Settles like `work`, but rejects if the stream ends first. In that case `runDryRun` cleans up the unfinished work.
+   */
   private unlessEnded<T>(work: Promise<T>): Promise<T> {
     const { signal } = this.endController;
     return raceAbort(work, signal, () => signal.reason as Error);

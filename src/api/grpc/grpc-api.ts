@@ -42,7 +42,10 @@ type AnyCall =
 
 type UnaryHandler<Request, Response> = (request: Request, context: CallContext) => Promise<Response> | Response;
 
-/** Handlers of unary methods, by method name. A `complete` response must set every field, a `partial` one need not. */
+/**
+ * Handlers of unary methods, by method name. A `complete` response must set every field, while a `partial` response may
+ * omit fields.
+ */
 export type UnaryHandlers<Form extends 'complete' | 'partial' = 'complete'> = {
   [Name in keyof UnaryMethods]?: UnaryHandler<UnaryMethods[Name]['request'], UnaryMethods[Name][Form]>;
 };
@@ -58,7 +61,7 @@ export class GrpcApi {
   readonly calls = new InFlightCalls();
   /** The writer for unary calls, which combines concurrent calls into one chunk. */
   readonly transfers: TransferWrites;
-  /** The writer for the batches of a stream, which the client has already combined. */
+  /** The writer for batches that arrive on a stream. The client has already combined the transfers in these batches. */
   readonly batches: TransferWrites;
   readonly partitions: Partitions;
   readonly time: FeedClock = systemFeedClock;
@@ -70,7 +73,10 @@ export class GrpcApi {
   private readonly pacer = new ResponsePacer((task) => this.defer(task));
   /** The handlers of the unary methods, by name, for calls that arrive through BatchCalls. */
   private readonly handlers = new Map<string, UnaryHandler<never, unknown>>();
-  /** The handlers that answer several of these calls at once, by name. Few methods have one. */
+  /**
+   * The group handlers, by method name. A group handler answers several BatchCalls calls at once. Only a few methods
+   * have a group handler.
+   */
   readonly groupHandlers = new Map<string, GroupHandler<unknown, unknown>>();
 
   constructor(
@@ -89,8 +95,8 @@ export class GrpcApi {
   }
 
   /**
-   * Wraps a unary handler: checks that the request was decoded, sets the time budget, and sends the handler's result,
-   * or its error as a status.
+   * Wraps a unary handler. The wrapper checks that the request was decoded, sets the time budget, and sends the
+   * handler's result. If the handler fails, the wrapper sends the error as a status.
    */
   unary<Request, Response>(name: string, handler: UnaryHandler<Request, Response>): handleUnaryCall<Request, Response> {
     this.handlers.set(name, handler);

@@ -1,6 +1,7 @@
 /**
  * `log.v1.Log.JoinConsumer`: one member of a named consumer. The call sends the records of all partitions assigned to
- * the member. When the caller half-closes, the offsets that it has reported as done are committed before the call ends.
+ * the member. When the caller half-closes, the offsets that the caller has reported as processed are committed before
+ * the call ends.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { asError } from '../../platform/error-text';

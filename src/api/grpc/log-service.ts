@@ -50,7 +50,7 @@ async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: 
   const remainingMs = (): number => Math.max(1, workMs - (api.time.now() - startedAt));
   let page = await log.readRecords(offset, 1, remainingMs());
   if (page.records.length === 0 && offset >= page.nextOffset) {
-    // The record may be committed without this node knowing yet, so ask the leader.
+    // The record may already be committed even though this node does not know it yet, so ask the leader.
     if ((await log.leaderOffset(remainingMs())) > offset) page = await log.readRecords(offset, 1, remainingMs());
   }
   const record = page.records[0];
@@ -72,8 +72,8 @@ function getServers(api: GrpcApi): GetServersResponse {
 }
 
 /**
- * Returns the name of each partition's leader. The list is empty if every server holds every partition, because clients
- * are then faster if they send fewer, larger batches to one server.
+ * Returns the name of each partition's leader. Returns an empty list if every server holds every partition. In that
+ * case clients should not route by partition, because sending fewer, larger batches to one server is faster.
  */
 function partitionLeaders(api: GrpcApi, servers: number): string[] {
   const { partitions = [] } = api.node.cluster.status({ placement: true }).placement ?? {};

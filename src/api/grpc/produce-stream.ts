@@ -1,7 +1,7 @@
 /**
  * `log.v1.Log.ProduceStream`: receives values and returns their offsets in the same order. Values that arrive while
- * others are being committed are committed together, so fast producers get large chunks and slow ones the latency of a
- * single commit.
+ * others are being committed are committed together, so a fast producer gets large chunks, while a slow producer waits
+ * for only one commit.
  *
  * Each partition gets one chunk at a time, and a chunk is committed atomically. So when the stream ends with an error,
  * no value after the failed one has been written to the same partition.
@@ -120,7 +120,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     return this.write(produceResponse(place, partition));
   }
 
-  /** Adds to the error how many records of the stream were committed. */
+  /** Returns the error, extended with the number of this stream's records that were committed. */
   protected override failure(error: unknown): ApiError {
     const apiError = this.api.apiError(error, 'ProduceStream');
     const committedText =

@@ -18,7 +18,8 @@ export function destinationOf(
     const message = 'Producer sequence numbers are tracked per partition: specify the partition or a key.';
     throw invalid('partition', 'PRODUCER_INVALID', message);
   }
-  // Without a key, route by the idempotency key, because only the partition that has a record can detect its duplicate.
+  // If the record has no key, choose its partition from the idempotency key. A retry must reach the same partition as
+  // the original, because only that partition can detect the duplicate.
   return {
     stream,
     partition,

@@ -43,8 +43,9 @@ function servicesOf(definitions: PackageDefinition): readonly Service[] {
 }
 
 /**
- * Drops definitions that add no new file. The library decodes the files of every definition, and each definition lists
- * all files of its package, so hundreds of definitions would take a second.
+ * Removes each definition whose .proto files are already covered by another definition. Every definition lists all
+ * files of its package, and the reflection library decodes each list. With hundreds of definitions, that would take a
+ * second.
  */
 function oncePerFile(definitions: PackageDefinition): PackageDefinition {
   const seen = new Set<Buffer>();

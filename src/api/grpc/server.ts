@@ -1,6 +1,6 @@
 /**
- * The gRPC server, with the log, ledger, cluster, health and reflection services. It does not listen itself: clients
- * and peers share a port, and the listener on that port hands over the client sockets.
+ * The gRPC server, with the log, ledger, cluster, health and reflection services. This server does not listen on a port
+ * itself. Clients and peers share one port, and the listener on that port passes the client sockets to this server.
  */
 import { type Socket } from 'node:net';
 import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
@@ -28,8 +28,9 @@ import { type Backend } from '../../service/backend';
 /** Concurrent calls per connection; the client queues the rest. */
 const MAX_CONCURRENT_STREAMS = 1024;
 /**
- * Idle connections are pinged after this time and closed if no answer comes within a third of it. That also ends connections
- * that stalled in the middle of a frame, which node:http2 would keep forever.
+ * An idle connection is pinged after this interval, and is closed if no answer arrives within a third of the interval.
+ * This also closes connections that stalled in the middle of a frame. Otherwise node:http2 would keep them open
+ * forever.
  */
 const KEEPALIVE_MS = 30_000;
 
@@ -39,7 +40,10 @@ export interface GrpcServerOptions {
   readonly keepaliveMs?: number;
   /** Authenticates callers and authorizes their calls. */
   readonly admission: Admission;
-  /** Limits refused transfers, which use memory. It is shared with the node's HTTP server. */
+  /**
+   * Limits the number of refused transfers, because each refusal uses memory. The quota is shared with the node's HTTP
+   * server.
+   */
   readonly refusalQuota?: RefusalQuota;
   /** Applies the quotas of callers. It is shared with the node's HTTP server. */
   readonly limiter?: Limiter;
@@ -61,7 +65,8 @@ export interface GrpcServer {
 
 export function createGrpcServer(node: Backend, options: GrpcServerOptions): GrpcServer {
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
-  // grpc-js logs a line to stderr for every invalid header a client sends. GRPC_VERBOSITY turns that back on.
+  // Silence grpc-js, which logs a line to stderr for every invalid header that a client sends. Setting GRPC_VERBOSITY
+  // turns the logging back on.
   if (process.env['GRPC_VERBOSITY'] === undefined) setLogVerbosity(logVerbosity.NONE);
   const { onUnexpectedError, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
   const api = new GrpcApi(node, limits, onUnexpectedError, admission, refusalQuota, tracer);
@@ -98,8 +103,8 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
         graceMs,
       );
       server.forceShutdown();
-      // Destroy the sockets here, because forceShutdown closes only connections that grpc-js tracks, and it tracks them
-      // only if channelz is enabled.
+      // Destroy the sockets here, because `forceShutdown` would miss them. It closes only the connections that grpc-js
+      // tracks, and grpc-js tracks connections only if channelz is enabled.
       for (const socket of sockets) socket.destroy();
     },
   };

@@ -1,6 +1,7 @@
 /**
- * Definitions of standard protocols: grpc.health.v1 (without the optional List, whose map confuses reflection in the loader)
- * and the google.rpc messages in our errors, so that tools that rely on reflection can decode them.
+ * Definitions of two standard protocols: grpc.health.v1, and the google.rpc messages in our errors. Tools that rely on
+ * reflection need these definitions to decode the messages. The optional health method `List` is left out, because its
+ * map field confuses the loader's reflection support.
  *
  * Source: the gRPC health checking protocol.
  */

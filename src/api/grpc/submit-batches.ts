@@ -36,7 +36,10 @@ type Call = ServerDuplexStream<Request, Response>;
 
 const decodeBatch = clientDefinition('ledger.v1.Ledger').SubmitBatches.requestDeserialize;
 
-/** Returns a copy of the ledger's service definition that decodes a batch of plain transfers as PlainTransfers. */
+/**
+ * Returns a copy of the ledger's service definition. The copy decodes a batch that has only plain transfers into a
+ * `PlainTransfers` object.
+ */
 export function withPlainBatches(definition: ServiceDefinition): ServiceDefinition {
   const { SubmitBatches } = definition;
   if (!SubmitBatches) throw new Error('The .proto files define no SubmitBatches.');
@@ -161,7 +164,8 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > api.limits.batchItems)
     throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
-  // Batches of transfer messages also await a lookup. Doing the same for packed rows keeps both kinds in order.
+  // A batch of transfer messages awaits a lookup before it is submitted. A batch of packed rows must await a lookup
+  // too, or it could overtake an earlier batch of messages.
   const dedupAgeMs = await api.node.ledger.lookUp(context.budget.workMs, (reader) => reader.dedupAgeMs());
   const failure = validateRows(rows) ?? (dedupAgeMs > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {
@@ -209,7 +213,10 @@ function tooManyItemsMessage(count: number, limit: number): string {
   return `The batch has ${Math.floor(count)} items; at most ${limit} are allowed.`;
 }
 
-/** Collects the refused and replayed rows. New successful rows, the vast majority, cost one comparison each. */
+/**
+ * Collects the refused and replayed rows. Nearly all rows are new and successful, and such a row is skipped after a
+ * single comparison.
+ */
 function classifyRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats: RowResult<Int64>[] } {
   const refused: RowResult<Int64>[] = [];
   const repeats: RowResult<Int64>[] = [];

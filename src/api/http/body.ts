@@ -6,8 +6,8 @@ import { type Lease } from '../../service/limits/lease';
 import { JsonTextError, parseJson } from '../../service/text/json-text';
 
 /**
- * An oversized body is read up to this many bytes past the limit, so that the caller sees the 413 and not a broken
- * connection.
+ * If a body is too large, up to this many further bytes are read and discarded, so that the caller receives the 413
+ * response instead of a broken connection.
  */
 const DISCARD_BYTES = 16 * 1024 * 1024;
 
@@ -72,8 +72,8 @@ export function bodyTooLarge(limit: number): ApiError {
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * Returns the error for a body that is not the expected JSON, including fields of the wrong type. The message is fixed,
- * because clients of the payment API rely on it.
+ * Returns the error for a body that is not the expected JSON, such as a body with a field of the wrong type. The
+ * message is fixed, because clients of the payment API rely on it.
  *
  * @param detail the specific problem, such as `amount must be text`
  */

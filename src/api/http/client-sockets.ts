@@ -23,13 +23,17 @@ export class ClientSockets {
     const client = { connection: this.limiter.connect(socket), caller: callerOfCertificate(socket), queued };
     this.clients.set(socket, client);
     socket.once('close', () => {
-      // Node.js closes only the response that owns the socket. Queued responses would never release their quotas.
+      // When a socket closes, Node.js closes only the response that is being sent. Destroy the queued responses too, or
+      // they would never release their quotas.
       for (const response of queued) response.destroy().emit('close');
     });
     return client;
   }
 
-  /** Returns the connection of a new request, and makes sure that its response emits `close` even if it is queued. */
+  /**
+   * Returns the connection of a new request. Also ensures that `response` emits `close`, even if it is still queued
+   * behind another response.
+   */
   of(response: ServerResponse): ClientSocket {
     const { socket } = response.req;
     const client = this.clients.get(socket) ?? this.add(socket);

@@ -1,6 +1,6 @@
 /**
- * Schemas for the fields of request bodies. Their error messages are appended to the field's name, as in `amount must
- * be text`. Money and ids are validated later, by the code that gRPC uses too.
+ * Schemas for the fields of request bodies. Their error messages are appended to the field's name, as in
+ * `amount must be text`. Money and ids are validated later, by code that is shared with the gRPC API.
  */
 import { z } from 'zod';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
@@ -11,8 +11,8 @@ import { ApiError } from '../../service/errors';
 import { invalidJson } from './body';
 
 /**
- * A text field without a length limit in the schema, such as an id or an amount. Its own validator checks the length
- * and has a specific error code for it.
+ * A text field without a length limit in the schema, such as an id or an amount. The field's own validator checks the
+ * length later, and reports a more specific error code.
  */
 export function unboundedText(example = 'text'): z.ZodString {
   return z.string(`must be text, such as "${example}"`);
@@ -33,7 +33,7 @@ export const flag = z.boolean('must be true or false');
 const WHOLE_NUMBER_MESSAGE = 'must be a whole number, from 0 to 2^53 - 1';
 export const wholeNumber = z.int(WHOLE_NUMBER_MESSAGE).min(0, WHOLE_NUMBER_MESSAGE);
 
-/** An integer for a 64-bit field of a proto message, which holds it as text. */
+/** An integer that is converted to text, because proto messages hold their 64-bit fields as text. */
 export const wholeNumberAsText = wholeNumber.transform(String).default('0');
 
 /** User data is sent as text, because JSON numbers are not exact beyond 2^53. */

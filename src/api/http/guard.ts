@@ -1,6 +1,7 @@
 /**
- * Keeps web pages from using this server through a visitor's browser. The `Origin` header identifies pages of other
- * sites, and the `Host` header exposes foreign names that were made to resolve to this machine (DNS rebinding).
+ * Prevents other websites from calling this server through a visitor's browser. The `Origin` header reveals a request
+ * from another site's page. The `Host` header reveals a request to an attacker's domain that resolves to this machine
+ * (DNS rebinding).
  */
 import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
@@ -30,8 +31,8 @@ export class RequestGuard {
   ) {
     this.names = new Set(['localhost', bindHost, ...allowedHosts].map((name) => unbracketed(name.toLowerCase())));
     this.domains = allowedHosts.filter((name) => name.startsWith('*.')).map((name) => name.slice(1).toLowerCase());
-    // If the server listens on all addresses, any IP address may refer to it. That is safe: a page can only have an IP
-    // address as its origin if it was served from there.
+    // If the server listens on all addresses, accept any IP address as the host. This is safe, because a page has an IP
+    // address as its origin only if the page was served from that address.
     this.allowsAnyAddress = WILDCARDS.has(unbracketed(bindHost));
   }
 

@@ -1,6 +1,6 @@
 /**
- * The header `Idempotency-Key`. Every write either honours or rejects the header, because ignoring it would make the
- * caller's retries unsafe.
+ * The header `Idempotency-Key`. Every write either honours or rejects the header, because ignoring the header would
+ * make the caller's retries unsafe.
  */
 import { type IncomingMessage } from 'node:http';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
@@ -21,7 +21,7 @@ export function idempotencyKeyOf(request: IncomingMessage, route: Route): string
     throw invalid(HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
   }
   const [value = '', ...more] = request.headersDistinct['idempotency-key'] ?? [];
-  // The IETF draft of this header puts the key in quotes, and most clients do not.
+  // Accept the key with or without quotes. The IETF draft for this header requires quotes, but most clients omit them.
   const key = /^"(.*)"$/.exec(value)?.[1] ?? value;
   if (more.length === 0 && /^[ !#-[\]-~]+$/.test(key)) return key;
   throw invalidIdempotencyKey(`Give ${HEADER} once, in printable ASCII without quotes or backslashes inside.`);

@@ -18,7 +18,10 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT
  * @param maxItems maximum number of items in one list
  */
 export function checkJsonSize(body: Buffer, maxItems = DEFAULT_LIMITS.batchItems): number {
-  /** Comma counts of the enclosing containers. Objects start at -Infinity, so that they never reach `maxItems`. */
+  /**
+   * The number of commas seen so far in each enclosing list or object. The count of an object starts at -Infinity,
+   * because `maxItems` applies only to lists.
+   */
   const outerCommaCounts: number[] = [];
   let commas = -Infinity;
   let containers = 0;

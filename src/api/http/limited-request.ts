@@ -22,7 +22,10 @@ export class LimitedRequest implements LeaseHolder {
   private access: Access | undefined;
   private canUseReserve: boolean | undefined;
   private callClass: CallClass = 'public';
-  /** Number of events still needed before the lease is released: the handler finishing and the response closing. */
+  /**
+   * The lease is released after two events: the handler finishes, and the response closes. This counts how many of the
+   * two are still to come.
+   */
   private pending = 2;
 
   constructor(
@@ -83,7 +86,10 @@ export class LimitedRequest implements LeaseHolder {
       : undefined;
   }
 
-  /** Serializes the reply. Throws RESOURCE_EXHAUSTED if a read has a large response while the buffer is full. */
+  /**
+   * Serializes the reply. Throws RESOURCE_EXHAUSTED if the request is a read, its response is large, and the buffer
+   * quota is used up.
+   */
   encode(reply: Reply): Reply {
     const body = serialize(reply);
     if (this.isRead && body.length > SMALL_MESSAGE_BYTES) this.lease?.requireSpace();

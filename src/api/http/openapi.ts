@@ -55,7 +55,7 @@ function componentSchemas(): object {
   return Object.fromEntries(Object.entries(schemas).map(([name, { $schema: _, $id: __, ...rest }]) => [name, rest]));
 }
 
-/** Returns a reference to a named schema, or otherwise the schema itself. */
+/** Returns the JSON Schema for `schema`. If the schema has a name, returns a reference to it instead. */
 function jsonSchemaOf(schema: z.ZodType): z.core.JSONSchema.BaseSchema {
   const id = NAMED_SCHEMAS.get(schema)?.id;
   if (id !== undefined) return { $ref: `#/components/schemas/${id}` };
@@ -69,7 +69,7 @@ function removeImpliedBounds({ jsonSchema }: { jsonSchema: z.core.JSONSchema.Bas
 }
 
 /**
- * Moves a schema's `default` into its description, because type generators treat a field with that keyword as always
+ * Moves a schema's `default` into its description, because type generators treat a field that has a `default` as always
  * present.
  */
 function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
@@ -146,7 +146,7 @@ function responseOf(response: Responses[number]): object {
   return { description, content: Object.fromEntries(content) as object };
 }
 
-/** Returns the statuses of the errors that do not depend on what the handler does. */
+/** Returns the HTTP statuses of the errors that a route can return regardless of what its handler does. */
 function commonErrors({ callClass, queryNames, body, file }: Route): number[] {
   if (callClass === 'health') return [];
   const admissionStatuses = callClass === 'public' ? [429] : [401, 403, 429, 503, 504];

@@ -5,12 +5,13 @@ import { type CallContext } from '../../service/call-context';
 import { type Backend } from '../../service/backend';
 import { catchUp } from '../../service/ledger/reads';
 
-/** The ledger for requests that do not specify one, unless it can be inferred from their accounts. */
+/** The ledger that is used if a request names no ledger and none can be inferred from the request's accounts. */
 export const DEFAULT_LEDGER = 'USD';
 
 /**
- * Returns the ledger that both accounts belong to, or otherwise the default. An account that the caller may not use in
- * this payment counts as missing, so that no error about the amount reveals its existence or its ledger.
+ * Returns the ledger that both accounts belong to, or otherwise the default ledger. An account that the caller may not
+ * use in this payment is treated as missing. Otherwise an error about the amount could reveal that the account exists,
+ * or which ledger it is in.
  */
 export async function ledgerOfAccounts(node: Backend, item: Transfer, context: CallContext): Promise<string> {
   const { access, budget } = context;
@@ -21,8 +22,8 @@ export async function ledgerOfAccounts(node: Backend, item: Transfer, context: C
     const account = node.ledger.reader.account(name);
     return account && access.grants.allowsAccount(side, account) ? account.ledger.code : undefined;
   };
-  // An account never changes its ledger, so an answer from this node's state is final. The result is undefined if this
-  // node may not have an account yet.
+  // An account never changes its ledger, so this node's state is enough if it has both accounts. Returns undefined if
+  // an account may exist but has not reached this node yet.
   const findLedger = (): string | undefined => {
     const ledgers = [ledgerOf('debit', from), ledgerOf('credit', to)];
     if (ledgers.includes(DEFAULT_LEDGER)) return DEFAULT_LEDGER;

@@ -1,6 +1,7 @@
 /**
- * Reads the most common payment without its schema and without waiting for a lookup: a basic request between two
- * accounts of one ledger. It declines anything unusual or invalid, which routes/transfers.ts then validates in full.
+ * The fast path for the most common payment: a basic request between two accounts of the same ledger. It skips the
+ * schema and does not wait for a lookup. An unusual or invalid request is declined here, and routes/transfers.ts then
+ * validates that request in full.
  */
 import { amountErrorAt, normaliseAmount } from '../../ledger/commands/amounts';
 import { type TransferCommand } from '../../ledger/commands/command-codec';
@@ -17,9 +18,9 @@ export interface NamedTransfer extends TransferCommand {
 }
 
 /**
- * Returns undefined unless the payment is valid and plain.
- * @param json from a caller that may make any transfer
- * @param reader must contain all accounts
+ * Returns the parsed payment, or undefined if the payment is invalid or not plain.
+ * @param json the request body, which must come from a caller that may make any transfer
+ * @param reader a ledger state that contains all accounts
  */
 export function plainPayment(json: JsonObject, reader: LedgerReader): NamedTransfer | undefined {
   const { request_id: idText, from, to, amount: amountText, ledger: code } = json;

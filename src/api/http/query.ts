@@ -42,7 +42,10 @@ export const LABEL_FILTER = {
   ),
 };
 
-/** Marks a route that accepts any query parameters. Health probes use it, because some probers add their own. */
+/**
+ * Marks a route that accepts any query parameters. The health routes use this, because some monitoring tools add
+ * parameters of their own.
+ */
 export const ANY_PARAMETERS = 'any';
 
 /** The parameters that a route accepts. */
@@ -70,7 +73,9 @@ const MAX_PARAMETER_LENGTH = 1024;
 /** Query parameters that can contain a whole import profile, and may therefore be longer than others. */
 const PROFILE_PARAMETERS = ['profile', 'options'];
 
-/** Refuses path and query parameters that are longer than any valid one, before a handler looks at them. */
+/**
+ * Refuses path and query parameters that are too long to be valid. This runs before any handler sees the parameters.
+ */
 export function refuseLongParameters(parameters: Iterable<readonly [string, string]>): void {
   for (const [name, value] of parameters) {
     const limit =
@@ -93,8 +98,8 @@ export function quoted(word: string): string {
 }
 
 /**
- * Parses the parameters `consistency` (linearizable, at_least or stale), `token` and `max_staleness_ms`. A token alone
- * means at_least.
+ * Parses the parameters `consistency` (linearizable, at_least or stale), `token` and `max_staleness_ms`. If only
+ * `token` is given, the level is at_least.
  */
 export function consistencyOf(query: URLSearchParams): Consistency {
   const token = query.get('token') ?? '';

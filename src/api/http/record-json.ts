@@ -19,7 +19,8 @@ const UUID_FIELDS: ReadonlySet<string> = new Set(['id', 'pending_id', 'reverses'
 
 /**
  * Converts a log record to JSON.
- * @param start the record that began a cross-partition transfer, for steps that do not contain the transfer themselves
+ * @param start the record that began a cross-partition transfer. It supplies the transfer's fields if the record being
+ *   converted is a later step that lacks them
  */
 export function recordJson(
   { offset, term, timestamp, type, value, subject, key }: LogRecordView,
@@ -69,8 +70,8 @@ function embeddedTransferFields(step: unknown): Record<string, JsonScalar> {
 }
 
 /**
- * Returns the label fields of a record: the labels of a transfer or a new account, or a label change, in which null
- * means a deletion.
+ * Returns the label fields of a record. They hold either the labels of a transfer or new account, or a change of
+ * labels. In a change, null means that the label is deleted.
  */
 function labelFields(message: unknown): object {
   if (!isObject(message)) return {};

@@ -60,7 +60,7 @@ export function send(response: ServerResponse, reply: Reply): void {
     'X-Content-Type-Options': 'nosniff',
   };
   response.writeHead(reply.status, Object.assign(headers, reply.headers));
-  // Small bodies are sent as strings, which Node.js joins to the headers cheaply. Large ones are sent as Buffers,
-  // because Node.js counts unsent strings in characters, and quotas need bytes.
+  // Send a small body as a string, because Node.js can cheaply join a string to the headers. Send a large body as a
+  // Buffer, because the quotas need the unsent size in bytes, and Node.js reports it in characters for a string.
   response.end(body.length > SMALL_MESSAGE_BYTES ? Buffer.from(body, 'utf8') : body);
 }

@@ -17,13 +17,13 @@ export interface BodyOptions<Field extends string> {
   readonly description?: string;
   readonly example?: object;
   /**
-   * Fields that are documented as required but are optional in the schema, so that the handler can report their
-   * absence.
+   * Fields that are documented as required. The schema treats them as optional, so that the handler can report a
+   * missing field with its own error.
    */
   readonly required?: readonly Field[];
   /**
-   * The order in which fields are checked, which decides the error that is reported. Unlisted fields follow in schema
-   * order, and unknown fields come last.
+   * The order in which fields are checked. If several fields are invalid, the first in this order is reported. Fields
+   * that are not listed here are checked next, in schema order, and unknown fields are checked last.
    */
   readonly errorOrder?: readonly (Field | typeof UNKNOWN_FIELDS)[];
   /** If set, only these fields are accepted, and all other fields get their defaults. */

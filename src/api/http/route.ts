@@ -53,8 +53,8 @@ export interface HttpRequest<Body = unknown, Params = object> extends CallContex
 }
 
 /**
- * Describes a route's responses by HTTP status. A string alone describes an error. A tuple has the description followed
- * by the possible bodies, each given as a JSON schema or as a text media type.
+ * Describes a route's responses by HTTP status. For an error, the value is just a description. Otherwise the value is a
+ * tuple of the description and the possible bodies. Each body is a JSON schema or a text media type.
  */
 export type Responses = Readonly<Record<number, string | readonly [string, ...(z.ZodType | string)[]]>>;
 
@@ -73,23 +73,31 @@ export interface RouteDefinition<
   readonly id?: string;
   readonly summary: string;
   readonly permission: CallPermission;
-  /** Checks the permission for an object in the path before the body is validated. */
+  /** Checks that the caller may access the object named in the path. This runs before the body is validated. */
   readonly authorize?: (access: Access, params: Params) => void;
-  /** The query parameters. Others are refused, and only an array may be given several times. */
+  /**
+   * The accepted query parameters. Any other parameter is refused. A parameter may be repeated only if its schema is an
+   * array.
+   */
   readonly query?: Readonly<Record<string, z.ZodType>> | typeof ANY_PARAMETERS;
   readonly body?: RequestBody<Body>;
   /** Set instead of `body` if the body is a file, which has its own size limit. */
   readonly file?: { readonly description: string; readonly maxBytes: number };
-  /** Maximum number of items in a list in the body, if that is more than the batch limit. */
+  /**
+   * Maximum number of items in a list in the body. Set this only if the route allows more items than the batch limit.
+   */
   readonly maxItems?: number;
   /**
-   * The body field that the `Idempotency-Key` header supplies. `idempotency_key` is inside a list, so the handler
-   * applies it itself. Writes without this setting reject the header.
+   * The body field that is filled from the `Idempotency-Key` header. The field `idempotency_key` is inside a list item,
+   * so the handler has to fill that field itself. A write route without this setting rejects the header.
    */
   readonly idempotencyKey?: 'request_id' | 'id' | 'idempotency_key';
   /** The route's own responses. The errors that any route can return are added automatically. */
   readonly responses: R;
-  /** A faster handler for the most common bodies, which validates them itself. It returns undefined to leave one to `handle`. */
+  /**
+   * A faster handler for the most common request bodies. This handler validates the body itself. If it returns
+   * undefined, the request goes to `handle` instead.
+   */
   readonly handlePlain?: (json: JsonObject, context: CallContext, services: Services) => Promise<Result> | undefined;
   readonly handle: (request: HttpRequest<Body, Params>, services: Services) => Result | Promise<Result>;
 }
@@ -103,7 +111,10 @@ export interface Route extends RouteDefinition {
   readonly queryNames: QueryNames | undefined;
 }
 
-/** Defines a route. GET also serves HEAD. The compiler checks that the handler returns one of the responses. */
+/**
+ * Defines a route. A GET route also serves HEAD requests. The compiler checks that the handler returns one of the
+ * responses.
+ */
 export function route<Call extends `${Method} /${string}`, const R extends Responses, Body = undefined>(
   call: Call,
   definition: RouteDefinition<Body, Readonly<Record<ParamNames<Call>, string>>, R, NoInfer<ReplyOf<R>>>,

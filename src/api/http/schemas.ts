@@ -1,9 +1,11 @@
-/** The building blocks of response schemas, and the registry of the schemas that the OpenAPI document names. */
+/** The building blocks of response schemas, and the registry of schemas that have a name in the OpenAPI document. */
 import { z } from 'zod';
 
 export const NAMED_SCHEMAS = z.registry<{ id: string }>();
 
-/** Lists a schema among the components of the OpenAPI document. Generated clients use the name for their type. */
+/**
+ * Registers a schema as a named component of the OpenAPI document. Generated clients use `id` as the name of the type.
+ */
 export function namedSchema<Schema extends z.ZodType>(id: string, schema: Schema): Schema {
   NAMED_SCHEMAS.add(schema, { id });
   return schema;
@@ -14,7 +16,7 @@ type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonl
 /** The type of the JSON values that a schema describes. */
 export type Json<Schema> = DeepReadonly<z.output<Schema>>;
 
-/** The JSON form of a value: the schemas of its fields, and the conversion. */
+/** Describes how a value is shown as JSON: the schemas of the JSON fields, and a function that converts the value. */
 export interface View<Source, Shape extends z.ZodRawShape> {
   readonly shape: Shape;
   readonly json: (source: Source) => Json<z.ZodObject<Shape>>;

@@ -1,6 +1,6 @@
 /**
- * The field `send` of a transaction, and the fields that it shares with posts, voids and reversals of whole
- * transactions (docs/money-flows.md).
+ * The JSON form of a transaction's `send` field. Also defines the fields that a send has in common with posts, voids
+ * and reversals of whole transactions (docs/money-flows.md).
  */
 import { type z } from 'zod';
 import { type SendRequest } from '../../proto/ledger-v1';

@@ -39,16 +39,16 @@ import { sendParts, type StreamedReply } from './streamed-reply';
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
 /**
- * Timeout of an idle connection. Load balancers reuse an idle connection for a minute, and if the server closed it
- * first, their next request would fail.
+ * Timeout of an idle connection. It must be longer than the minute for which load balancers reuse an idle connection.
+ * If the server closed the connection first, the load balancer's next request would fail.
  */
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Safe methods, which a stopping node still answers. */
 const READ_METHODS = new Set(['GET', 'HEAD']);
 /**
- * Paths exempt from the Host and Origin checks. Probes and metrics collectors call them under any name or address, and
- * they expose no account data.
+ * Paths exempt from the Host and Origin checks. Probes and metrics collectors may use any host name or address. The
+ * exemption is safe because these paths expose no account data.
  */
 const UNGUARDED_PATHS = /^\/(healthz|readyz|metrics)(\?|$)/;
 
@@ -68,7 +68,10 @@ export interface HttpServerOptions {
   readonly events?: EventStreamTimings;
   /** Authenticates callers and authorizes their calls. */
   readonly admission: Admission;
-  /** Limits refused transfers, which use memory. It is shared with the node's gRPC server. */
+  /**
+   * Limits the number of refused transfers, because each refusal uses memory. The quota is shared with the node's gRPC
+   * server.
+   */
   readonly refusalQuota?: RefusalQuota;
   /** Applies the quotas of callers. It is shared with the node's gRPC server. */
   readonly limiter?: Limiter;
@@ -99,7 +102,8 @@ export function createHttpServer(node: Backend, options: HttpServerOptions): Htt
     },
     (request, response) => api.serve(request, response),
   );
-  // Register this before `addTls`, which takes over the existing listeners and calls them after the handshake.
+  // Register this listener before calling `addTls`, because `addTls` takes over the existing listeners and calls them
+  // after the handshake.
   server.on('connection', (socket) => api.sockets.add(socket));
   server.on('checkContinue', (request, response) => api.serveAfterContinue(request, response));
   server.on('clientError', refuseConnection);
@@ -186,7 +190,10 @@ class HttpApi {
     });
   }
 
-  /** Refuses a body whose declared size is too large before the caller sends it (RFC 9110, 10.1.1). */
+  /**
+   * Handles `Expect: 100-continue`. If the declared body size is too large, the request is refused before the caller
+   * sends the body (RFC 9110, 10.1.1).
+   */
   serveAfterContinue(request: IncomingMessage, response: ServerResponse): void {
     const limit = this.bodyLimit(request);
     if ((declaredBodyBytes(request) ?? 0) > limit) {
@@ -252,7 +259,8 @@ class HttpApi {
     try {
       await reply.follow(stream);
     } catch (error) {
-      // A stream that ends because the reader disconnected or the server is closing has not failed unexpectedly.
+      // If the stream ended because the reader disconnected or the server is closing, do not report an unexpected
+      // error.
       const cause: unknown = accessWatch.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
       stream.end(toApiError(cause, describeRequest(request), this.options.onUnexpectedError));
     } finally {
@@ -276,7 +284,7 @@ class HttpApi {
     try {
       match = this.route(request);
     } catch (error) {
-      // Clients rely on the order of errors, in which a body that is too large comes before a wrong host or path.
+      // Check the body size first. Clients rely on an oversized body being reported before a wrong host or path.
       if (!awaitsContinue) await limitedRequest.discardBody(this.limits.bodyBytes);
       throw error;
     }
@@ -375,7 +383,8 @@ const CLIENT_ERROR_STATUS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Answers a malformed or slow request. Node.js has no response object for these, so this writes directly to the socket.
+ * Answers a malformed or slow request. Node.js has no response object for such a request, so the answer is written
+ * directly to the socket.
  */
 function refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
   if (!socket.writable || error.code === 'ECONNRESET') {

@@ -18,8 +18,8 @@ export interface StreamedReply {
 }
 
 /**
- * Sends a streamed reply, with the headers before the first part. Rejects if the body cannot be completed, and leaves
- * the response open.
+ * Sends a streamed reply, with the headers before the first part. If the body cannot be completed, the promise rejects
+ * and the response is left open.
  * @param stop aborted when the server closes
  */
 export async function sendParts(

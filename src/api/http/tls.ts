@@ -4,8 +4,8 @@ import type { LiveCertificates } from '../../security/live-certificates';
 import { TlsAcceptor } from '../../security/tls-acceptor';
 
 /**
- * Adds TLS in front of the HTTP server. `node:https` does the same, but silently closes plaintext connections; here
- * they get a response that explains the problem.
+ * Adds TLS in front of the HTTP server. `node:https` does the same, but it silently closes plaintext connections. Here
+ * a plaintext connection gets a response that explains the problem.
  * @returns a function that aborts the handshakes in progress
  */
 export function addTls(server: Server, certificates: LiveCertificates): () => void {

@@ -121,7 +121,7 @@ export function parseTransfers(transfers: readonly unknown[]): Transfer[] {
   return field.parseList({ parse }, transfers, 'transfers');
 }
 
-/** Whether a payment uses more than the basic fields, and so gets the detailed response. */
+/** Whether a payment uses any field beyond the basic fields. Such a payment gets the detailed response. */
 export function hasExtendedFields(json: JsonObject): boolean {
   return Object.keys(json).some((name) => !Object.hasOwn(BASIC_FIELDS, name) && json[name] !== null);
 }
@@ -136,7 +136,10 @@ interface CompletedTransfer {
   readonly reader: LedgerReader;
 }
 
-/** The response to a completed transfer. The response to a duplicate differs only in its consistency token. */
+/**
+ * The response to a completed transfer. A duplicate request gets the same response as the original, except for the
+ * consistency token.
+ */
 export const COMPLETED_TRANSFER_VIEW = view<CompletedTransfer>()({
   request_id: [Text, ({ command }) => formatId(command.id)],
   kind: [KindSchema, ({ command }) => kindOf(command)],
@@ -154,7 +157,10 @@ function amountHeld({ effect, amount, scale }: OutcomeRow): string {
   return formatMinor(effect === 'held' ? amount : 0n, scale);
 }
 
-/** Returns the payee's name, allowing for a payee in another partition that this node does not know yet. */
+/**
+ * Returns the payee's name. This works even if the payee is in another partition and this node does not know the
+ * account yet.
+ */
 function payeeOf({ command: { credit }, outcome, reader }: CompletedTransfer): string | null {
   return reader.accountByHandle(outcome.creditHandle)?.name ?? (credit && 'name' in credit ? credit.name : null);
 }
@@ -164,7 +170,10 @@ function kindOf(command: TransferItem): TransferView['kind'] {
   return (command.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
 }
 
-/** The result of one of several transfers. Amounts are null if it was refused before its ledger was known. */
+/**
+ * The result of one transfer in a request that has several. The amounts are null if the transfer was refused before its
+ * ledger was known.
+ */
 export const TRANSFER_RESULT_VIEW = view<{ readonly id: string; readonly outcome: OutcomeRow | ItemError }>()({
   request_id: [Text, ({ id }) => id],
   result: [Text, ({ outcome }) => infoOf(outcome).name],

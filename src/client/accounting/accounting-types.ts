@@ -22,9 +22,15 @@ export interface ChartEntryInput {
   /** An account name in which `*` stands for one segment between colons, such as `sellers:*:payable`. */
   readonly pattern: string;
   readonly type: AccountType;
-  /** Whether a transfer that names the ledger opens a matching account at its first use. */
+  /**
+   * Whether a matching account is opened automatically when a transfer first uses it. The transfer must name the
+   * ledger.
+   */
   readonly autoOpen?: boolean;
-  /** The limits of matching accounts that are opened without limits of their own. Null means no limit. */
+  /**
+   * The default balance limits for accounts that match the pattern. They apply if an account is opened without limits
+   * of its own. Null means no limit.
+   */
   readonly minBalance?: string | null;
   readonly maxBalance?: string | null;
 }
@@ -32,7 +38,7 @@ export interface ChartEntryInput {
 export interface ChartInput {
   /** Whether a new name that matches no pattern is refused with `account_not_in_chart`. Default: false. */
   readonly strict?: boolean;
-  /** At most 500. The first matching entry applies. */
+  /** The chart's entries, at most 500. If several entries match an account, the first applies. */
   readonly accounts: readonly ChartEntryInput[];
 }
 
@@ -61,7 +67,10 @@ export interface ReportOptions extends ReadOptions {
   readonly to?: number;
   /** Which time of a transfer the range refers to. Default: `effective`. */
   readonly by?: TimeBasis;
-  /** Accounts whose names share this many segments form one row. Default: a row for each account. */
+  /**
+   * Accounts are grouped into one row if the first `depth` segments of their names are equal. Default: a row for each
+   * account.
+   */
   readonly depth?: number;
   /** Only accounts whose names begin with this text. */
   readonly prefix?: string;
@@ -72,14 +81,16 @@ export interface ReportRow {
   /** The type of the row's accounts. Null if they have no type, or different types. */
   readonly type: AccountType | null;
   readonly accounts: number;
-  /** The opening balance. Like `closing`, it is credits minus debits, so it sums to zero over a whole ledger. */
+  /**
+   * The opening balance, as credits minus debits (like `closing`). The opening balances of a whole ledger sum to zero.
+   */
   readonly opening: string;
   readonly debits: string;
   readonly credits: string;
   readonly closing: string;
   /**
-   * The closing balance or, in an income statement, the change. It is positive on the account type's normal side, such
-   * as debit for assets.
+   * The closing balance. In an income statement, this is the change within the range instead. The amount is positive if
+   * it is on the normal side for the account type, such as the debit side for assets.
    */
   readonly amount: string;
 }
@@ -89,7 +100,7 @@ export interface Report {
   /** One row for each type that occurs in `rows`. */
   readonly types: readonly ReportRow[];
   readonly total: ReportRow;
-  /** Income minus expenses: within the range, or up to its end in a balance sheet. */
+  /** Income minus expenses within the range. In a balance sheet, it covers everything up to the end of the range. */
   readonly netIncome: string;
   /** Whether the whole range lies in closed periods. */
   readonly closed: boolean;
@@ -100,7 +111,10 @@ export interface ClosedPeriod {
   readonly closedAt: number;
   /** The signed seal of the closing balances. Undefined until a node with a projection has sealed the period. */
   readonly seal: SignedSeal | undefined;
-  /** Credits minus debits of each type. Empty without a seal, or if the caller may not read the whole ledger. */
+  /**
+   * Credits minus debits for each account type. The list is empty if the period has no seal yet, or if the caller may
+   * not read the whole ledger.
+   */
   readonly totals: readonly { readonly type: AccountType | null; readonly closing: string }[];
   /** The salt that is needed to recompute the seal's `totalsHash` from the totals. */
   readonly totalsSalt: Buffer;
@@ -119,13 +133,13 @@ export type FileOptions = Readonly<Record<string, unknown>>;
  * the server's time limit.
  */
 export interface ReconcileOptions extends CallOptions {
-  /** How many days apart a statement line and a transfer may be to match by amount. Default: 3. */
+  /** The maximum number of days between a statement line and a transfer that are matched by amount. Default: 3. */
   readonly days?: number;
   /** The side of the account on which incoming money is booked. Default: the side that matches more statement lines. */
   readonly moneyIn?: 'debit' | 'credit';
   /** Whether to store the matches as labels. */
   readonly apply?: boolean;
-  /** The account against which statement lines with no matching transfer are booked. Used only with `apply`. */
+  /** If a statement line has no matching transfer, the line is booked against this account. Used only with `apply`. */
   readonly book?: string;
   /** The name of a built-in profile, or the content of a profile file. */
   readonly profile?: string | FileOptions;

@@ -91,7 +91,7 @@ export class Accounting {
   }
 
   /**
-   * Returns the chart of a ledger. A ledger without a chart has one with no entries.
+   * Returns the chart of a ledger. If no chart has been set, returns a chart with no entries.
    *
    * @example
    * const { strict, accounts } = await client.accounting.chart('EUR');
@@ -153,8 +153,8 @@ export class Accounting {
   }
 
   /**
-   * Refuses transfers with an effective time before `before` from now on, and seals the closing balances. A close cannot be
-   * undone. It is safe to repeat.
+   * Closes the period that ends at `before`, and seals its closing balances. From then on, transfers with an earlier
+   * effective time are refused. Closing cannot be undone. The call is safe to repeat.
    *
    * @example
    * const { seal } = await client.accounting.closePeriod('EUR', Date.UTC(2026, 11) * 1000);
@@ -194,8 +194,8 @@ export class Accounting {
   }
 
   /**
-   * Matches a bank statement to the transfers of an account, and explains the difference between their closing balances.
-   * It changes nothing without `apply`, and is safe to repeat.
+   * Matches a bank statement to the transfers of an account, and explains the difference between the statement's
+   * closing balance and the account's. The call changes nothing unless `apply` is set, and is safe to repeat.
    *
    * @param file the content of a file in any format that `ledger import` reads
    * @example

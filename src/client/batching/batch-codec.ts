@@ -1,7 +1,7 @@
 /**
  * Hand-written encoder for SubmitBatchRequest and decoder for SubmitBatchResponse (proto/ledger/v1/ledger.proto). These
- * messages carry thousands of transfers, and allocating an object for each would take longer than the ledger needs to
- * apply them.
+ * messages carry thousands of transfers, and allocating an object per transfer would take longer than applying the
+ * transfers in the ledger.
  */
 import { ProtobufFormatError, ProtobufReader } from '../../proto/codec/protobuf-reader';
 import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
@@ -126,7 +126,7 @@ function appendCondition(writer: ProtobufWriter, field: number, condition: Condi
   const start = writer.beginMessage(field);
   writer.textField(1, condition.account);
   if (condition.version !== undefined) {
-    // Version 0 must be sent too, which `uintField` would not do.
+    // Write the field by hand, because `uintField` omits zeros and version 0 must be sent.
     writer.tag(2 * 8);
     writer.integer(condition.version);
   }

@@ -47,8 +47,8 @@ export interface Batch {
 export interface BatchPipeOptions {
   readonly directory: Directory;
   /**
-   * The ledger partition whose leader receives the batches. The default is partition 0, which the cluster's leader
-   * leads.
+   * The ledger partition whose leader receives the batches. The default is partition 0, whose leader is the leader of
+   * the cluster.
    */
   readonly partition?: number;
   readonly maxInFlight: number;

@@ -1,7 +1,7 @@
 /**
- * Sends the unary calls that are made to one server in one event loop iteration as one message of a BatchCalls stream.
- * Each call has its own request, timeout and result, so the caller's retry rules apply as they do to a unary call. The
- * batcher itself resends a call only if the server has certainly not started it.
+ * Combines unary calls into messages of a BatchCalls stream. All calls made to one server in one event loop iteration
+ * share a message. Each call has its own request, timeout and result, so the caller's retry rules apply just as for a
+ * unary call. The batcher itself resends a call only if the server has certainly not started that call.
  */
 import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { messageOf } from '../../platform/error-text';
@@ -67,7 +67,7 @@ export class CallBatcher {
   private queue: PendingCall[] = [];
   /** The stream for new calls. */
   private current: CallStream | undefined;
-  /** All open streams, including those that only wait for their last results. */
+  /** All open streams, including streams that take no new calls and are waiting for their last results. */
   private readonly streams = new Set<CallStream>();
   private unaryUntil: number | undefined;
   private stopSweeping: (() => void) | undefined;
@@ -224,8 +224,9 @@ export class CallBatcher {
   }
 
   /**
-   * Handles the calls that the server has not started because of `error`. If the error concerns only the stream, such
-   * as its quota or its expired access token, a unary call succeeds. Otherwise the unary call returns its own error.
+   * Resends, as unary calls, the calls that the server did not start because of `error`. If the error concerns only the
+   * stream, such as the stream's quota or expired access token, the unary calls succeed. Otherwise each unary call
+   * returns its own error.
    */
   private resendUnstarted(stream: CallStream, error: LedgerError): void {
     if (error.code === 'UNAVAILABLE' || mayHaveBeenApplied(error)) this.failAll(stream, error);

@@ -41,7 +41,8 @@ export class CallWindow {
     this.inFlight -= 1;
     if (this.isAdmitting || this.waiting.size === 0) return;
     this.isAdmitting = true;
-    // Admit the calls together, because removing one at a time from a long queue takes quadratic time.
+    // Admit the waiting calls together later, because removing calls one at a time from a long queue takes quadratic
+    // time.
     this.options.timers.soon(() => this.admitWaiting());
   }
 

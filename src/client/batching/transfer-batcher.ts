@@ -53,7 +53,10 @@ interface PendingTransfer {
 
 interface TransferBatch extends Batch {
   readonly items: readonly PendingTransfer[];
-  /** The earliest deadline among the batch's transfers. The batch's own `deadline` is the latest. */
+  /**
+   * The earliest deadline among the batch's transfers. The batch's `deadline` field holds the latest of these
+   * deadlines.
+   */
   readonly earliestDeadline: number;
 }
 
@@ -177,7 +180,10 @@ export class TransferBatcher {
     });
   }
 
-  /** Adds a trace context to the batch, up to a limit, because the server creates spans for each one. */
+  /**
+   * Adds a trace context to the batch. The number of contexts per batch is limited, because the server creates spans
+   * for each context.
+   */
   private appendTrace(traceparent: string): void {
     if (this.traces >= MAX_TRACES) return;
     this.traces += 1;
@@ -279,9 +285,9 @@ export class TransferBatcher {
   }
 
   /**
-   * Rejects transfers that time out before the rest of their batch. Their outcome is unknown, because the batch may
-   * still be applied. Transfers that share the batch's deadline fail with the batch instead, because its error is more
-   * informative.
+   * Rejects each transfer whose deadline has passed and is earlier than the batch's deadline. The outcome of such a
+   * transfer is unknown, because the batch may still be applied. A transfer with the same deadline as the batch fails
+   * together with the batch instead, because the batch's error is more informative.
    */
   private expireItems(batch: TransferBatch, now: number): void {
     if (batch.earliestDeadline > now) return;

@@ -44,7 +44,7 @@ export function followUpOut(id: string, transaction: string, input: FollowUpInpu
 }
 
 export function flowOutcome(response: wire.TransactionResponse): FlowOutcome {
-  // The fields are listed, because spreading them would take longer than decoding the response.
+  // Copy the fields one by one, because an object spread would take longer than decoding the whole response.
   const transfers = response.transfers.map(({ id, debit_account: from, credit_account: to, result: leg }) => {
     const { result, message, offset, timestamp, replayed } = itemOutcome(leg?.result ?? null);
     const amountMoved = leg?.amount_moved ?? '';

@@ -54,8 +54,8 @@ export interface SendDestination {
 /** Posts, voids or reverses a transaction. This makes a new transaction, whose id is `id`. */
 export interface FollowUpInput extends FlowInput {
   /**
-   * The total amount, which is divided among the transfers in proportion to what each has left. Default: everything
-   * that is left.
+   * The total amount. It is divided among the transaction's transfers in proportion to their remaining amounts.
+   * Default: the whole remaining amount.
    */
   readonly amount?: string;
   /** If true, a post of a partial amount leaves the rest on hold. */
@@ -67,7 +67,7 @@ export interface FlowOutcome extends ItemOutcome {
   readonly id: string;
   /** The transfers that were made. Empty if the request was refused as a whole or had nothing to move. */
   readonly transfers: readonly FlowTransfer[];
-  /** The balances that a dry run would result in. Empty otherwise. */
+  /** For a dry run, the balances that would result. Empty if the request was not a dry run. */
   readonly balances: readonly BalanceView[];
   readonly token: string;
 }
@@ -89,7 +89,7 @@ export interface TransactionTotals {
 export interface TransactionView extends TransactionTotals {
   readonly id: string;
   readonly result: string;
-  /** The labels that all transfers of the transaction were sent with. */
+  /** The labels that were set on all of the transaction's transfers when the transaction was sent. */
   readonly labels: Labels;
   readonly offset: number;
   readonly timestamp: number;

@@ -59,8 +59,8 @@ export function consumerBatches(
     call.once('metadata', markHealthy);
     call.write(name);
     const progress = new ProgressReporter(call, resumeOptions.environment.timers);
-    // On abort, don't leave while the caller is processing a batch, so that the batch can still be reported as
-    // processed.
+    // If the signal is aborted while the caller is processing a batch, stay in the consumer until the batch is done, so
+    // that the batch can still be reported as processed.
     let isProcessing = false;
     const leave = (): void => void (isProcessing || progress.leave());
     resumeOptions.signal.addEventListener('abort', leave, { once: true });
@@ -101,7 +101,8 @@ async function* responseBatches(
     arrived.push(response);
     bytes += response.record?.value.length ?? 0;
     const hasCapacity = arrived.length < maxRecords && bytes < MAX_BATCH_BYTES;
-    // gRPC buffers only a few responses. Yield to the event loop so that it can add any others that have arrived.
+    // gRPC buffers only a few responses. Yield to the event loop so that gRPC can buffer any further responses that
+    // have arrived.
     if (hasCapacity && call.readableLength === 0) await yieldToEventLoop();
     if (hasCapacity && call.readableLength > 0) continue;
     yield arrived;

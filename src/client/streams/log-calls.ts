@@ -46,7 +46,7 @@ export function produce(
 /**
  * Yields the partition and offset of each value, in order, once it is committed. At the first failure it throws a
  * LedgerError, without retrying. The error's `details.acknowledged` is the number of values that were committed before
- * it.
+ * the failure.
  */
 export async function* produceStream(
   connection: ServerConnection,
@@ -98,7 +98,8 @@ async function pump(
     if (stream.destroyed) return;
     window.sent += 1;
     const record: StreamValue = typeof value === 'string' || !('value' in value) ? { value } : value;
-    // The stream encodes a request later, and the caller may reuse its buffers in the meantime.
+    // Copy the bytes, because the stream encodes the request later and the caller may reuse its buffers in the
+    // meantime.
     const canWrite = stream.write(produceRequest(Buffer.from(record.value), withCopiedKey(record), name));
     if (!canWrite || window.sent - window.acknowledged >= MAX_IN_FLIGHT) await waitForWake();
   }

@@ -56,8 +56,8 @@ export class LogStream {
   ) {}
 
   /**
-   * Appends a value and resolves once it is committed. If the outcome is unknown, the client retries only with
-   * `idempotencyKey` or `producer`, which prevent duplicates, or with `atLeastOnce`.
+   * Appends a value and resolves once it is committed. If the outcome is unknown, the client retries only if
+   * `idempotencyKey`, `producer` or `atLeastOnce` is set. The first two options prevent duplicates.
    *
    * @example
    * const { partition, offset } = await client.stream('orders').produce('paid', { key: 'order-7' });

@@ -26,8 +26,9 @@ export type OpenStream = <Request, Response>(
 ) => Responses<Response>;
 
 /**
- * Yields everything that `read` yields. After a connection is lost, calls `read` again with another server, and `read`
- * must resume where it left off. `markHealthy` reports that the server works, which resets the backoff and the timeout.
+ * Yields everything that `read` yields. If the connection is lost, `read` is called again with another server, and must
+ * resume where it left off. `read` calls `markHealthy` to report that the server works, and that call resets the
+ * backoff and the timeout.
  *
  * Ends when `read` returns or the signal is aborted. Throws a LedgerError if trying another server would not help.
  */

@@ -39,7 +39,9 @@ export interface ListWebhooksOptions {
 }
 
 export interface RotateSecretOptions {
-  /** How long requests are also signed with the earlier secrets: 0 to 30 days. Default: one day. */
+  /**
+   * How long requests are signed with the earlier secrets as well as the new secret: 0 to 30 days. Default: one day.
+   */
   readonly overlapMs?: number;
 }
 

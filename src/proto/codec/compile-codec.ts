@@ -1,8 +1,9 @@
 /**
- * Compiles an encoder and a decoder for a message type from its descriptor. They accept and return the same objects as
- * those of @grpc/proto-loader with the options in load.ts, but take one pass instead of two or three, and convert 64-bit
- * integers without the Long class. Like protobuf.js, this module generates source text, because a function for each type
- * lets V8 access the fields directly. The text is built from the published .proto files only, never from a request.
+ * Compiles an encoder and a decoder for a message type from its descriptor. The compiled functions accept and return
+ * the same objects as the codecs of @grpc/proto-loader (with the options in load.ts). They are faster because they take
+ * one pass instead of two or three, and convert 64-bit integers without the Long class. Like protobuf.js, this module
+ * generates source text, because a function for each type lets V8 access the fields directly. The text is built from
+ * the published .proto files only, never from a request.
  */
 import { compileFunction } from 'node:vm';
 import { ProtobufReader } from './protobuf-reader';
@@ -93,13 +94,17 @@ class CodecSource {
 
   constructor(private readonly findType: FindType) {}
 
-  /** Returns the number of the type's functions, or undefined if the type is not supported. */
+  /**
+   * Adds the functions `encodeN` and `decodeN` for a type, and returns N. Returns undefined if the type is not
+   * supported.
+   */
   add(type: TypeDescriptor): number | undefined {
     const known = this.numbers.get(type);
     if (known !== undefined) return known;
     const number = this.numbers.size;
     this.numbers.set(type, number);
-    // An `optional` field is described as a oneof that has the field's name with a leading underscore.
+    // In a descriptor, an `optional` field appears as a oneof. The oneof's name is the field's name with a leading
+    // underscore.
     const oneofs = (type.oneofDecl ?? []).map(({ name }) => name);
     if (oneofs.some((name) => !name.startsWith('_'))) return undefined;
     const parts = { writes: '', defaults: '', cases: '' };

@@ -4,7 +4,8 @@
  */
 const TWO_32 = 0x1_0000_0000;
 /**
- * A 64-bit integer whose upper 32 bits are below this value is less than 2^53, so a JavaScript number holds it exactly.
+ * If the upper 32 bits of a 64-bit integer are below this value, the integer is less than 2^53, so a JavaScript number
+ * holds it exactly.
  */
 const SAFE_HIGH_WORD_LIMIT = 0x20_0000;
 /** Strings up to this length are built in JavaScript, which is faster than a call into C++. */
@@ -60,7 +61,7 @@ export class ProtobufReader {
     return true;
   }
 
-  /** Reads an unsigned integer, which is exact up to 2^53. */
+  /** Reads an unsigned integer. The result is exact up to 2^53. */
   uint(): number {
     let value = this.byte();
     if (value < 0x80) return value;
@@ -75,7 +76,7 @@ export class ProtobufReader {
     throw new ProtobufFormatError('a number has more than ten bytes');
   }
 
-  /** Reads a signed 64-bit integer without zigzag encoding, which is exact within ±2^53. */
+  /** Reads a signed 64-bit integer that is not zigzag-encoded. The result is exact within ±2^53. */
   int(): number {
     this.read64();
     return this.high * TWO_32 + (this.low >>> 0);

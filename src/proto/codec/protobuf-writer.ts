@@ -118,7 +118,7 @@ export class ProtobufWriter {
   /** Like `beginMessage`, after the tag has been written. */
   beginLength(): number {
     this.reserve(1);
-    // Reserve one byte for the length. If it needs more, `endMessage` moves the message.
+    // Reserve one byte for the length. If the length needs more bytes, `endMessage` moves the message to make room.
     return ++this.position;
   }
 

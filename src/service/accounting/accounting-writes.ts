@@ -12,7 +12,7 @@ import { knownState } from '../ledger/submit-items';
 
 /**
  * Commits a change to a chart or a period. Resolves when every partition has the change, and this node has applied it.
- * Rejects if it is refused.
+ * Rejects if the change is refused.
  */
 export async function writeAccounting(
   node: Backend,

@@ -50,7 +50,7 @@ export async function setChart(
     );
   }
   const { access, budget } = context;
-  // The read also brings this node's policy up to date.
+  // This read also brings this node's copy of the access policy up to date.
   const { value: ledger } = await readAt(node.ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {
     access.revalidate();
     access.authorize('open', ledgerObject(code));
@@ -64,8 +64,8 @@ export async function setChart(
 }
 
 /**
- * Returns a ledger's chart. Its patterns reveal other callers' accounts, so the caller must be allowed to read the
- * whole ledger.
+ * Returns a ledger's chart. The caller must be allowed to read the whole ledger, because the chart's patterns reveal
+ * the accounts of other callers.
  */
 export function getChart(
   node: Backend,
@@ -81,7 +81,7 @@ export function getChart(
   });
 }
 
-/** Normalises a pattern like a name, and refuses an invalid one. */
+/** Normalises a pattern by the same rules as an account name. Throws if the pattern is invalid. */
 export function checkedPattern(text: string, field: string): string {
   const pattern = normaliseName(text);
   if (pattern !== undefined && isNamePattern(pattern)) return pattern;
@@ -107,7 +107,10 @@ function chartEntry(spec: ChartEntrySpec, ledger: LedgerView, field: string): Ch
   };
 }
 
-/** Refuses a chart with an entry that can never apply, because an earlier entry matches all of its names. */
+/**
+ * Refuses a chart if one of its entries can never apply. That happens when an earlier entry matches every name that the
+ * later entry matches.
+ */
 function refuseUnreachableEntries(entries: readonly ChartEntry[]): void {
   const patterns = entries.map(({ pattern }) => pattern);
   const list = new PatternList(patterns);

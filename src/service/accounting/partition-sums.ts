@@ -1,4 +1,4 @@
-/** Runs one query for sums on the projection of every partition. */
+/** Runs the same sums query on the projection of every partition. */
 import { type SumsQuery } from '../../ledger/history';
 import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
 import { type Ledger } from '../../partitions/ledger';
@@ -35,7 +35,8 @@ export function closingOf({ opening, debits, credits }: Sums): bigint {
 }
 
 /**
- * Whether this is an in-transit account. With one partition there are none, and a user's account may have the prefix.
+ * Whether the name belongs to an in-transit account. A ledger with one partition has no in-transit accounts, so in such
+ * a ledger an ordinary account may have the in-transit prefix.
  */
 export function isInTransit({ partitionCount }: Pick<Ledger, 'partitionCount'>, name: string): boolean {
   return partitionCount > 1 && name.startsWith(IN_TRANSIT_PREFIX);

@@ -67,8 +67,8 @@ export class PeriodSealer {
 
   /**
    * Waits until the closing balances are final. A back-dated cross-partition transfer that started before the close may
-   * still arrive after it. So every partition must have applied the close and finished the transfers that it started
-   * earlier.
+   * still reach its payee after the close. Therefore every partition must have applied the close, and must have
+   * finished the transfers that it started before the close.
    */
   private async untilSettled({ code }: LedgerView, { before }: ClosedPeriod): Promise<void> {
     const { ledger } = this;
@@ -87,14 +87,14 @@ export class PeriodSealer {
         await pause(POLL_INTERVAL_MS, undefined, { ref: false });
       }
     }
-    // The payees' partitions have those transfers by now, but this node may not have applied them yet.
+    // By now the transfers have reached their payees' partitions, but this node may not have applied them yet.
     await ledger.barrier({ level: 'LINEARIZABLE' }, STEP_TIMEOUT_MS);
   }
 }
 
 /**
- * Merges one page from each partition, up to the last account name that all pages cover. `end` is that name, or
- * undefined if no more pages follow.
+ * Merges one page from each partition. The pages may end at different account names, so the merge stops at the last
+ * name that all pages cover. `end` is that name, or undefined if no more pages follow.
  */
 function mergedPage(pages: readonly NamedSums[][]): { accounts: NamedSums[]; end: string | undefined } {
   const ends = pages.flatMap((page) => page[ACCOUNTS_PER_QUERY - 1]?.name ?? []);

@@ -49,7 +49,7 @@ function sealerOf(node: Backend): PeriodSealer {
 
 /**
  * Closes a period and seals it. If this node has no projection, the period stays unsealed until the call is repeated on
- * a node that has one.
+ * a node with a projection.
  */
 export async function closePeriod(
   node: Backend,

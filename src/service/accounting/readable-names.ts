@@ -3,8 +3,8 @@ import { accountObject } from '../../security/permissions/objects';
 import { checkLedgerCode } from './ledger-lookup';
 
 /**
- * Requires the permission to read every account of the ledger whose name begins with `prefix`. A sum over only some of the
- * requested accounts would be a wrong answer, so the call is refused instead.
+ * Requires permission to read every account in the ledger whose name begins with `prefix`. Without that permission the
+ * call is refused, because a sum over only some of the requested accounts would be wrong.
  */
 export function authorizeNames(access: Access, ledger: string, prefix: string): void {
   checkLedgerCode(ledger);

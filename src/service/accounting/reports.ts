@@ -19,10 +19,13 @@ import { authorizeNames } from './readable-names';
 export const REPORT_KINDS = ['trial-balance', 'balance-sheet', 'income'] as const;
 export type ReportKind = (typeof REPORT_KINDS)[number];
 
-/** Maximum number of rows in a report. Even with the longest names, they fit into a gRPC message of 4 MiB. */
+/** Maximum number of rows in a report. Even with the longest names, this many rows fit into a gRPC message of 4 MiB. */
 export const MAX_REPORT_ROWS = 10_000;
 export const MAX_REPORT_DEPTH = 64;
-/** Name of the report row for money that, at the end of the range, has left one partition but not reached the other. */
+/**
+ * Name of the report row for money in transit. At the end of the range, this money has left the payer's partition but
+ * has not reached the payee's partition.
+ */
 const IN_TRANSIT_ROW = 'in-transit';
 
 export interface ReportRequest {
@@ -108,7 +111,7 @@ function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string
 
 /**
  * Returns the chart that applies to a report's range. A closed period keeps the chart that it was closed with, so that
- * a new chart does not change its reports.
+ * setting a new chart does not change the reports of that period.
  */
 function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart: Chart | undefined; closed: boolean } {
   const period = periods.find(({ before }) => to !== undefined && to <= before);

@@ -56,7 +56,8 @@ export async function readTotals(
 
 function endOf(at: HistoryPoint | undefined, ledger: Ledger): Pick<SumsQuery, 'by' | 'to' | 'lastOffset' | 'onlyOpen'> {
   if (at === undefined) return { by: 'posting' };
-  // An account that was opened later can have earlier postings by effective time, but not by posting time.
+  // A query by effective time must include accounts that were opened after that time, because they can have back-dated
+  // postings. By posting time, an account has no postings from before it was opened.
   if ('time' in at) return { by: at.by, to: at.time + 1, onlyOpen: at.by === 'posting' };
   if (ledger.partitionCount > 1) {
     throw invalid('at', 'MOMENT_INVALID', 'Each partition of the ledger has its own offsets, so give a time.');

@@ -54,7 +54,8 @@ export async function revokeAccessKey(
   const result = await submitChange(node, { kind: 'revoke_access_key', name }, context);
   if (result !== MetadataResult.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
   if (!key || hasAdmin()) return;
-  // A concurrent change to the keys or the policy made this the last admin key, so restore it.
+  // Because of a concurrent change to the keys or the policy, the revoked key turned out to be the last admin key.
+  // Restore the key.
   await undo(node, { kind: 'create_access_key', name, hash: key.hash, createdBy: key.createdBy }, context);
   throw lastAdminKeyError(name);
 }
@@ -101,7 +102,7 @@ function keyNames(node: Backend): string[] {
   return node.ledger.reader.accessKeys().map(({ name }) => name);
 }
 
-/** Reverts a change. The change may have removed the caller's own permissions, so they are not checked again. */
+/** Reverts a change. The caller's permissions are not checked again, because the change may have removed them. */
 async function undo(node: Backend, command: Command, { caller, budget }: CallContext): Promise<void> {
   await changeSystem(node, command, { caller, budget });
 }

@@ -1,4 +1,7 @@
-/** Keeps an hour of a node's main metrics in memory, so that the console's charts have data as soon as it is opened. */
+/**
+ * Keeps an hour of a node's main metrics in memory, so that the console's charts have data as soon as the console is
+ * opened.
+ */
 import { type Backend } from '../backend';
 
 export const SAMPLE_INTERVAL_MS = 5_000;
@@ -47,7 +50,7 @@ export class MetricsHistory {
       writes: [...counts],
     };
     if (!last) return;
-    // A group that was opened since the last sample contributes nothing, because its existing records are not new
+    // Ignore a Raft group that was opened since the last sample, because the records that it already had are not new
     // writes.
     const records = groups.reduce(
       (total, { group, nextOffset }) => total + nextOffset - (last.offsets.get(group) ?? nextOffset),

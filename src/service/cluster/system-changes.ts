@@ -1,4 +1,7 @@
-/** Changes to cluster-wide metadata, such as access keys and streams. They are logged in group 0 and take no offset. */
+/**
+ * Changes to cluster-wide metadata, such as access keys and streams. These changes are logged in Raft group 0, but are
+ * not assigned a record offset.
+ */
 import { type Command, encodeCommand } from '../../ledger/commands/command-codec';
 import { decodeOutcomeRow, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { encodeValues, RecordType } from '../../log/chunk';
@@ -31,7 +34,8 @@ export async function changeSystem(
 }
 
 /**
- * Refuses a feature until its rules version is active, because older nodes would treat its records as malformed.
+ * Refuses a feature until its rules version is active, because older nodes would treat the feature's records as
+ * malformed.
  * @param feature name for the error message, such as `access keys`
  */
 export function requireRulesVersion(node: Backend, version: number, feature: string): void {

@@ -1,8 +1,8 @@
 /**
- * Reverses a transaction that crossed partitions. Each payee's partition knows how much of its own transfers is left,
- * so no single state machine can divide the amount. Instead, this node does a linearizable read, divides the amount by
- * the state machine's rule, and submits an ordinary transaction. The payees' partitions still refuse it if it would
- * take more than is left.
+ * Reverses a transaction that crossed partitions. Each payee's partition knows only how much of its own transfers can
+ * still be reversed, so no single state machine can divide the amount. Instead, this node does a linearizable read,
+ * divides the amount by the same rule as the state machine, and submits an ordinary transaction. The payees' partitions
+ * still refuse that transaction if it would reverse more than is left.
  */
 import { conditionsOfMember } from '../../ledger/commands/conditions';
 import { derivedId } from '../../ledger/commands/derived-id';
@@ -53,16 +53,16 @@ export async function reverseAcrossPartitions(
     return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
   });
   if (!refusal) return runTransaction(services, request, commands, isDryRun, context);
-  // Only the failed transfer was stored. The original response can be reproduced as long as the amount still divides in
-  // the same way, and the stored failure guarantees that the transfers are refused again.
+  // The first attempt failed, and only its failed transfer was stored. Its response can be reproduced as long as the
+  // amount is still divided in the same way. The stored failure guarantees that the transfers are refused again.
   if (!commands.some(({ id }) => formatId(id) === refused.id)) return refusal;
   const repeated = await runTransaction(services, request, commands, isDryRun, context);
   return infoOf(repeated.outcome).name === infoOf(refusal.outcome).name ? repeated : refusal;
 }
 
 /**
- * Whether a reversal was refused only because a concurrent reversal (or another attempt at this one) was applied
- * between the read and the write. Such refusals do not use up the ids, so the amount can be divided again.
+ * Whether a reversal was refused only because a concurrent reversal (or another attempt at the same reversal) was
+ * applied between the read and the write. Such refusals do not use up the ids, so the amount can be divided again.
  */
 export function lostToConcurrentReversal({ legs, outcome }: FlowResult): boolean {
   const conflictResults = [

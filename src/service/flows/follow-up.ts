@@ -59,7 +59,8 @@ async function attempt(
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
   if (request.keep_rest && (action !== 'post' || request.amount === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
-  // The holds of a transaction never change, but a reversal must see every post of those holds, so it catches up first.
+  // A reversal must see every post of the transaction's holds, so this node catches up before a reversal. A post or
+  // void needs only the list of holds, and that list never changes once the transaction is known.
   const { access, budget } = context;
   if (action === 'reverse' || !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction))))
     await knownState(ledger, budget).catchUp();
@@ -100,8 +101,8 @@ function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
 }
 
 /**
- * Looks up a transaction, and checks that the caller is allowed to make every transfer in it. The error names no
- * account, because the request named none. Another tenant's transaction is reported like an unknown one.
+ * Looks up a transaction, and checks that the caller is allowed to make every transfer in it. The error does not name
+ * an account, because the request did not name any. Another tenant's transaction is reported as if it did not exist.
  */
 function usableTransaction(reader: LedgerReader, access: Access, action: Action, id: TransferId): TransactionView {
   const { grants } = access;

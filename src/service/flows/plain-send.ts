@@ -1,7 +1,7 @@
 /**
- * Rewrites the most common sends directly from the bytes of a request into log records, without creating a message or
- * a string for any name. It declines anything unusual or invalid, which send.ts then handles. A test with random requests
- * checks that both produce the same records.
+ * The fast path for the most common sends. It rewrites the bytes of a request directly into log records, without
+ * creating a message object or a string for any name. An unusual or invalid request is declined here and handled by
+ * send.ts instead. A test with random requests checks that both paths produce the same records.
  */
 import { amountErrorAt, normaliseAmount } from '../../ledger/commands/amounts';
 import { LogRecordField } from '../../ledger/commands/command-codec';
@@ -35,20 +35,26 @@ const Request = {
 } as const;
 /** The field of `ledger.v1.Split` that contains the request. */
 const SPLIT_REQUEST = 4;
-/** The id is the first field of `ledger.v1.Split`, and follows its tag and its length. */
+/**
+ * Byte offset of the id within an encoded `ledger.v1.Split`. The id is the first field, so only its tag and length
+ * precede it.
+ */
 const LEG_ID_OFFSET = 2;
 const UUID_BYTES = 16;
 const MAX_CODE = 2 ** 32 - 1;
-/** An estimate of the bytes that each record needs beyond those of the request. */
+/** Estimated number of bytes that each record needs in addition to the bytes copied from the request. */
 const RECORD_OVERHEAD_BYTES = 48;
 
 type Parties = readonly StoredParty[];
 
-/** A valid send. It has few objects, because they stay in memory until the send is committed. */
+/**
+ * A valid send. It is made of as few objects as possible, because the objects stay in memory until the send is
+ * committed.
+ */
 export class PlainSend {
   /**
    * @param records the log records, each preceded by its length
-   * @param ranges a start and a length in `request` for the id, then for each source and each destination
+   * @param ranges pairs of start and length in `request`: first for the id, then for each source and destination
    * @param legIds the start of each record's id in `records`
    */
   constructor(
@@ -83,8 +89,9 @@ export class PlainSendReader {
   private effectiveTime = 0;
 
   /**
-   * Returns undefined unless the request is valid and plain, and its ledger is known.
-   * @param request from a caller that may make any transfer
+   * Converts a request to a `PlainSend`. Returns undefined if the request is invalid or not plain, or if its ledger is
+   * unknown.
+   * @param request must come from a caller that may make any transfer
    * @param state must contain all accounts
    */
   read(request: Buffer, state: LedgerReader): PlainSend | undefined {
@@ -134,7 +141,7 @@ export class PlainSendReader {
       writeSplitPosition(out, this.legId, index, size);
       if (index === 0) this.writeRequest(out, request, ledger);
       const splitBytes = out.length - splitStart;
-      // This moves the message if its length needs more than one byte.
+      // `endNested` moves the message if the message's length needs more than one byte.
       out.endNested(split);
       legIds[index] = out.length - splitBytes + LEG_ID_OFFSET;
       out.endRecord(record);
@@ -190,7 +197,10 @@ function haveSameName({ bytes, name: a }: StoredParty, { name: b }: StoredParty)
   return a.length === b.length && sameBytes(bytes, a.start, bytes, b.start, a.length);
 }
 
-/** Converts the shares to their stored form. Returns false if one is invalid or missing, or if they do not sum to 1. */
+/**
+ * Converts the shares to their stored form. Returns false if a share is invalid or missing, or if the shares do not sum
+ * to 1.
+ */
 function normaliseShares(destinations: Parties): boolean {
   const shares: string[] = [];
   for (const destination of destinations) {
@@ -203,7 +213,7 @@ function normaliseShares(destinations: Parties): boolean {
   return shares.length === 0 || weightsOf(shares) !== undefined;
 }
 
-/** Converts the amounts to their stored form. Returns false if one is not plain. */
+/** Converts the amounts to their stored form. Returns false if any amount is not plain. */
 function normaliseAmounts(parties: Parties, ledger: LedgerView): boolean {
   for (const party of parties) {
     if (party.amount === undefined) continue;

@@ -1,6 +1,6 @@
 /**
- * Commits or dry-runs a transaction whose transfers the ledger computes, such as a send, and reports the transfers that
- * it made.
+ * Commits or dry-runs a transaction whose transfers are computed by the ledger, such as a send. Reports the transfers
+ * that the transaction made.
  */
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { idDeriver } from '../../ledger/commands/derived-id';
@@ -38,8 +38,8 @@ export interface FlowResult {
   /** Id of the transaction, in canonical form. */
   readonly id: string;
   /**
-   * The outcome that represents the whole request: that of the failed transfer, or else of the last transfer, or of the
-   * request itself if it made no transfer.
+   * The outcome that represents the whole request. If a transfer failed, this is the outcome of that transfer, and
+   * otherwise the outcome of the last transfer. If no transfer was made, this is the outcome of the request itself.
    */
   readonly outcome: Outcome;
   /** The transfers that were made. Empty if the request was refused as a whole or had nothing to move. */
@@ -63,7 +63,7 @@ export async function runSplit(
   return splitResult(request, records, await apply(services, records, isDryRun, context));
 }
 
-/** Returns the log records of a split: one for each transfer that it could make. */
+/** Returns the log records of a split: one record for each transfer that the split could make. */
 export function splitRecords(request: SplitRequest): readonly SplitCommand[] {
   const size = maxLegsOf(request.order);
   const records: SplitCommand[] = [];

@@ -18,7 +18,7 @@ import { knownState } from '../ledger/submit-items';
 import { type FlowResult, type FlowServices, runSplit } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 
-/** The amount that stands for everything that the sources have available. */
+/** The special amount that means "everything that the sources have available". */
 const ALL = 'all';
 
 type CheckedFields = ReturnType<typeof sharedFieldsOf>;
@@ -42,7 +42,8 @@ export async function send(services: FlowServices, request: SendRequest, context
 }
 
 /**
- * Validates a send as `send` does, but without waiting. Returns undefined if the reader does not know its ledger.
+ * Validates a send as `send` does, but without waiting. Returns undefined if the reader does not know the send's
+ * ledger.
  * @param reader must contain all accounts
  */
 export function knownSend(request: SendRequest, reader: LedgerReader, access: Access): SplitRequest | undefined {
@@ -66,8 +67,8 @@ function splitOf(shared: CheckedFields, { order, amount }: CheckedOrder, ledger:
 }
 
 /**
- * Returns the ledger of a send. An account that the caller may not use counts as missing, so that no error reveals its
- * ledger.
+ * Returns the ledger of a send. An account that the caller may not use is treated as missing, so that no error reveals
+ * which ledger the account is in.
  */
 function ledgerOf({ ledger, from, to }: SendRequest, reader: LedgerReader, { grants }: Access): LedgerView | undefined {
   if (ledger !== '') return reader.ledger(ledger);
@@ -117,7 +118,7 @@ function sourcesOf({ from }: SendRequest, ledger: LedgerView | undefined): Sourc
 
 /**
  * Validates one destination of a send.
- * @param isOnly whether it is the only destination, which needs neither an amount nor a share
+ * @param isOnly whether this is the only destination. A sole destination needs neither an amount nor a share
  */
 function destinationOf(
   { account: name, amount, share }: SendDestination,

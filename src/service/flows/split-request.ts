@@ -44,8 +44,9 @@ export function sharedFieldsOf(
 }
 
 /**
- * Normalises a decimal, which may be zero.
- * @param ledger the ledger whose scale it must fit, if this node knows it. The state machine checks that either way.
+ * Normalises a decimal. Zero is allowed.
+ * @param ledger the ledger whose scale the decimal must fit, or undefined if this node does not know the ledger. The
+ *   state machine checks the scale in either case.
  */
 export function decimalOf(text: string, field: string, ledger: LedgerView | undefined): string {
   const amount = normaliseAmount(text);

@@ -25,8 +25,8 @@ export interface TransactionState extends Omit<TransactionView, 'members' | 'siz
 }
 
 /**
- * Looks up a transaction, with only the transfers that the caller may read. Throws NOT_FOUND if there are none, as for
- * an unknown id.
+ * Looks up a transaction and returns only the transfers that the caller may read. If the caller may read none of them,
+ * throws NOT_FOUND, just as for an unknown id.
  */
 export function readableTransaction(reader: LedgerReader, access: Access, text: string): TransactionState {
   const id = normaliseId(text);
@@ -49,7 +49,10 @@ export function transactionNotFound(): ApiError {
   );
 }
 
-/** Returns the transfers that moved a transfer's money: the transfer itself, or the posts of its hold. */
+/**
+ * Returns the transfers that actually moved the money of `transfer`. For a hold, these are its posts. Otherwise it is
+ * just `transfer` itself.
+ */
 export function paymentsOf(reader: LedgerReader, transfer: TransferView): TransferView[] {
   const { hold } = transfer;
   const ids = [...(hold?.changedBy ?? []), ...(hold?.resolvedBy === undefined ? [] : [hold.resolvedBy])];

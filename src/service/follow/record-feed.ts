@@ -1,6 +1,6 @@
 /**
  * Follows the log from a given offset, for both APIs. The feed reads at most one page ahead of the reader, optionally
- * filters the records, and sends progress messages between them.
+ * filters the records, and sends progress messages between records.
  */
 import { type Budget, withTimeout } from '../deadline';
 import { type Lease } from '../limits/lease';
@@ -22,7 +22,7 @@ export interface FeedItem {
   readonly nextOffset: number;
 }
 
-/** Consecutive records, or a progress message if there are none. */
+/** A page of consecutive records. A page without records serves as a progress message. */
 export interface FeedPage {
   readonly records: readonly LogRecordView[];
   readonly nextOffset: number;
@@ -33,7 +33,7 @@ export interface FeedOptions {
   readonly filter: RecordFilter | undefined;
   /** Returns the time budget for reading one page. */
   readonly budget: () => Budget;
-  /** Aborted when the reader disconnects or the server closes, which makes the feed throw. */
+  /** Aborted when the reader disconnects or the server closes. The feed then throws. */
   readonly signal: AbortSignal;
   readonly time?: FeedClock;
   /** The call's lease, which charges the memory of the pages to the caller's quota. */
@@ -41,8 +41,8 @@ export interface FeedOptions {
 }
 
 /**
- * Yields records indefinitely. It ends by throwing OUT_OF_RANGE if the offset is no longer retained, or any error of
- * the node.
+ * Yields records indefinitely, and ends only by throwing. Throws OUT_OF_RANGE if the offset is no longer retained, and
+ * passes on any error from the node.
  */
 export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, void, undefined> {
   for await (const { records, nextOffset } of recordPages(from, options)) {
@@ -111,8 +111,8 @@ class Progress {
 }
 
 /**
- * Waits until this node has applied the page's records. A page fetched from a peer may be ahead of this node's state,
- * which would then lack the accounts that the filter needs.
+ * Waits until this node has applied the page's records. A page fetched from a peer may be ahead of this node's state.
+ * Without the wait, the state could lack accounts that the filter needs.
  */
 async function waitUntilApplied(
   port: GroupPort,
@@ -125,7 +125,7 @@ async function waitUntilApplied(
 
 /**
  * Returns the records that match the filter. If the partition is on other nodes, the filter's accounts are looked up in
- * one of its replicas.
+ * a replica of that partition.
  */
 async function matchingRecords(
   records: readonly LogRecordView[],

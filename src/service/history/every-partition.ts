@@ -1,7 +1,10 @@
 import { type HistoryQuery, type HistoryResultOf } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
 
-/** Runs a history query on every partition. Each answers once its projection has caught up with this node's state. */
+/**
+ * Runs a history query on every partition. Each partition answers once its projection has caught up with this node's
+ * state.
+ */
 export function queryEveryPartition<Q extends HistoryQuery>(
   ledger: Ledger,
   query: Q,

@@ -1,6 +1,7 @@
 /**
- * Page tokens for history queries. The position has four numbers: the Raft index and the offset + 1 that the first page
- * reflected, and the time and the offset + 1 at which the previous page ended.
+ * Page tokens for history queries. The position in a token has four numbers. The first two identify the state that the
+ * first page reflected: its Raft index and its offset + 1. The last two say where the previous page ended: a time and
+ * an offset + 1.
  */
 import { decodePageToken, encodePageToken } from '../page-token';
 import { type AsOf, type ListCursor } from '../../ledger/history';
@@ -14,7 +15,7 @@ export function encodeHistoryPageToken({ asOf, place }: HistoryPageToken, queryK
   return encodePageToken([asOf.index, asOf.offset + 1, place.time, place.offset + 1], queryKey);
 }
 
-/** Decodes a page token. Throws INVALID_ARGUMENT for an invalid token and for one that belongs to another query. */
+/** Decodes a page token. Throws INVALID_ARGUMENT if the token is invalid or belongs to another query. */
 export function decodeHistoryPageToken(token: string, queryKey: string): HistoryPageToken {
   const [index = -1, asOf = -1, time = -1, offset = -1] = decodePageToken(
     token,

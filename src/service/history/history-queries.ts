@@ -48,7 +48,7 @@ export interface TransferListRequest {
   readonly pageToken: string;
 }
 
-/** A validated query whose account has yet to be resolved against the state. */
+/** A validated query. Its account has not been looked up in the state yet. */
 export interface CheckedTransferQuery {
   readonly isFirstPage: boolean;
   resolve(
@@ -114,7 +114,10 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
   };
 }
 
-/** Parses the result filter. By default only successful transfers match; undefined means that all results match. */
+/**
+ * Parses the result filter. If `results` is empty, only successful transfers match. Returns undefined if every result
+ * matches.
+ */
 function parseResults(results: readonly string[]): string[] | undefined {
   if (results.length === 0) return ['ok'];
   if (results.includes(ANY_RESULT)) return undefined;
@@ -145,8 +148,8 @@ function rangeOf(
 }
 
 /**
- * Builds a point in time from exactly one of an offset and a time.
- * @param by must be `posting` if the point in time is an offset
+ * Builds a `HistoryPoint` from either `offset` or `time`. Exactly one of them must be given.
+ * @param by must be `posting` if `offset` is given
  */
 export function pointOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
   if ((offset === undefined) === (time === undefined)) {

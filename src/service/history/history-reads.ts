@@ -18,9 +18,12 @@ import { readableTransfers, type TransferWindow } from './readable-transfers';
 import { type ReadPosition } from '../ledger/reads';
 import { type Ledger } from '../../partitions/ledger';
 
-/** A minimum position that every state of the projection satisfies. */
+/** The lowest possible position. A query that requires this position accepts any state of the projection. */
 const ANY_POSITION: AsOf = { index: 0, offset: -1 };
-/** Minimum time allowed for the query itself, in milliseconds, however long the wait for the state took. */
+/**
+ * Minimum time allowed for the query itself, in milliseconds. It applies even if waiting for the state used up the
+ * whole budget.
+ */
 const MIN_QUERY_MS = 1;
 
 export interface HistoryRead<Q extends AccountHistoryQuery> {
@@ -65,7 +68,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
           ),
         isLate: () => remainingBudget().workMs < budget.workMs / 2,
       });
-  // With several partitions, report the combined position of all partitions from before the query ran.
+  // With several partitions, report the combined position that all partitions had before the query ran.
   const positionAt = (index: number, at: number): ReadPosition =>
     ledger.partitionCount > 1 ? { token, offset } : { token: ledger.partition(0).tokenFor(index), offset: at };
   // TypeScript does not narrow Q from the check of the query's `kind`.
@@ -117,7 +120,9 @@ function readAllPartitions(ledger: Ledger, query: PastTransfersQuery, deadlineMs
   });
 }
 
-/** Routes a query about one account to that account's partition, which has its whole history. */
+/**
+ * Routes a query about one account to that account's partition, because that partition has the account's whole history.
+ */
 function partitionSource<Q extends AccountHistoryQuery>(ledger: Ledger, request: Q): HistorySource<Q> {
   const { account = 0 } = request;
   const partition = partitionOfHandle(account);

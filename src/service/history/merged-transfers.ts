@@ -16,8 +16,8 @@ interface PartitionTransfer {
 }
 
 /**
- * An upper bound beyond every record, so that later pages include matching transfers that were added since the first
- * page.
+ * A position beyond every record. It is used as the upper bound, so that later pages include matching transfers that
+ * were added after the first page was read.
  */
 const UNBOUNDED: AsOf = { index: 0, offset: 2 ** 50 };
 
@@ -82,7 +82,8 @@ function resumedQuery(partition: number, query: PastTransfersQuery): PastTransfe
   if (partition === last) {
     return { ...first, after: { asOf: UNBOUNDED, place: { time: by === 'posting' ? 0 : time, offset } } };
   }
-  // Whether this partition's transfers with exactly that time sort after the cursor, and so are still to come.
+  // Whether this partition's transfers with exactly the cursor's time sort after the cursor. If so, they have not been
+  // listed yet.
   const isAfterCursor = newestFirst ? partition < last : partition > last;
   if (newestFirst) return { ...first, toTime: Math.min(criteria.toTime ?? Infinity, isAfterCursor ? time + 1 : time) };
   return { ...first, fromTime: Math.max(criteria.fromTime ?? 0, isAfterCursor ? time : time + 1) };

@@ -1,8 +1,8 @@
 /**
- * Lists the transfers of all accounts for a caller that may read only some of them. If the projection applied the
- * filters, the page tokens would reveal whether other callers' transfers match, and a few calls could find their
- * amounts. So the projection is queried without filters, and a page ends at a readable transfer or after a fixed number
- * of rows.
+ * Lists transfers across all accounts for a caller that may read only some accounts. The projection is queried without
+ * filters. If the projection applied the filters, the page tokens would reveal whether other callers' transfers match,
+ * and a few calls would be enough to find the amounts of those transfers. A page ends at a readable transfer or after a
+ * fixed number of rows.
  */
 import { Decimal } from 'decimal.js';
 import { type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
@@ -11,11 +11,11 @@ import { type HistoryPageToken } from './history-page-token';
 /** Number of rows fetched from the projection per query. */
 const WINDOW_ROWS = 1_000;
 const MAX_SCANNED_ROWS = 10_000;
-/** Approximate size of a page, so that transfers with long metadata make shorter pages. */
+/** Approximate size limit of a page. A page has fewer transfers if their metadata is long. */
 const MAX_PAGE_BYTES = 1024 * 1024;
 const ROW_BYTES = 400;
 
-/** A page of the projection that can be continued after any of its transfers. */
+/** A page of transfers from the projection. Listing can resume after any transfer in the page. */
 export interface TransferWindow {
   readonly answer: PastTransfersResult;
   readonly placeAfter: (index: number) => HistoryPageToken;

@@ -12,7 +12,10 @@ import { queryEveryPartition } from './every-partition';
 import { readHistory } from './history-reads';
 import { transferViewOf } from './history-views';
 
-/** Maximum number of accounts in a search result, and separately of transactions and single transfers. */
+/**
+ * Maximum number of matches in a search result. Accounts and transfers are limited separately, and the transfers of one
+ * transaction count as one match.
+ */
 export const MAX_MATCHES = 6;
 /**
  * Number of candidates to fetch. Matches are filtered by permission afterwards, so a caller who may read only some
@@ -42,7 +45,8 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
     budget.timeoutMs,
     'read',
   );
-  // An exact name or id is always a candidate, however many others contain it.
+  // An exact match of a name or id is always a candidate, no matter how many other names or ids contain the search
+  // text.
   const names = new Set([
     text,
     ...parts.flatMap(({ accounts }) => accounts).filter((name) => !isInTransit(ledger, name)),

@@ -1,6 +1,6 @@
 /**
- * Runs a job, meaning work whose time and memory depend on a caller's input, in a child process. A worker thread is not
- * enough, because one large allocation beyond its heap limit would end the whole node.
+ * Runs a job in a child process. A job is work whose time and memory depend on a caller's input. A worker thread is not
+ * enough, because one large allocation beyond the thread's heap limit would end the whole node.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -50,8 +50,8 @@ export async function* withJob<Kind extends keyof Jobs, T>(
     releaseSlot();
     throw error;
   });
-  // The job's slot is freed when its process ends, so a caller that stops reading occupies it only until the time
-  // limit.
+  // The job's slot is freed when its process ends, so a caller that stops reading holds the slot only until the job's
+  // time limit.
   let job: Job<Jobs[Kind]> | undefined;
   try {
     job = new Job<Jobs[Kind]>(kind, folder, signal, releaseSlot);
@@ -127,7 +127,8 @@ export class Job<Methods> {
     this.signal.throwIfAborted();
     const reply = await new Promise<JobReply | undefined>((resolve) => {
       this.onReply = resolve;
-      // Sending fails only if the process has ended, and its `close` event tells why.
+      // Sending fails only if the process has ended. The error can be ignored here, because the process's `close` event
+      // reports the cause.
       this.child.send({ method, argument } satisfies JobCall, () => undefined);
     });
     if (reply === undefined) throw this.signal.reason;

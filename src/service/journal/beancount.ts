@@ -25,11 +25,17 @@ function component(segment: string): string {
   return sanitized.charAt(0).toUpperCase() + sanitized.slice(1);
 }
 
-/** Writes Beancount's format. It restricts account names, so each `open` directive keeps the real name as metadata. */
+/**
+ * Writes Beancount's format. Beancount restricts account names, so each `open` directive keeps the real name as
+ * metadata.
+ */
 export class BeancountFormat implements JournalFormat {
   private readonly currency: string;
   private readonly names = new Map<string, string>();
-  /** How many real account names have been mapped to each Beancount name. Repeated names get a number. */
+  /**
+   * How many real account names have been mapped to each Beancount name. If several accounts map to the same name, the
+   * later accounts get a numeric suffix.
+   */
   private readonly nameCounts = new Map<string, number>();
 
   constructor(private readonly ledger: JournalLedger) {
@@ -47,7 +53,8 @@ export class BeancountFormat implements JournalFormat {
     const segments = [type ? ROOTS[type] : ROOT_WITHOUT_TYPE, ...account.split(':').map(component)].join(':');
     const count = (this.nameCounts.get(segments) ?? 0) + 1;
     this.nameCounts.set(segments, count);
-    // No component has two dashes in a row, so a numbered name is never another account's name.
+    // The numeric suffix starts with two dashes. No name component contains two dashes in a row, so a numbered name
+    // cannot collide with another account's name.
     const name = count === 1 ? segments : `${segments.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
     this.names.set(account, name);
     return `${date} open ${name} ${this.currency}\n  name: ${quoted(account)}\n`;

@@ -79,15 +79,15 @@ async function trialBalanceAt(
 
 /**
  * Compares the sums of the exported transfers with the trial balance, because the journal's assertions are meaningful
- * only if the two agree. Returns an empty string if they do, and otherwise a comment for the journal.
+ * only if the two agree. Returns an empty string if they agree. Otherwise returns a comment to add to the journal.
  */
 async function comparisonComment(job: Job<JournalWriter>, report: Report | undefined): Promise<string> {
   if (report === undefined)
     return '; The ledger has too many accounts for one trial balance, so these sums were not compared with it.\n';
   const differingAccount = await job.call('differingAccount', report.rows);
   if (differingAccount === undefined) return '';
-  // Sums may legitimately differ if money is in transit at the end of the range: the journal has the transfer, but its
-  // payee was credited just afterwards.
+  // The sums may legitimately differ if money is in transit at the end of the range. The journal then includes a
+  // transfer whose payee was credited just after the range ended.
   if (report.closed && !report.rows.some(({ name }) => name === 'in-transit')) {
     throw new ApiError('JOURNAL_DIFFERS', `The journal and the trial balance differ for ${differingAccount}.`);
   }

@@ -19,8 +19,8 @@ function escaped(text: string, special: RegExp): string {
 }
 
 /**
- * Writes hledger's journal format. Characters with a meaning there are percent-encoded, so that user-supplied text is
- * never read as journal syntax.
+ * Writes hledger's journal format. Characters that are special to hledger are percent-encoded, so that user-supplied
+ * text is never read as journal syntax.
  */
 export class HledgerFormat implements JournalFormat {
   private readonly commodity: string;

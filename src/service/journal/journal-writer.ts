@@ -1,4 +1,7 @@
-/** Turns transfers into the text of a journal. It runs in the process of a job, since it remembers every account. */
+/**
+ * Turns transfers into the text of a journal. This code runs in a job's child process, because it keeps every account
+ * in memory.
+ */
 import { dateText } from '../../text/time-text';
 import { type AccountType } from '../../ledger/accounting/chart';
 import { PatternList } from '../../ledger/accounting/name-pattern';

@@ -89,7 +89,7 @@ function limitChange(
 
 /**
  * Validates a balance limit.
- * @param scale the ledger's scale, if this node knows it. The state machine checks the limit either way.
+ * @param scale the ledger's scale, if this node knows it. The state machine checks the limit in any case.
  */
 function limitSpec(text: string | undefined, side: 'min' | 'max', scale: number | undefined): LimitSpec | ItemError {
   if (text === undefined) return { kind: 'default' };

@@ -30,10 +30,13 @@ export interface AccountPage {
 /** Maximum number of accounts scanned for one filtered page, and the number fetched per step of the scan. */
 const MAX_SCANNED_ACCOUNTS = 20_000;
 const SCAN_STEP = 1_000;
-/** Maximum length of a prefix before normalization, which can shorten it but takes quadratic time for some input. */
+/**
+ * Maximum length of a prefix before normalization. The limit is longer than a name, because normalization can shorten
+ * the text. A limit is needed because normalization takes quadratic time for some input.
+ */
 const MAX_RAW_PREFIX_LENGTH = 4 * NAME_MAX_BYTES;
 
-/** Validates a page request. Returns the first handle of the page and its size. */
+/** Validates a page request. Returns the page's first account handle and the page size. */
 export function checkPage(page: PageRequest, limits: Limits): { from: number; size: number } {
   const size = checkedPageSize(page.size, limits);
   if (page.ledger !== '' && !isLedgerCode(page.ledger)) {
@@ -96,7 +99,7 @@ function readAccounts(reader: LedgerReader, from: number, size: number, ledger: 
   return { found: found.slice(0, size), next: found[size]?.handle };
 }
 
-/** Scans a bounded number of accounts, so that a rare match can't block the node. */
+/** Scans a bounded number of accounts, so that a filter that rarely matches can't block the node. */
 function scanAccounts(
   reader: LedgerReader,
   from: number,

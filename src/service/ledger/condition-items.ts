@@ -1,4 +1,4 @@
-/** Validates the conditions of a request, and explains the one that failed. */
+/** Validates the conditions of a request, and explains which condition failed. */
 import { type Condition, CONDITION_TESTS, isConditionValue, MAX_CONDITIONS } from '../../ledger/commands/conditions';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
@@ -6,7 +6,10 @@ import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { type Condition as ConditionMessage } from '../../proto/ledger-v1';
 import { type ExplainedOutcome, ItemError } from './item-error';
 
-/** Returns one condition for each test that the messages contain. */
+/**
+ * Converts condition messages to conditions. A message may contain several tests, and each test becomes a separate
+ * condition.
+ */
 export function conditionsOf(messages: readonly ConditionMessage[]): Condition[] | ItemError {
   const conditions: Condition[] = [];
   for (const [i, message] of messages.entries()) {

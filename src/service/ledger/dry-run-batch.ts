@@ -1,4 +1,4 @@
-/** Turns the items of a dry run into commands, and their outcomes into its result. */
+/** Turns the items of a dry run into commands, and builds the dry run's result from the outcomes of those commands. */
 import { encodeValues, RecordType } from '../../log/chunk';
 import { encodeCommand, type OpenAccountCommand } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
@@ -49,7 +49,7 @@ export interface StateBefore {
   hadRecord(outcome: OutcomeRow): boolean;
 }
 
-/** Captures the current position of each partition. Call this before the dry run changes them. */
+/** Captures the current position of each partition. Call this before the dry run changes the partitions. */
 export function stateBefore(partitions: readonly LedgerReader[]): StateBefore {
   const sizes = partitions.map((reader) => ({ accounts: reader.counts().accounts, nextOffset: reader.nextOffset }));
   return {
@@ -96,7 +96,7 @@ export function balancesOf(handles: Iterable<number>, reader: LedgerReader, befo
   return balances;
 }
 
-/** Splits the outcomes back into those of accounts and those of transfers. */
+/** Splits the outcomes into two lists: the outcomes of the accounts, and the outcomes of the transfers. */
 export function splitOutcomes(
   { openings, groups }: DryRunBatch,
   outcomes: readonly DryRunOutcome[],
@@ -110,7 +110,10 @@ export function splitOutcomes(
   };
 }
 
-/** Clears offsets and handles that exist only in the copy of the state. Replays of earlier requests keep theirs. */
+/**
+ * Clears offsets and handles that exist only in the copy of the state. A replay of an earlier request keeps its offset
+ * and handles, because they are real.
+ */
 function withoutProvisionalFields(outcome: DryRunOutcome, before: StateBefore): DryRunOutcome {
   if (outcome instanceof ItemError) return outcome;
   const creditHandle = before.hadAccount(outcome.creditHandle) ? outcome.creditHandle : 0;

@@ -39,7 +39,7 @@ export class DryRunCopy {
   }
 
   /**
-   * Applies the next batch of writes, which sees the effects of the earlier ones. Throws an ApiError, without
+   * Applies the next batch of writes. The batch sees the effects of earlier batches. Throws an ApiError, without
    * applying anything, if the batch exceeds the limits.
    */
   applyBatch(items: DryRunItems): DryRunResult {

@@ -23,8 +23,8 @@ import { checkCount, writesIn, mergeOutcomes } from './submit-items';
 import { type Ledger } from '../../partitions/ledger';
 
 /**
- * Evaluates at most one batch of items. This blocks the event loop no longer than applying a batch does, so it is safe
- * on the main thread. DryRunCopy handles larger dry runs.
+ * Evaluates at most one batch of items. That takes no longer than applying a real batch, so it is safe on the main
+ * thread. DryRunCopy handles larger dry runs.
  */
 export async function dryRun(
   ledger: Ledger,
@@ -61,7 +61,8 @@ function evaluate(
   // Fetch missing data from other nodes first. The permission check below logs its refusals, so it must not run on
   // placeholder data.
   ledger.prefetch(() => undefined);
-  // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal them.
+  // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal those
+  // accounts.
   const { grants } = access;
   if (
     !balances.every(({ account }) => grants.allows('read', accountObject('read', account.ledger.code, account.name)))

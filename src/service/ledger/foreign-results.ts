@@ -1,7 +1,8 @@
 /**
- * Transfer ids are shared by all callers, so any caller can learn that an id is taken. Some results would also reveal
- * what kind of transfer has the id. If that transfer is foreign, meaning that the caller has no access to its accounts,
- * these results are replaced by one that only says that the accounts differ.
+ * Hides details of other callers' transfers. Transfer ids are shared by all callers, so any caller can learn that an id
+ * is taken. Some results would also reveal what kind of transfer has the id. A transfer is foreign if the caller has no
+ * access to its accounts. For a foreign transfer, such a result is replaced by a result that says only that the
+ * accounts differ.
  */
 import { NodeError } from '../../errors/node-error';
 import { type Command } from '../../ledger/commands/commands';
@@ -23,13 +24,13 @@ import { type Ledger } from '../../partitions/ledger';
 
 type Outcome = OutcomeRow | ItemError;
 
-/** Results that describe the existing transfer with the same id as the command. */
+/** Results that reveal something about an existing transfer that has the same id as the command. */
 const SAME_ID_RESULTS: ReadonlySet<ResultCode | undefined> = new Set([
   ResultCode.EXISTS_WITH_DIFFERENT_FLAGS,
   ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID,
   ResultCode.EXISTS_WITH_DIFFERENT_REVERSES,
 ]);
-/** Results that describe the transfer that the command refers to, mapped to the results that are reported instead. */
+/** Maps each result that reveals something about the referenced transfer to the result that is reported instead. */
 const REFERENCE_RESULT_REPLACEMENTS: ReadonlyMap<ResultCode | undefined, ResultCode> = new Map([
   [ResultCode.PENDING_TRANSFER_NOT_PENDING, ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
   [ResultCode.REVERSED_TRANSFER_NOT_POSTED, ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
@@ -60,8 +61,8 @@ export function concealOutcomes(
 }
 
 /**
- * Like `concealOutcomes`, for a dry run. A transfer that is missing from the state is an earlier item of the same dry
- * run.
+ * Like `concealOutcomes`, for a dry run. If a transfer is missing from the state, it must have been created by an
+ * earlier item of the same dry run.
  */
 export function concealDryRunOutcomes(
   reader: LedgerReader,
@@ -133,7 +134,7 @@ async function filterForeign(
   return ledger.lookUp(budget.workMs, foreignIn).catch(onNodeErrorReturn(found));
 }
 
-/** Returns a handler that replaces a NodeError with the value. */
+/** Returns a `catch` handler that returns `value` if the error is a NodeError. */
 function onNodeErrorReturn<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (error instanceof NodeError) return value;

@@ -15,7 +15,7 @@ export class ItemError {
     /** The field of the item that is invalid. */
     readonly field: string,
     /**
-     * The accounts that were looked up to detect the error. The caller sees the error only if it may use these
+     * The accounts that were looked up to detect the error. The caller sees the error only if the caller may use these
      * accounts.
      */
     readonly lookedUp: readonly AccountUse[] = [],

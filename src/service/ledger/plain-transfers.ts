@@ -1,7 +1,8 @@
 /**
- * Rewrites the most common transfers directly from the bytes of a request into log records, without creating a message
- * and a command for each. Anything unusual or invalid makes this code decline the whole request, which `transferBatch`
- * then handles. A test with random requests checks that both produce the same records.
+ * The fast path for the most common transfers. It rewrites the bytes of a request directly into log records, without
+ * creating a message object and a command for each transfer. If anything is unusual or invalid, the whole request is
+ * declined here and handled by `transferBatch` instead. A test with random requests checks that both paths produce the
+ * same records.
  */
 import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
 import { LogRecordField } from '../../ledger/commands/command-codec';
@@ -38,7 +39,9 @@ const RECORD_OVERHEAD_BYTES = 16;
 const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 const NO_RECORDS: Buffer = Buffer.alloc(0);
 
-/** The transfers of one request, which all belong to one transaction or all to none. */
+/**
+ * The transfers of one request. Either all of them belong to the same transaction, or none belongs to a transaction.
+ */
 export class PlainTransfers {
   count = 0;
   /** The log records, each preceded by its length. */
@@ -68,7 +71,10 @@ export class PlainTransferReader {
   private readonly reader = new WireReader();
   private readonly decimal = new DecimalBytes();
   private readonly uuid = Buffer.alloc(16);
-  /** The positions in the request of the current transfer's payer name, and of the first transfer's transaction id. */
+  /**
+   * Byte ranges within the request: the payer name of the current transfer, and the transaction id of the first
+   * transfer.
+   */
   private readonly debit = { start: 0, length: 0 };
   private readonly group = { start: 0, length: 0 };
 
@@ -114,7 +120,8 @@ export class PlainTransferReader {
     const { requestReader, reader } = this;
     reader.reset(plain.request, requestReader.start, requestReader.start + requestReader.length);
     let presentFields = 0;
-    // The fields must be in ascending order, as libraries write them, so that they are in the order of the record too.
+    // Accept the fields only in ascending order, because they are copied into the record in the order in which they are
+    // read. Protobuf libraries write fields in this order.
     for (let previous = 0; reader.next(); previous = reader.field) {
       if (reader.field <= previous) return false;
       const isWritten = reader.type === WireType.BYTES ? this.writeBytes(out, plain, index) : this.writeNumber(out);
@@ -162,7 +169,10 @@ export class PlainTransferReader {
     }
   }
 
-  /** Declines the names of in-transit accounts, which a ledger with several partitions has to refuse. */
+  /**
+   * Copies an account name. Returns false for the name of an in-transit account, because a ledger with several
+   * partitions has to refuse such a name.
+   */
   private writeName(out: WireWriter, field: number): boolean {
     const { bytes, start, length } = this.reader;
     const isReserved =
@@ -179,8 +189,8 @@ export class PlainTransferReader {
   }
 
   /**
-   * Copies a text field. Returns false unless it is ASCII without blanks or control characters, which needs no
-   * normalising.
+   * Copies a text field. Returns false unless the text is ASCII without blanks or control characters. Such text needs
+   * no normalising.
    */
   private writeText(out: WireWriter, field: number, maxBytes: number): boolean {
     const { bytes, start, length } = this.reader;
@@ -190,7 +200,9 @@ export class PlainTransferReader {
     return true;
   }
 
-  /** Copies the amount. Returns false if it is invalid, or could be too large at some scale. */
+  /**
+   * Copies the amount. Returns false if the amount is invalid, or if it could be too large for a ledger of some scale.
+   */
   private writeAmount(out: WireWriter, plain: PlainTransfers): boolean {
     const { decimal } = this;
     const { bytes, start, length } = this.reader;

@@ -26,7 +26,8 @@ export async function proofOf(
   const { value } = await readTransfer(ledger, id, consistency, context);
   const log = ledger.partition(ledger.partitionOf(value.debitAccount));
   if (log.prove === undefined) throw proofsUnimplemented();
-  // A whole batch also holds other callers' transfers and produced values, so it requires permission to read the log.
+  // A proof that contains a whole batch requires permission to read the log, because the batch also holds other
+  // callers' transfers and produced values.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
   return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
 }

@@ -1,4 +1,7 @@
-/** Checks which accounts and transfers the caller may read. Call these in the same event-loop turn as the lookup. */
+/**
+ * Checks which accounts and transfers the caller may read. Call these functions in the same event-loop turn as the
+ * lookup.
+ */
 import { type ReadPort, type Consistency } from '../../group/node-port';
 import { normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type LedgerView, type TransferView } from '../../ledger/reader';
@@ -20,10 +23,10 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
 }
 
 /**
- * Looks up an account for a reader. An account that the caller may not read gets the same response as one that does not
- * exist: undefined if the caller could read such a name in some ledger, and otherwise PERMISSION_DENIED. The exception
- * is a caller that may read a whole ledger. For compatibility with version 0.1.0, such a caller can learn that another
- * ledger has taken the name.
+ * Looks up an account for a caller that wants to read it. An unreadable account and a nonexistent account get the same
+ * response. That response is undefined if the caller could read such a name in some ledger, and PERMISSION_DENIED
+ * otherwise. There is one exception, for compatibility with version 0.1.0: a caller that may read a whole ledger can
+ * learn that another ledger has taken the name.
  *
  * @param name a normalised account name
  */
@@ -49,7 +52,7 @@ export function ifReadable(
   throw access.refusal('read', objectInAnyLedger('read', ledgers, name));
 }
 
-/** Handles of the two accounts; 0 for one that did not exist. */
+/** Handles of a transfer's two accounts. A handle is 0 if the account did not exist. */
 interface TwoParties {
   readonly debitHandle: number;
   readonly creditHandle: number;
@@ -69,7 +72,8 @@ export function mayReadTransfer(
 }
 
 /**
- * Returns the transfer if the caller may read it. Throws NOT_FOUND both for an unknown and for an unreadable transfer.
+ * Returns the transfer if the caller may read it. Throws NOT_FOUND if the transfer is unknown or the caller may not
+ * read it.
  */
 export function readableTransfer<T extends TwoParties>(
   reader: LedgerReader,

@@ -50,7 +50,7 @@ export class RefusalQuota {
     throw new ApiError('REFUSAL_QUOTA', message, { retryAfterMs });
   }
 
-  /** Charges new refusals that used up an id to the caller's quota. */
+  /** Charges refusals to the caller's quota. `refusals` is the number of new refusals that used up an id. */
   charge(subject: string, refusals: number): void {
     if (refusals === 0 || this.perHour === Infinity) return;
     const bucket = this.buckets.get(subject);

@@ -1,4 +1,7 @@
-/** Refuses a feature that older nodes would treat as malformed, until its rules version is active in every partition. */
+/**
+ * Refuses a feature that older nodes would treat as malformed, until the feature's rules version is active in every
+ * partition.
+ */
 import { NodeError } from '../../errors/node-error';
 import { ACCOUNTING_VERSION, MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { type Ledger } from '../../partitions/ledger';
@@ -19,7 +22,8 @@ function requireRules(ledger: Ledger, version: number, features: string): void {
   if (ledger.partition(0).reader.rulesVersion() < version) {
     throw new ApiError('RULES_TOO_OLD', `${features} need all nodes to be upgraded.`);
   }
-  // The other partitions switch shortly after partition 0, even in a new cluster, so clients should retry.
+  // The other partitions activate the new rules shortly after partition 0 does, even in a new cluster. Clients should
+  // therefore retry.
   const message = 'The partitions of the ledger are switching to newer rules. Nothing was done; try again.';
   throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS });
 }

@@ -1,4 +1,4 @@
-/** Lists cross-partition transfers, so that operators can see why one is taking long. */
+/** Lists cross-partition transfers, so that operators can see why a transfer is taking long. */
 import { type Consistency } from '../../group/node-port';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type CrossTransferRequest } from '../../ledger/commands/commands';
@@ -23,8 +23,9 @@ interface SagaSelector {
 }
 
 /**
- * Lists the cross-partition transfers in progress in one partition. With an id, it lists both sides of that transfer
- * across all partitions, even after it has ended. Throws a NodeError if there is no such partition.
+ * Lists the cross-partition transfers in progress in one partition. If an id is given, lists both sides of that
+ * transfer from all partitions instead, even if the transfer has ended. Throws a NodeError if there is no such
+ * partition.
  */
 export async function sagasOf(
   ledger: Ledger,
@@ -52,8 +53,9 @@ export async function sagasOf(
 }
 
 /**
- * Returns a predicate that tells whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer
- * until it learns that the payer's partition has dropped it, which happens only with the next transfer.
+ * Returns a predicate that tells whether an entry on the payee's side is obsolete. The payee's partition keeps an ended
+ * transfer until it learns that the payer's partition has dropped the transfer. That news arrives only with the next
+ * transfer.
  */
 function isEndedPredicate(ledger: Ledger): (saga: Saga<number>) => boolean {
   const openStarts = new Map<number, ReadonlySet<number>>();

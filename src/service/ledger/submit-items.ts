@@ -65,7 +65,7 @@ export function writeOptions(
   return { subject: caller.subject, deadlineMs: budget.workMs, trace, checkSize };
 }
 
-/** Returns the outcome of every item, given the outcomes of those that passed validation. */
+/** Returns the outcome of every item, given the outcomes of the items that passed validation. */
 export function mergeOutcomes(
   items: readonly (Command | ItemError)[],
   outcomes: readonly Outcome[],
@@ -82,7 +82,10 @@ export function mergeOutcomes(
   });
 }
 
-/** Rejects with the error of an invalid item, or with PERMISSION_DENIED if that error would reveal a foreign account. */
+/**
+ * Rejects with the error of an invalid item, or with PERMISSION_DENIED if that error would reveal an account that the
+ * caller may not use.
+ */
 export async function refuseItem(
   ledger: Ledger,
   invalidItem: ItemError,

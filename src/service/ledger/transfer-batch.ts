@@ -1,4 +1,7 @@
-/** Converts the transfers of one call into commands and links those that form transactions (docs/rules-of-money.md). */
+/**
+ * Converts the transfers of one call into commands and links the commands that belong to the same transaction
+ * (docs/rules-of-money.md).
+ */
 import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
@@ -30,8 +33,9 @@ export interface TransferBatch {
 }
 
 /**
- * Converts the transfers of a call into commands. If one transfer of a transaction is invalid, none of its transfers
- * goes to the log. The invalid one reports its own error, and the others report that the transaction failed.
+ * Converts the transfers of a call into commands. If one transfer of a transaction is invalid, no transfer of that
+ * transaction goes to the log. The invalid transfer reports its own error, and the other transfers report that the
+ * transaction failed.
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
   const commands = items.map((item) =>
@@ -71,7 +75,10 @@ function canonicalId(text: string, parsed: TransferId | undefined): string {
   return parsed === undefined ? truncateEcho(text) : formatId(parsed);
 }
 
-/** Attaches the conditions of a transaction to its first and last transfer, where the state machine checks them. */
+/**
+ * Attaches the conditions of a transaction to the transaction's first and last transfers. The state machine checks the
+ * conditions when it applies those transfers.
+ */
 function addTransactionConditions(
   commands: (TransferItem | ItemError)[],
   { first, count }: TransactionSpan,
@@ -108,8 +115,8 @@ function linkTransaction(
 }
 
 /**
- * Returns the index of the transfer whose result is the transaction's result: the last one if the transaction
- * succeeded, otherwise the first with an error of its own.
+ * Returns the index of the transfer that determines the transaction's result. If the transaction succeeded, this is the
+ * last transfer. Otherwise it is the first transfer that has an error of its own.
  */
 export function decidingMember(group: TransactionSpan, outcomes: readonly (OutcomeRow | ItemError)[]): number {
   const { first, count } = group;

@@ -38,7 +38,8 @@ export class TransferCoalescer {
   ) {}
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
-    // Calls are not combined if there are several partitions, because a slow partition would delay calls to the others.
+    // Calls are not combined if there are several partitions, because a slow partition would delay calls to the other
+    // partitions.
     const isAlone = commands.length > MAX_COMMANDS || options.trace !== undefined || this.ledger.partitionCount > 1;
     const open = this.chunks.get(options.subject);
     if (open && (isAlone || !accepts(open, commands, options))) this.flush(open);
@@ -76,8 +77,8 @@ export class TransferCoalescer {
       }
     };
     const onError = (error: unknown): void => {
-      // The size is checked before anything is written, so the calls can be resubmitted. No call may be refused because
-      // of the size of other calls.
+      // If the combined chunk is too large, resubmit the calls separately, because a call must not be refused for the
+      // size of other calls. Resubmitting is safe, because the size is checked before anything is written.
       const isTooLarge = error instanceof ApiError && error.reason === 'BATCH_TOO_LARGE';
       for (const call of calls) {
         if (isTooLarge) call.resolve(this.ledger.submit(call.commands, call.options));

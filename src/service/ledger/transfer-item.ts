@@ -29,8 +29,8 @@ type NormalisedAmount = Extract<AmountSpec, { text: string }>;
 
 /**
  * Returns the command, or the first validation error in the documented order: id, accounts, amount, flags, then the
- * rest. Only immutable facts are read from the state (an account's ledger, a ledger's scale), so a lagging node skips
- * the checks for which it lacks data, and the state machine decides.
+ * rest. Only immutable facts are read from the state, such as an account's ledger and a ledger's scale. A lagging node
+ * skips the checks for which it lacks data, and leaves those checks to the state machine.
  */
 export function transferCommand(item: Transfer, reader: LedgerReader): TransferItem | ItemError {
   const id = transferId(item.id, reader);
@@ -119,7 +119,7 @@ function validCommand(item: Transfer, { id, debit, credit, amount }: TransferPar
   };
 }
 
-/** Normalises an id. With `--dedup-age`, ids that don't carry their time are invalid. */
+/** Normalises an id. With `--dedup-age`, an id is valid only if it contains its creation time. */
 export function transferId(text: string, reader: LedgerReader, field = 'id'): TransferId | ItemError {
   return checkedId(normaliseId(text), reader, field);
 }

@@ -52,14 +52,17 @@ export class TransferWrites {
   }
 
   /**
-   * Whether several calls of this caller may share one `submitPlain`. With several partitions they may not, because a
-   * partition that is slow or down would hold up the calls for the others.
+   * Whether several calls of this caller may share one `submitPlain`. Sharing is not allowed with several partitions,
+   * because a partition that is slow or down would hold up the calls to other partitions.
    */
   mayTransferAll(access: Access): boolean {
     return this.ledger.partitionCount === 1 && this.maySubmitPlain(access);
   }
 
-  /** Whether the transfers pass the checks that depend on the ledger's settings, whichever ledger they are in. */
+  /**
+   * Whether the transfers would pass the checks of ledger settings in every ledger, so that there is no need to know
+   * which ledger they are in.
+   */
   isValid({ places }: PlainTransfers): boolean {
     const { reader } = this.ledger;
     for (let next = reader.ledgerByNumber(this.ledgersSeen + 1); next; next = reader.ledgerByNumber(next.number + 1)) {
@@ -72,8 +75,8 @@ export class TransferWrites {
   /** Submits the valid transfers or sends of several requests as one chunk. `maySubmitPlain` must have returned true. */
   async submitPlain(requests: readonly EncodedRequest[], context: CallContext): Promise<RecordResults> {
     const { access, budget } = context;
-    // Other transfers wait for a lookup and for authorization. Plain transfers wait in the same way, so that they
-    // cannot overtake them.
+    // Ordinary transfers wait for a lookup and for authorization. Plain transfers must wait in the same way, or they
+    // could overtake earlier ordinary transfers.
     await this.ledger.lookUp(budget.workMs, () => undefined);
     this.quota.admit(context.quotaOwner);
     const confirmation = access.confirm(budget.workMs);
@@ -114,7 +117,8 @@ export class TransferWrites {
 }
 
 /**
- * Like `countIdConsumingRefusals`, for encoded outcomes. Successful ones, the vast majority, cost one comparison each.
+ * Like `countIdConsumingRefusals`, for encoded outcomes. Nearly all outcomes are successful, and a successful outcome
+ * is skipped after a single comparison.
  */
 function countIdConsumingRows(outcomes: Buffer): number {
   const words = wordsOf(outcomes, outcomes.length);

@@ -1,6 +1,6 @@
 /**
- * A FIFO queue of calls that wait for buffer space. A short wait absorbs bursts. While a buffer is short of space,
- * calls whose caller has stopped sending or reading are aborted to free it.
+ * A FIFO queue of calls that wait for buffer space. A short wait absorbs bursts. When a buffer is short of space, space
+ * is freed by aborting calls whose caller has stopped sending or reading.
  */
 import { type ApiError } from '../errors';
 import { BufferShare, type Lease, SMALL_MESSAGE_BYTES, type SpaceRequest } from './lease';
@@ -8,8 +8,8 @@ import { type Usage } from './usage';
 
 export interface BufferTimeouts {
   /**
-   * Maximum time that a call that can be refused waits while its queue makes no progress. The total wait is at most ten
-   * times this.
+   * How long a call waits while its queue makes no progress, before the call is refused. Even with progress, the total
+   * wait is at most ten times this value. Both limits apply only to calls that can be refused.
    */
   readonly maxWaitMs: number;
   /** A call counts as stalled once its caller has made no progress for this long. */
@@ -19,14 +19,20 @@ export interface BufferTimeouts {
 export const DEFAULT_BUFFER_TIMEOUTS: BufferTimeouts = { maxWaitMs: 3000, stallMs: 10_000 };
 
 /**
- * Interval between sweeps, the periodic checks of waiting calls. Waiting time is measured in sweeps rather than by the
- * clock, because a node whose event loop is busy neither reads nor writes, and that time must not be counted against
- * its callers.
+ * Interval between sweeps. A sweep is a periodic check of the waiting calls. Waiting time is measured in sweeps rather
+ * than by the clock. While the event loop is busy, the node neither reads nor writes, and that time must not be counted
+ * against the callers.
  */
 const SWEEP_INTERVAL_MS = 100;
-/** A call is aborted only after this many sweeps have found it without progress. Sweeps that ran late do not count. */
+/**
+ * A call is aborted only after this many sweeps have found that the call made no progress. Sweeps that ran late do not
+ * count.
+ */
 const MIN_STALLED_SWEEPS = 20;
-/** Maximum number of waiting calls per scope. It is limited because the transport buffers up to 64 KiB for each. */
+/**
+ * Maximum number of waiting calls per scope. It is limited because the transport buffers up to 64 KiB for each waiting
+ * call.
+ */
 const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
 
 export interface BufferQueueOptions {
@@ -49,7 +55,7 @@ export class BufferQueue {
   private sweeps = 0;
   /** For each call, when its current stall began and how many sweeps have observed that stall. */
   private readonly stalls = new WeakMap<Lease, { readonly since: number; sweeps: number }>();
-  /** For each buffer, the sweep count when a waiting call last got space in it. */
+  /** For each buffer, the sweep count at the last time that a waiting call was given space in the buffer. */
   private readonly lastProgressAt = new WeakMap<Usage, number>();
   private isWakeScheduled = false;
   private isSweepScheduled = false;

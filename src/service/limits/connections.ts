@@ -1,15 +1,16 @@
 /**
- * Counts client connections. A connection belongs to the caller of its first authenticated call, because an address
- * alone cannot distinguish an operator from a caller that has exhausted the limit. Until then the connection is
- * unclaimed: it may use any free slot, and is closed when a newer connection needs that slot.
+ * Counts client connections. A connection is charged to the caller that makes the first authenticated call on it. The
+ * address is not enough for this, because an operator may share an address with a caller that has exhausted its limit.
+ * Before that first call, the connection is unclaimed. An unclaimed connection may use any free slot, and is closed
+ * when a newer connection needs the slot.
  */
 import { type Socket } from 'node:net';
 import { OPERATOR_RESERVE, type Quotas } from './quotas';
 import { type Usage } from './usage';
 
 /**
- * Extra unclaimed connections allowed beyond the limits, for health checks and for telling callers why they are
- * refused.
+ * Number of unclaimed connections that are allowed beyond the limits. They let the node answer health checks and tell
+ * callers why they are refused.
  */
 export const SPARE_CONNECTIONS = 256;
 
@@ -82,7 +83,7 @@ export class Connections {
   }
 
   /**
-   * Removes a connection from the unclaimed ones.
+   * Removes a connection from the set of unclaimed connections.
    * @returns whether the connection was open and unclaimed
    */
   private removeUnclaimed(connection: Connection): boolean {

@@ -5,8 +5,8 @@ import { type Claimant, type Usage } from './usage';
 export type CallKind = 'calls' | 'streams';
 
 /**
- * For each kind of work, the fraction of the buffer that may be in use when that work starts. Receiving stops before
- * decoding does, so that the node always has space left to finish the requests that it has received.
+ * For each kind of work, how full the buffer may be, as a fraction, when that work starts. Receiving has a lower
+ * threshold than decoding, so that the node always has space left to finish the requests that it has already received.
  */
 export const BufferShare = {
   /** Reading a full page of records ahead of a stream's reader. */
@@ -28,15 +28,18 @@ export const ITEM_BYTES = 1024;
 /** Receiving this many bytes of a request counts as progress. */
 const PROGRESS_BYTES = 16 * 1024;
 /**
- * Minimum assumed sending rate. The progress of a response cannot be observed, so a response counts as stalled only
- * after the time that it would take at this rate.
+ * The slowest sending rate that is tolerated. The progress of sending a response cannot be observed. A response
+ * therefore counts as stalled only once it has taken longer than it would take at this rate.
  */
 const MIN_SEND_BYTES_PER_MS = 512;
 
 /** A call that waits for buffer space. */
 export interface SpaceRequest {
   readonly share: number;
-  /** Called when there is space. It must claim its bytes before it returns, so that the next waiting call sees them. */
+  /**
+   * Called when there is space. The callback must claim its bytes before it returns, so that the next waiting call sees
+   * the space as taken.
+   */
   readonly proceed: () => void;
   /** If set, the call is refused through this callback instead of waiting indefinitely. */
   readonly refuse?: ((apiError: ApiError) => void) | undefined;
@@ -84,7 +87,7 @@ export class Lease {
     for (const usage of usages) usage[kind]++;
   }
 
-  /** The time since which the call has been waiting for its caller to send or read; Infinity if it is not waiting. */
+  /** The time at which the call began to wait for its caller to send or read. Infinity if the call is not waiting. */
   get stalledSince(): number {
     return Math.min(this.receivingSince, this.sendingSince + this.unsentBytes / MIN_SEND_BYTES_PER_MS);
   }
@@ -135,7 +138,8 @@ export class Lease {
   }
 
   /**
-   * Returns the first of the call's usage counters whose buffer is filled to the fraction `share` or beyond, if any.
+   * Returns the first of the call's usage counters whose buffer usage has reached the fraction `share` of its limit.
+   * Returns undefined if there is no such counter.
    */
   fullBuffer(share: number): Usage | undefined {
     for (const usage of this.usages) if (!usage.isBelow('bufferBytes', this.holder, share)) return usage;
@@ -196,7 +200,7 @@ export class Lease {
     this.receivingSince = Infinity;
   }
 
-  /** Claims the bytes of a response until `endSending`. */
+  /** Claims buffer space for a response until `endSending` is called. */
   beginSending(bytes: number): void {
     if (this.sendingSince === Infinity) this.sendingSince = this.host.now();
     this.unsentBytes += bytes;

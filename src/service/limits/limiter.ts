@@ -24,11 +24,14 @@ export type CallClass = 'health' | 'public' | 'operations' | 'ordinary';
 const HEALTH_CHECKS = new Set(['grpc.health.v1.Health/Check', 'GET /healthz', 'GET /readyz']);
 const OPERATIONS_CALL_PATTERN = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
 /**
- * Maximum number of health checks in flight. At the limit, the oldest one is aborted: a check normally finishes at
- * once, so an old one belongs to a stalled caller.
+ * Maximum number of health checks in flight. At the limit, the oldest check is aborted. A check normally finishes at
+ * once, so an old check must belong to a stalled caller.
  */
 const MAX_HEALTH_CHECKS = 1024;
-/** Idle callers are pruned once this many callers are tracked, or twice as many as remained after the last pruning. */
+/**
+ * Idle callers are pruned when the number of tracked callers reaches a threshold. The threshold is twice the number
+ * that remained after the last pruning, but at least this value.
+ */
 const MIN_CALLERS_TO_PRUNE = 1024;
 
 /**
@@ -43,7 +46,7 @@ export function classOfCall(call: string, permission = permissionOfMethod(call))
 
 /**
  * Whether the call may use the capacity reserved for operators. On a node that requires no credentials every caller is
- * an admin, so on such a node the reserve is limited to cluster operations.
+ * an admin, so only cluster operations may use the reserve there.
  */
 export function mayUseReserve(access: Access, callClass: CallClass): boolean {
   const isEligible = callClass === 'operations' || (callClass === 'ordinary' && access.caller.subject !== '');
@@ -110,7 +113,7 @@ export class Limiter {
     };
   }
 
-  /** How many calls were refused or aborted, and connections dropped, by reason. */
+  /** Counts of refused calls, aborted calls and dropped connections, keyed by reason. */
   refused(): ReadonlyMap<string, number> {
     return this.refusals;
   }
@@ -141,8 +144,9 @@ export class Limiter {
   }
 
   /**
-   * Waits for an asynchronous admission decision, such as one that needs the keys of an identity provider. Meanwhile
-   * the call counts against its address. Rejects with RESOURCE_EXHAUSTED if too many calls are waiting.
+   * Waits for an asynchronous admission decision, such as a decision that needs the keys of an identity provider.
+   * Meanwhile the call counts against the quota of the caller's address. Rejects with RESOURCE_EXHAUSTED if too many
+   * calls are waiting.
    */
   async whileAdmitting<T>(
     admission: Promise<T>,
@@ -154,7 +158,8 @@ export class Limiter {
         !usage.isBelow('calls', POSSIBLE_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, POSSIBLE_OPERATOR),
     );
     if (fullUsage) {
-      // Ignore the admission's result: it logs and counts its own refusal, and the caller gets the quota error below.
+      // Ignore the result of the admission, because the caller gets the quota error below. If the admission is refused
+      // too, the admission logs and counts that refusal itself.
       admission.catch(() => undefined);
       const resource = fullUsage.isBelow('calls', POSSIBLE_OPERATOR) ? 'bufferBytes' : 'calls';
       throw this.host.refuse(fullUsage.refusal(resource), call.connection.address);
@@ -198,7 +203,7 @@ export class Limiter {
   ): readonly Usage[] {
     if (this.subjects.size + this.addresses.size >= this.pruneAt) this.prune(now);
     const { caller } = this.quotas;
-    // One address gets at most half of the quota that all calls without credentials share.
+    // All calls without credentials share one quota. A single address may use at most half of that quota.
     const halfQuota = { ...caller, calls: Math.ceil(caller.calls / 2), streams: Math.ceil(caller.streams / 2) };
     const usages = [new Usage('caller', shared.includes(this.publicCalls) ? halfQuota : caller, now), ...shared];
     callers.set(key, usages);

@@ -1,13 +1,16 @@
 /**
- * Counts a stream's read-ahead page against its caller's buffer, and switches to smaller pages when the buffer fills
- * up.
+ * Counts a stream's read-ahead page against the caller's buffer quota, and switches to smaller pages when the buffer
+ * fills up.
  */
 import { type RecordPage } from '../../group/node-port';
 import { BufferShare, type Lease } from './lease';
 
 /** Page size while the buffer is filling up. Small pages let many slow readers share a buffer, but need more reads. */
 const SMALL_PAGE_BYTES = 32 * 1024;
-/** Bytes claimed while a page is being read, because even a small page needs a whole log batch and its outcomes. */
+/**
+ * Bytes claimed while a page is being read, because even a small page requires loading a whole log batch and its
+ * outcomes.
+ */
 const READ_BYTES = 2 * 1024 * 1024;
 /** The heap that a record takes in addition to its value and key. */
 const RECORD_BYTES = 256;

@@ -13,7 +13,7 @@ export interface Quota {
   readonly streams: number;
   /** Memory for requests that are not answered yet, and for responses that are not sent yet. */
   readonly bufferBytes: number;
-  /** Calls and stream messages per second. A burst may be as large as one second's worth. */
+  /** Calls and stream messages per second. Up to one second's allowance may be used in a single burst. */
   readonly requestRate: number;
 }
 
@@ -34,7 +34,9 @@ export const OPERATOR_RESERVE = 1 / 8;
 export const MIN_BUFFER_BYTES = 32 * MIB;
 const MAX_DEFAULT_BUFFER_BYTES = 1024 * MIB;
 
-/** The default limits. Those per caller are high, because many programs without credentials may share one address. */
+/**
+ * The default limits. The limits per caller are high, because many programs without credentials may share one address.
+ */
 export const DEFAULT_QUOTAS = {
   caller: { connections: 4096, calls: 10_000, streams: 2000, requestRate: 200_000 },
   node: { connections: 8192, calls: 20_000, streams: 5000, requestRate: 400_000 },

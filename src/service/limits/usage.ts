@@ -8,7 +8,8 @@ export type CountedResource = 'connections' | 'calls' | 'streams';
 export type Scope = 'caller' | 'public' | 'node';
 
 /**
- * Tells whether a caller is an operator. It is a method so that permissions are checked only when a limit is reached.
+ * Tells whether a caller is an operator. This is a method rather than a flag, so that permissions are checked only when
+ * a limit is reached.
  */
 export interface Claimant {
   isOperator(): boolean;

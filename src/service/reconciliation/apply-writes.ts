@@ -72,8 +72,8 @@ export async function applyWrites(
 }
 
 /**
- * Whether an error affects only one transfer rather than the whole run: the transfer's other account belongs to another
- * caller, or the transfer has no space for another label.
+ * Whether an error affects only one transfer rather than the whole run. That is the case if the transfer's other
+ * account belongs to another caller, or if the transfer has no space for another label.
  */
 function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
   if (error instanceof RefusedError) return error.reason === 'NOT_PERMITTED';
@@ -81,9 +81,9 @@ function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
 }
 
 /**
- * Books each line as a transfer. If the line's id was used up, by a refusal such as `insufficient_funds` or by the
- * statement of another account, the line gets the next id of a fixed sequence. An id stays used up forever, so
- * concurrent runs arrive at the same id and cannot book a line twice.
+ * Books each line as a transfer. A line's id may already be used up, either by a refusal such as `insufficient_funds`
+ * or by the statement of another account. The line then gets the next id of a fixed sequence. An id stays used up
+ * forever, so concurrent runs arrive at the same id and cannot book a line twice.
  */
 async function bookLines(
   { ledger, transfers }: FlowServices,
@@ -114,8 +114,8 @@ async function bookLines(
 }
 
 /**
- * Whether a line's id was used up earlier. A refusal in the current run does not count, so that it is reported and the
- * next run tries again.
+ * Whether a line's id was used up earlier. A refusal in the current run does not count. Such a refusal is reported, and
+ * the next run tries the line again.
  */
 function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | ItemError, account: string): boolean {
   if (isOk(outcome)) return false;
@@ -132,8 +132,8 @@ function transferOf(
 ): Transfer {
   const isDebit = amount > 0n === (moneyIn === 'debit');
   return {
-    // Ids after the first attempt include the account, as they do in `ledger import` if another account has used the
-    // plain id.
+    // After the first attempt, the id is also derived from the account name. `ledger import` does the same when another
+    // account has used the plain id.
     id: attempt === 0 ? id : scopedId(account.name, id + '\n'.repeat(attempt - 1)),
     debit_account: isDebit ? account.name : book,
     credit_account: isDebit ? book : account.name,

@@ -1,4 +1,7 @@
-/** Compares a statement with the transfers of an account, and explains the difference between their closing balances. */
+/**
+ * Compares a statement with the transfers of an account, and explains the difference between the statement's closing
+ * balance and the account's.
+ */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerItem, match, type Matching } from './matching';
 import { type BankLine, type Statement } from './read-statement';
@@ -14,13 +17,13 @@ export interface LedgerTransfer extends LedgerItem {
 export interface Comparison extends Matching<BankLine, LedgerTransfer> {
   readonly moneyIn: MoneyIn;
   /**
-   * False if it is unknown whether incoming money is a debit or a credit: neither the matches, the chart nor the caller
-   * determined it.
+   * Whether it is known which side (debit or credit) incoming money is booked on. False if the side could not be
+   * determined from the matches, the chart or the caller's options.
    */
   readonly isSideKnown: boolean;
   readonly onlyAtBank: readonly BankLine[];
   readonly onlyInLedger: readonly LedgerTransfer[];
-  /** The account's balance at the end of the statement's last day, with the bank's sign. */
+  /** The account's balance at the end of the statement's last day. The sign follows the bank's convention. */
   readonly ledgerClosing: bigint;
   /** The sum of the matched transfers that are dated after the statement's last day. */
   readonly datedLater: bigint;
@@ -29,8 +32,8 @@ export interface Comparison extends Matching<BankLine, LedgerTransfer> {
 export interface CompareOptions {
   readonly days: number;
   /**
-   * The sides (debit or credit) to try for incoming money. The first wins a tie. Empty if nothing is known about the
-   * account.
+   * The sides (debit or credit) to try for incoming money. If both sides match equally well, the first is chosen. Empty
+   * if nothing is known about the account.
    */
   readonly sides: readonly MoneyIn[];
   /** Credits minus debits at the end of the statement's last day. */
@@ -39,7 +42,7 @@ export interface CompareOptions {
 
 /**
  * Matches the statement's lines to the transfers, and compares the closing balances.
- * @param transfers their amounts are credits minus debits
+ * @param transfers the account's transfers, with amounts as credits minus debits
  */
 export function compare(
   lines: readonly BankLine[],

@@ -1,6 +1,7 @@
 /**
- * Matches the lines of a bank statement to transfers. A pair is matched only if neither side has another candidate, so the
- * result never depends on the order of the input. Amounts are in minor units, and positive for money that the bank received.
+ * Matches the lines of a bank statement to transfers. A line and a transfer are matched only if neither has another
+ * candidate, so the result never depends on the order of the input. Amounts are in minor units, and positive for money
+ * that the bank received.
  */
 
 import { lastIndexWhere } from '../../log/binary-search';
@@ -9,7 +10,10 @@ export interface Item {
   readonly amount: bigint;
   /** The time in microseconds since the Unix epoch. Undefined for a statement line without a date. */
   readonly time: number | undefined;
-  /** Ids, label values and words by which the other side may name this item. */
+  /**
+   * The ids, label values and words that can identify this item. A statement line and a transfer are matched through
+   * such references.
+   */
   readonly references: readonly string[];
 }
 
@@ -33,8 +37,8 @@ export interface Matching<Line, Transfer> {
 }
 
 /**
- * Maximum number of matching rounds. Several are needed because one match can remove the competing candidate of another
- * pair. Only a contrived statement would need more.
+ * Maximum number of matching rounds. Several rounds are needed, because matching one pair can leave another item with
+ * only a single candidate. Only a contrived statement would need more rounds than this.
  */
 const MAX_ROUNDS = 20;
 
@@ -77,8 +81,9 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
       matchBy('reference', (items) => byReference(items, true)) ||
       matchBy('amount', (items) => byAmount(items, windowMicros));
   }
-  // Find the transfers of this period that were reconciled with a line that is not in this statement. They may still
-  // match one of its lines, because another export of the same statement can give that line a different id.
+  // Find the transfers of this period that were reconciled with a line that is not in this statement. Such a transfer
+  // may still match a line of this statement, because the same line can have a different id in another export of the
+  // statement.
   const orphans = [...earlier.values()].filter(
     ({ reconciledWith, time }) => reconciledWith !== undefined && time >= period.start && time < period.end,
   );
@@ -124,7 +129,8 @@ function byReference<T extends Item>(items: readonly T[], needsSameAmount: boole
   const groups = groupByKeys(items, keysOf);
   return (item) => {
     const found = [...keysOf(item)].map((key) => groups.get(key) ?? []);
-    // A reference that many items share, such as a currency, must not outweigh one that only a single item has.
+    // Prefer references that identify a single item. A reference that many items share, such as a currency, must not
+    // outweigh a unique reference.
     const unique = found.filter(({ length }) => length === 1).flat();
     return [...new Set(unique.length > 0 ? unique : found.flatMap((group) => group.slice(0, 2)))];
   };

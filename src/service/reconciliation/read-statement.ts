@@ -1,4 +1,6 @@
-/** Reads a statement with the readers and checks of `ledger import`, and keeps the lines of one account. */
+/**
+ * Reads a statement with the same file readers and checks as `ledger import`, and keeps only the lines of one account.
+ */
 import { createReadStream, createWriteStream, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -31,8 +33,8 @@ const GZIP_MAGIC = 0x1f8b;
 /** The readers require an abort signal. This one never fires, because the node cancels a job by ending its process. */
 const { signal } = new AbortController();
 /**
- * The statement readers require a counter account for each line, so they get this dummy name. Lines are really booked
- * against the account that `--book` names.
+ * The statement readers require a counter account for each line, so the readers are given this dummy name. Lines are
+ * really booked against the account that `--book` names.
  */
 const PLACEHOLDER_ACCOUNT = 'reconcile:unmatched';
 
@@ -111,7 +113,7 @@ function profilesToTry({ account, reading }: Upload): GivenProfile[] {
   const set = { counter_account: PLACEHOLDER_ACCOUNT, fee_account: PLACEHOLDER_ACCOUNT, ...flags.set };
   const asStatement = { ...flags, 'own-account': account.name, set };
   const withBankProfile = reading.profile === '' ? [{ baseProfile: profileOf('bank'), flags: asStatement }] : [];
-  // A file that names both accounts in each row is not a statement, so that format is tried last.
+  // Try the format that names both accounts in each row last, because a file in that format is not a bank statement.
   return [{ baseProfile, flags: asStatement }, ...withBankProfile, { baseProfile, flags }];
 }
 
@@ -128,7 +130,7 @@ function profileOf(text: string): ImportProfile {
 
 /**
  * Reads the file with each profile in turn, and returns the first success. A UsageError means that a profile does not
- * fit the file. If none fits, the error from the last attempt to read the file as a statement is reported.
+ * fit the file. If no profile fits, the error from the last attempt to read the file as a statement is reported.
  */
 async function readWithFirstFittingProfile(
   profiles: readonly GivenProfile[],
@@ -193,7 +195,7 @@ async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: Reco
       if (row.parseError !== undefined) throw statementError(`line ${row.line}: ${row.parseError}`);
       for (const transfer of transfersOf(row)) {
         const line = lineOf(transfer, row, account);
-        // An import books a duplicate row only once, so it counts only once here too.
+        // An import books a repeated row only once, so the reconciliation also counts the row only once.
         if (line && !ids.has(line.id)) lines.push(line);
         ids.add(transfer.id);
       }

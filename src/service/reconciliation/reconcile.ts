@@ -48,7 +48,10 @@ export interface ReconcileRequest {
   readonly days: number;
   readonly moneyIn: MoneyIn | undefined;
   readonly apply: boolean;
-  /** The account against which lines without a candidate are booked. Empty to book none. */
+  /**
+   * If a statement line has no candidate transfer, the line is booked against this account. If this is empty, no lines
+   * are booked.
+   */
   readonly book: string;
 }
 
@@ -65,7 +68,10 @@ interface AccountToReconcile extends ReconciledAccount {
 /** One part of a streamed result. The summary comes first, followed by the lists. */
 export type ReconciliationPart = { readonly summary: Summary; readonly position: ReadPosition } | ListPart;
 
-/** Yields the result in parts. All writes are done, and any refusal is thrown, before the first part. */
+/**
+ * Yields the result in parts. All writes finish before the first part is yielded, and any refusal is thrown before
+ * then.
+ */
 export async function* reconcile(
   { node, transfers }: Services,
   request: ReconcileRequest,
@@ -116,8 +122,8 @@ function accountToReconcile(reader: LedgerReader, access: Access, request: Recon
 }
 
 /**
- * Returns the sides on which incoming money is probably booked, most likely first. An asset is debited when money comes
- * in, whereas `ledger import` credits the statement's account.
+ * Returns the sides on which incoming money is probably booked, most likely first. Either side is possible: in ordinary
+ * bookkeeping incoming money debits an asset account, but `ledger import` credits the statement's account.
  */
 function likelySides(reader: LedgerReader, ledger: string, name: string): MoneyIn[] {
   const entries = reader.books(ledger).chart?.entries ?? [];

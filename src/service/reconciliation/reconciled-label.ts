@@ -4,8 +4,8 @@ export const LABEL_PREFIX = 'reconciled:';
 const MAX_LABEL_KEY_BYTES = 64;
 
 /**
- * Marks a transfer that is dated far from its statement line. A run reads only the transfers near its statement's dates, so
- * without this label it would miss the match and book the line again.
+ * Marks a transfer whose date is far from the date of its statement line. A reconciliation reads only the transfers
+ * near the statement's dates. Without this label, a later reconciliation would miss the match and book the line again.
  */
 export const DISTANT_LABEL = { key: LABEL_PREFIX, value: 'distant date' } as const;
 
@@ -20,9 +20,9 @@ export function reconciledLabel(account: string): string {
 }
 
 /**
- * Returns the text that follows the id of the statement line in a transfer's label. A post or reversal inherits the
- * labels of the transfer that it refers to, so a label that is meant for the post or reversal itself must include its
- * id.
+ * Returns the suffix that follows the statement line's id in a transfer's label. A post or reversal inherits the labels
+ * of the transfer that it refers to. The suffix therefore contains the id of the post or reversal, to distinguish its
+ * own label from an inherited label.
  */
 export function labelSuffix({ id, refersTo }: { readonly id: string; readonly refersTo?: string }): string {
   return refersTo === undefined ? '' : ` for ${id}`;

@@ -1,4 +1,7 @@
-/** The part of a reconciliation that runs in the process of a job: it holds the statement and the transfers, and matches them. */
+/**
+ * The part of a reconciliation that runs in a job's child process. This part holds the statement and the transfers, and
+ * matches them.
+ */
 import { dateText } from '../../text/time-text';
 import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -40,8 +43,8 @@ export interface StatementRange {
 }
 
 /**
- * Holds the state of one reconciliation. The node calls `read`, then `addTransfers` and `compare` once or twice, and
- * takes the results of the last comparison.
+ * Holds the state of one reconciliation. The node first calls `read`. It then calls `addTransfers` and `compare`,
+ * possibly twice, and uses the results of the last comparison.
  */
 export class Reconciler {
   private account!: ReconciledAccount;

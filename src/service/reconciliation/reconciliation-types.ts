@@ -1,14 +1,16 @@
 /** The request and the result of a reconciliation. Amounts of the result are positive for money that the bank received. */
 import { type Doubt, type MatchedBy } from './matching';
 
-/** The side of the account on which money that the bank received is booked. */
+/** The side of the account (debit or credit) on which incoming money is booked. */
 export type MoneyIn = 'debit' | 'credit';
 
 /** How the file is read. An empty text selects the default. */
 export interface ReadingOptions {
   /** The name of a built-in profile, or the text of a profile. */
   readonly profile: string;
-  /** The text of a profile that overrides `profile`, as the flags of `ledger import` do. */
+  /**
+   * The text of a profile that overrides `profile`, in the same way as the flags of `ledger import` override a profile.
+   */
   readonly options: string;
   readonly format: string;
   readonly sheet: string;

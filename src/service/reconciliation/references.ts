@@ -9,8 +9,8 @@ export function comparable(reference: string): string {
 }
 
 /**
- * Returns the possible references in a text: the whole text, its cells, and its words. A colon or a plus sign may be
- * either part of a reference or a separator before one.
+ * Returns the possible references in a text: the whole text, its cells, and its words. A colon or a plus sign may
+ * belong to a reference, or may just separate the reference from the text before it.
  */
 export function referencesIn(text: string): string[] {
   const parts = [/[\t,;"]+/, /[\s,;/#=()"]+/, /[\s,;/#=()":+]+/].flatMap((separator) => text.split(separator));

@@ -1,6 +1,6 @@
 /**
- * Commits the records of concurrent Produce calls as one chunk, which costs the leader, the followers and later readers
- * little more than a single record. Records keep the order of their calls.
+ * Commits the records of concurrent Produce calls as one chunk. For the leader, the followers and later readers, a
+ * chunk costs little more than a single record. Records keep the order of their calls.
  */
 import { type AppendedRecord } from '../../group/append-once';
 import { hasKeyOrProducer, type ProducedRecord } from '../../log/produced-record';
@@ -30,7 +30,10 @@ export class AppendCombiner {
 
   constructor(private readonly node: Backend) {}
 
-  /** Like `appendRecords`. If there are several records, all or none have a key, and none can be a duplicate. */
+  /**
+   * Like `appendRecords`. If `records` has several entries, either all or none of them must have a key, and none may be
+   * a record that could be refused as a duplicate.
+   */
   async append(
     to: StreamPartition,
     records: readonly ProducedRecord[],
@@ -41,8 +44,8 @@ export class AppendCombiner {
     const first = records[0]!;
     const bytes = records.reduce((sum, { value, key }) => sum + value.length + key.length, 0);
     let chunk = this.chunks.get(to.group);
-    // A chunk is refused as a whole, so a record that may be refused as a duplicate or out of sequence gets its own
-    // chunk.
+    // A record that may be refused as a duplicate or as out of sequence gets its own chunk, because a refusal fails the
+    // whole chunk.
     const isAlone = first.producer !== undefined || first.idempotencyKey !== '' || context.trace !== undefined;
     if (chunk && (isAlone || !accepts(chunk, records, bytes, context))) {
       chunk.submit();
@@ -71,7 +74,8 @@ export class AppendCombiner {
       },
     };
     this.chunks.set(group, chunk);
-    // The next tick runs after all pending promise callbacks, which include the other calls of the same batch.
+    // Submit on the next tick. By then all pending promise callbacks have run, including the other calls of the same
+    // batch.
     process.nextTick(chunk.submit);
     return chunk;
   }

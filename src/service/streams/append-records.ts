@@ -85,7 +85,10 @@ export function commitRecords(
   );
 }
 
-/** Rethrows an error. A reused idempotency key is converted so that it has the same status as a reused transfer id. */
+/**
+ * Rethrows an error. The error for a reused idempotency key is converted first, so that it has the same status as the
+ * error for a reused transfer id.
+ */
 function throwAsConflict(error: unknown): never {
   const isConflict = error instanceof NodeError && error.reason === 'IDEMPOTENCY_KEY_REUSED';
   throw isConflict ? new ApiError(error.reason, error.message) : error;

@@ -47,7 +47,8 @@ export class Partitions {
 
   /** Returns the port of a stream's partition. Rejects with NOT_FOUND if there is no such stream or partition. */
   async find(name: string, partition: number, budget: Budget): Promise<GroupPort> {
-    // Reading the default stream reads the logs of the ledger's partitions. Produced records go only to partition 0.
+    // The default stream has one readable partition for each partition of the ledger. Produced records go only to
+    // partition 0.
     if (name === '' && partition > 0) {
       const count = this.node.ledger.partitionCount;
       if (partition >= count) throw partitionNotFound(undefined, partition, count);
@@ -57,8 +58,8 @@ export class Partitions {
   }
 
   /**
-   * Returns the partition for each record, in order. Records without a key or a partition all go to the same one,
-   * because a partition commits a hundred records as fast as one.
+   * Returns the partition for each record, in order. All records that have neither a key nor a chosen partition go to
+   * the same partition, because committing a hundred records there takes no longer than committing one.
    */
   async choose(destinations: readonly RecordDestination[], budget: Budget): Promise<readonly StreamPartition[]> {
     const streams = new Map<string, CatalogStream>();
@@ -128,7 +129,10 @@ export class Partitions {
   }
 }
 
-/** Returns the number of partitions of a stream. The default stream (undefined) has one. */
+/**
+ * Returns the number of partitions of a stream. If `stream` is undefined, it means the default stream, which has one
+ * partition.
+ */
 function countOf(stream: CatalogStream | undefined): number {
   return stream?.partitions.length ?? 1;
 }

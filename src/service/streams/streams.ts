@@ -97,7 +97,8 @@ export async function createStream(
 }
 
 /**
- * Waits until the stream's partitions accept records. Reaching the deadline is not an error, because the stream exists.
+ * Waits until the stream's partitions accept records. Reaching the deadline is not an error, because the stream has
+ * been created anyway.
  */
 async function waitUntilReady(node: Backend, { partitions }: CatalogStream, deadline: number): Promise<void> {
   for (const { group } of partitions) {

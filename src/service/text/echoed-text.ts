@@ -1,6 +1,8 @@
 /** Truncates request text that is echoed in a response or a log line. */
 
-/** Maximum length of echoed text. It is longer than any valid name or id, so those are never truncated. */
+/**
+ * Maximum length of echoed text. It is longer than any valid name or id, so valid names and ids are never truncated.
+ */
 const MAX_ECHOED_LENGTH = 256;
 
 export function truncateEcho(text: string): string {

@@ -1,13 +1,13 @@
 /** Parses JSON that may have been written by hand, and reports where and why it is invalid. */
 
-/** Invalid JSON. The message names the wrong encoding or the line of the error. */
+/** Invalid JSON. The message says either that the encoding is wrong, or which line has the error. */
 export class JsonTextError extends Error {
   override readonly name = 'JsonTextError';
 }
 
 /**
- * Maximum text length for which a syntax error is located. At this size the search blocks a server for about ten
- * milliseconds.
+ * The position of a syntax error is searched for only in text up to this length. At this length the search blocks a
+ * server for about ten milliseconds.
  */
 const MAX_SEARCHED_LENGTH = 128 * 1024;
 
@@ -66,7 +66,8 @@ const EXPECTED = {
 type Expected = keyof typeof EXPECTED;
 
 /**
- * Describes the first syntax error in text that is known to be invalid. Node.js 20 does not always report its position.
+ * Describes the first syntax error in text that is known to be invalid. This is needed because Node.js 20 does not
+ * always report the position of the error.
  */
 function describeSyntaxError(text: string): string {
   const openBrackets: string[] = [];

@@ -51,7 +51,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   private canUseReserve: boolean | undefined;
   private lease: Lease | undefined;
   private reader: RequestReader | undefined;
-  /** Whether the handler of a unary call has its request and has not responded. */
+  /** True while the handler of a unary call has received the request but has not responded yet. */
   private isWorking = false;
   private hasStatus = false;
   private isFinished = false;
@@ -192,7 +192,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
     this.isFinished = true;
     reader?.stop();
     this.listener?.onCancel();
-    // Work in progress still holds its memory, so cancelling a call must not free capacity for more calls.
+    // Cancelling a call must not free its quota at once, because work in progress still uses memory.
     if (reader?.hasUnanswered && !this.hasStatus) {
       setTimeout(() => lease?.close(), this.environment.api.limits.deadlineMs).unref();
     } else if (!this.isWorking) lease?.close();

@@ -1,4 +1,4 @@
-/** Registers services so that every call passes AdmittedCall before its method sees it. */
+/** Registers services so that `AdmittedCall` checks every call before the call reaches its handler. */
 import {
   type Metadata,
   type MethodDefinition,

@@ -10,7 +10,10 @@ export interface ClientConnection {
   readonly connection: Connection;
 }
 
-/** Records the caller of each connection, so that its certificate is read once and not for every call. */
+/**
+ * Remembers the caller of each connection, so that the client certificate is read once per connection instead of once
+ * per call.
+ */
 export class ConnectionCallers {
   private readonly byPeer = new Map<string, ClientConnection>();
   private readonly bySession = new WeakMap<Http2Session, ClientConnection>();

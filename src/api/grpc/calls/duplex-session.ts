@@ -1,6 +1,6 @@
 /**
- * A bidirectional stream that answers its requests. It ends when the caller has half-closed and everything is answered, at
- * the first error, or when the server closes.
+ * A bidirectional stream that answers each request. The stream ends in one of three cases: the caller has half-closed
+ * it and every request is answered, an error occurs, or the server closes.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { Oversized } from '../../../proto/oversized';
@@ -100,7 +100,7 @@ export abstract class DuplexSession<Request, Response> {
       if (!(error instanceof StreamEnded)) failStream(this.call, this.api.failure(this.failure(error), this.name));
     } finally {
       this.ending ??= { error: undefined };
-      // Drain what the caller still sends, or it would never see the status.
+      // Read and discard any further requests. Otherwise the caller would never receive the status.
       this.call.resume();
       stop.removeEventListener('abort', onStop);
       disconnected.removeEventListener('abort', onDisconnect);

@@ -5,7 +5,7 @@ const PREFIX_BYTES = 5;
 const EMPTY = Buffer.alloc(0);
 
 export class MessageFramer {
-  /** Whether the message whose length was read last is compressed. */
+  /** Whether the current message is compressed, according to the prefix that was read last. */
   isCompressed = false;
   private chunk: Buffer = EMPTY;
   private at = 0;

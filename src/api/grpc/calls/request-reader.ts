@@ -1,6 +1,7 @@
 /**
- * Reads the requests of one admitted call, one at a time and within its caller's quotas. It replaces the reader of grpc-js, which
- * buffers, inflates and decodes all that arrives before the application can count it.
+ * Reads the requests of one admitted call, one at a time and within the caller's quotas. This replaces the reader of
+ * grpc-js, which buffers, decompresses and decodes all incoming data before the application can count that data against
+ * a quota.
  */
 import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
@@ -13,7 +14,8 @@ import { MessageFramer } from './message-framer';
 import { type ServedMethod } from './served-method';
 
 /**
- * Estimated heap overhead, beyond the size on the wire, of a decoded request and of each string or number in its lists.
+ * Estimated heap overhead, in addition to the size on the wire. The first constant applies to a decoded request, and
+ * the second to each string or number in the request's lists.
  */
 const REQUEST_BYTES = 512;
 const SCALAR_BYTES = 256;
@@ -152,8 +154,8 @@ export class RequestReader {
     if (this.unanswered.length - this.answered > READ_AHEAD.requests && this.unansweredBytes > READ_AHEAD.bytes) {
       return false;
     }
-    // The first request was charged to the rate limit with its call. Later requests over the limit are delayed rather
-    // than refused, because a refusal would end the stream.
+    // The first request was already counted against the rate limit when the call was admitted. A later request that
+    // exceeds the limit is delayed rather than refused, because a refusal would end the stream.
     const delayMs = this.isFirst ? 0 : this.lease.takeRequest();
     if (delayMs > 0) {
       this.isWaiting = true;
@@ -202,8 +204,8 @@ export class RequestReader {
         if (!this.isStopped) work();
         this.resumeReading();
       },
-      // Only the first request can be refused. After it, earlier requests may be in flight, and a refusal would wrongly
-      // claim that nothing was done.
+      // Only the first request can be refused. For a later request, earlier requests may already be in flight, so a
+      // refusal would wrongly tell the caller that nothing was done.
       refuse: this.isFirst ? (apiError) => this.sink.refuse(apiError) : undefined,
     });
     return false;
@@ -238,8 +240,8 @@ export class RequestReader {
   }
 
   /**
-   * Decompresses synchronously, so that at most one decompressed message at a time is not yet charged to a quota.
-   * Returns undefined if the call has failed.
+   * Decompresses a message. A decompressed message uses memory before it is charged to a quota, so this runs
+   * synchronously: there is then at most one such message at a time. Returns undefined if the call has failed.
    */
   private decompress(body: Buffer): Buffer | undefined {
     const { encoding, sink } = this;

@@ -23,8 +23,8 @@ export class ResponsePacer {
   }
 
   private nextIteration(): void {
-    // More responses are admitted from a long queue, so that the queue cannot grow without bound when calls arrive
-    // quickly.
+    // The longer the queue, the more responses are released per iteration. Otherwise the queue could grow without bound
+    // when calls arrive quickly.
     const admitted = this.waiting.splice(0, Math.max(RESPONSES_PER_ITERATION, this.waiting.length >>> 3));
     this.sent = Math.min(admitted.length, RESPONSES_PER_ITERATION);
     if (this.sent > 0) this.defer(() => this.nextIteration());

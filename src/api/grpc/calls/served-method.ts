@@ -20,7 +20,9 @@ export interface ServedMethod {
   /** Whether one request opens a stream of responses. */
   readonly isSubscription: boolean;
   readonly answersEachRequest: boolean;
-  /** Whether it is a unary call that changes nothing, so that its response may still be replaced by a refusal. */
+  /**
+   * Whether the method is unary and changes nothing. The server may still refuse such a call after the handler has run.
+   */
   readonly isUnaryRead: boolean;
   readonly maxRequestBytes: number;
   readonly decode: (bytes: Buffer) => unknown;

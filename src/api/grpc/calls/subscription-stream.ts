@@ -20,8 +20,8 @@ export function subscriptionStream<Request, Response>(
 }
 
 /**
- * Runs `work` for a streaming call, and sends its error as the status. The signal aborts when the caller disconnects or
- * loses its permission, or when the server stops.
+ * Runs `work` for a streaming call, and sends its error as the status. The signal passed to `work` is aborted when the
+ * caller disconnects or loses its permission, or when the server stops.
  */
 export async function serveStream(
   api: GrpcApi,
@@ -37,7 +37,7 @@ export async function serveStream(
   } catch (error) {
     if (call.cancelled) return;
     failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (accessWatch.lost.reason ?? error), name));
-    // Drain what the caller still sends, or it would never see the status.
+    // Read and discard any further requests. Otherwise the caller would never receive the status.
     if ('resume' in call) call.resume();
   } finally {
     accessWatch.release();
@@ -57,8 +57,8 @@ export async function writeTo<Response>(
 }
 
 /**
- * Writes a response, and resolves when it has left this process. Use it for large responses, because `writeTo` would
- * buffer up to sixteen.
+ * Writes a response, and resolves when it has left this process. Use this function for large responses, because
+ * `writeTo` would buffer up to sixteen responses.
  */
 export function writeAndFlush<Response>(
   call: SubscriptionCall<unknown, Response>,
@@ -70,7 +70,10 @@ export function writeAndFlush<Response>(
   return raceAbort(flushed, signal, () => new StreamEnded());
 }
 
-/** Counts a stream as in flight until it ends, and fails it when the server stops, so that it cannot delay the stop. */
+/**
+ * Counts a stream as in flight until the stream ends. When the server stops, the stream is ended with an error, so that
+ * it cannot delay the shutdown.
+ */
 export function serveUntilShutdown(api: GrpcApi, name: string, call: StreamingCall, onEnd?: () => void): void {
   const { calls } = api;
   const endCall = calls.enter();

@@ -12,7 +12,8 @@ export function undecodedRequestError(request: Malformed): ApiError {
   if (unit === 'bytes') {
     return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.reason}.`);
   }
-  // Use the same reasons that the handlers return for a list that is only slightly too long.
+  // Use the same error reasons as the handlers, so that a list that is too long gets the same reason whether or not the
+  // request was decoded.
   const { pageItems } = DEFAULT_LIMITS;
   if (field.startsWith('filter.')) {
     return invalid('filter', 'FILTER_TOO_LARGE', `A filter has at most ${pageItems} items.`);

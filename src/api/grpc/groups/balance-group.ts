@@ -8,7 +8,8 @@ import { balanceOut, decodeConsistency } from '../ledger-codec';
 
 export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, GetBalanceResponseOut> {
   return {
-    // Reads are grouped only with a single partition. Otherwise a slow partition would delay the reads of the others.
+    // Reads are grouped only if the ledger has a single partition. With several partitions, one slow partition would
+    // delay the reads of the other partitions.
     canJoin: (first, next) =>
       first.at === null &&
       next.at === null &&

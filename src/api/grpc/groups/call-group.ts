@@ -1,13 +1,16 @@
 /**
- * Consecutive calls of a BatchCalls message that one handler answers together. They share one check of the caller's
- * permission for the method, one timer, and one wait for the leader. Each call still has its own result.
+ * A group is a run of consecutive calls in a BatchCalls message that one handler answers together. The calls share one
+ * permission check for the method, one timer, and one wait for the leader. Each call still has its own result.
  */
 import { type Limits } from '../../../group/limits';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
 
-/** Limits of a group, which keep its records within one chunk and its work within a short turn of the event loop. */
+/**
+ * Size limits of a group. They ensure that the group's records fit in one chunk, and that handling the group blocks the
+ * event loop only briefly.
+ */
 export const MAX_GROUP_CALLS = 256;
 export const MAX_GROUPED_REQUEST_BYTES = 1024;
 
@@ -26,8 +29,8 @@ export class FailedCall {
 
 export interface GroupHandler<Request, Response> {
   /**
-   * An optional custom decoder. A request that it decodes always goes to `handle`, even if no other call joins it.
-   * Returns undefined if the request should be decoded in the usual way.
+   * An optional custom decoder. Every request decoded here is passed to `handle`, even if the request ends up alone in
+   * its group. Returns undefined if the request should be decoded in the usual way.
    * @param access the permissions of the stream
    */
   decode?(bytes: Buffer, access: Access): Request | undefined;

@@ -1,4 +1,4 @@
-/** Handles Produce calls, alone or in a group whose records go to one partition. */
+/** Handles Produce calls, either singly or as a group. All records of a group go to the same partition. */
 import { type ProducedRecord } from '../../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
@@ -41,8 +41,8 @@ export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceRespons
 }
 
 /**
- * Whether a record has no idempotency key and no producer. Other records can be refused as duplicates or as out of
- * sequence, which would fail every record in the same chunk.
+ * Whether a record has no idempotency key and no producer. A record that has either can be refused as a duplicate or as
+ * out of sequence, and that refusal would fail every record in the same chunk.
  */
 function isPlain({ idempotency_key: idempotencyKey, producer_id: producer }: ProduceRequest): boolean {
   return idempotencyKey === '' && producer === '0';

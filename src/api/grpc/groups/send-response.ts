@@ -1,4 +1,7 @@
-/** Encodes the `ledger.v1.TransactionResponse` of a plain send, with the names copied from the bytes of its request. */
+/**
+ * Encodes the `ledger.v1.TransactionResponse` of a plain send. The names in the response are copied directly from the
+ * bytes of the request.
+ */
 import { UUID_TEXT_LENGTH, writeUuidText } from '../../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
 import { encodeWith, type ProtobufWriter } from '../../../proto/codec/protobuf-writer';
@@ -12,7 +15,8 @@ import { itemResult, transferResult } from '../ledger-codec';
 const idText = new Uint8Array(UUID_TEXT_LENGTH);
 
 /**
- * Encodes the response to a send, with the same bytes as encoding the result of `flowOut`.
+ * Encodes the response to a send, as a faster equivalent of encoding the result of `flowOut`. Both ways produce the
+ * same bytes.
  * @param outcomes one for each record of the send
  */
 export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRow[], position: ReadPosition): Buffer {

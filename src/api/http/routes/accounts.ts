@@ -60,7 +60,7 @@ const changedLimitField = z
   .nullish()
   .describe("Decimal text, `default` for the ledger's default, or null for no limit. Unchanged if omitted.");
 
-// Null is rejected for `closed`, because it could mean either closing or reopening.
+// Null is rejected for `closed`, because it would be unclear whether to close or to reopen the account.
 const NULL_CLOSED_MESSAGE = 'closed must be true or false, not null. Omit it to leave it unchanged.';
 
 const AccountUpdate = requestBody(
@@ -215,7 +215,7 @@ async function writeAccount(
     return stateOf(reader, account);
   });
   const status = command.kind === 'open_account' ? 201 : 200;
-  // Opening an account again or changing it must not show its balance to a caller without the permission to read it.
+  // The response to a repeated opening or to an update includes the balance only if the caller may read the account.
   const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(read.value.account);
   const json = { ...ACCOUNT_VIEW.json(read.value), ...(!showsBalance && { balance: undefined }), ...read.position };
   return ok(json, status, replayHeaders(outcome.replayed));

@@ -137,7 +137,8 @@ export const CLUSTER_ROUTES = [
     permission: everything('admin'),
     body: requestBody('SnapshotRequest', {}, { example: {} }),
     responses: { 201: ['The newest snapshot.', SnapshotSchema] },
-    // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
+    // This call has no timeout, because a snapshot of a large state takes longer than the usual timeout. The caller can
+    // always disconnect.
     handle: async ({ budget }, { node }) =>
       ok({ index: await snapshotNow(node.cluster, { ...budget, timeoutMs: Infinity }) }, 201),
   }),

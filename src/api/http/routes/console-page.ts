@@ -6,7 +6,7 @@ import { notFound } from '../../../service/errors';
 import { text } from '../reply';
 import { route } from '../route';
 
-/** The folder of the built console. The relative path is the same from the sources and from the build. */
+/** The folder of the built console. The same relative path works whether this file runs from src/ or from dist/. */
 const CONSOLE_FOLDER = join(__dirname, '..', '..', '..', '..', 'dist', 'console');
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
@@ -46,8 +46,8 @@ interface ConsoleFiles {
 let files: ConsoleFiles | undefined;
 
 /**
- * Returns the console's page and assets. They are read once and together, so that they match even if the package is
- * replaced.
+ * Returns the console's page and assets. All files are read together and only once, so that the page and the assets
+ * still match if the package is replaced while the node runs.
  */
 function consoleFiles(): ConsoleFiles {
   const contentOf = (...path: string[]): string => readFileSync(join(CONSOLE_FOLDER, ...path), 'utf8');

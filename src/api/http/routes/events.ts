@@ -120,7 +120,8 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
     for await (const { record, nextOffset } of recordFeed(from, options)) {
       access.revalidate();
       access.authorize('consume', streamObject(name));
-      // The id is the last offset scanned. If nothing matched, it is sent without data.
+      // The event id is the last offset that was scanned. If no record matched, the event is sent with the id but
+      // without data.
       const id = String(nextOffset - 1);
       await stream.send(record ? { id, event: 'record', data: recordJson(record) } : { id });
     }

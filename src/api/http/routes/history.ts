@@ -190,8 +190,8 @@ async function getStatement(
 }
 
 /**
- * The first page has the opening balance and the last page the closing balance, or the reverse with `newest_first`. The
- * position and the next page token, which are fields in JSON, are sent as headers.
+ * Builds the CSV reply. The opening balance is on the first page and the closing balance on the last page;
+ * `newest_first` swaps them. CSV has no fields for the position and the next page token, so both are sent as headers.
  */
 function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLSearchParams): Reply<string> {
   const { opening, closing, transfers } = answer;

@@ -15,12 +15,14 @@ import { type BodyOf, requestBody, UNKNOWN_FIELDS } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
 import { Integer, type Json, namedSchema } from '../schemas';
 
-/** Maximum number of records per request. A body of 1 MiB cannot hold this many unless they are empty. */
+/**
+ * Maximum number of records per request. Only empty records are small enough to reach this limit in a body of 1 MiB.
+ */
 const MAX_RECORDS = 80_000;
 
 /**
- * Rejects text with unpaired surrogates. JSON allows them but UTF-8 cannot encode them, so different keys would become
- * equal.
+ * Rejects text with unpaired surrogates. JSON allows such text, but UTF-8 cannot encode it, so two different keys could
+ * be encoded as the same bytes.
  */
 function utf8Field(text: z.ZodString): z.ZodOptional<z.ZodString> {
   return text.refine((value) => !/\p{Surrogate}/u.test(value), 'has an unpaired surrogate').optional();
@@ -98,8 +100,8 @@ async function produce(
     const fields = NewRecord.parse(json, `in records[${i}]`);
     const record = recordOf(fields);
     checkProduced(record, limits);
-    // Without a key, route by the idempotency key, because only the partition that has a record can detect its
-    // duplicate.
+    // If the record has no key, choose its partition from the idempotency key. A retry must reach the same partition as
+    // the original, because only that partition can detect the duplicate.
     const key = record.key.length > 0 ? record.key : Buffer.from(record.idempotencyKey, 'utf8');
     destinations.push({ stream, partition: fields.partition ?? undefined, key });
     return record;

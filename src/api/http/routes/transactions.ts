@@ -186,8 +186,8 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
     async handle(request, { node: { ledger }, transfers }) {
       const { request_id: id, amount, keep_rest, dry_run } = request.body;
-      // The id is validated here, because the service would report the error for `id`, which in this route is a path
-      // parameter.
+      // Validate the id here. The service would report an invalid id as an error in the body field `id`, but in this
+      // route `id` is a path parameter.
       if (normaliseId(id) === undefined) throw fieldError('id_invalid', 'request_id');
       const order = {
         ...flowFieldsOf(request.body),
@@ -202,8 +202,8 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
 }
 
 /**
- * Returns the transfers of a transaction request. The transfers get the labels of the transaction, except for keys that
- * they set themselves.
+ * Returns the transfers of a transaction request. Each transfer inherits the transaction's labels. If both set the same
+ * key, the transfer's value wins.
  */
 function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>>): Transfer[] {
   const sendOnlyField = SEND_ONLY_FIELDS.find((name) => (json[name] ?? null) !== null);

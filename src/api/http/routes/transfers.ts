@@ -185,7 +185,7 @@ async function submitPayment(
   const isInferred = typeof json['ledger'] !== 'string' && command.ledger !== DEFAULT_LEDGER;
   if (isInferred && singleOutcome(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
     // An earlier attempt may have used the default ledger because the payment's accounts did not exist yet. Resubmit
-    // with that ledger to get its result. The id is already taken, so no money can move.
+    // with the default ledger to get the result of that attempt. The id is already taken, so no money can move.
     submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', context);
   }
   if (hasExtendedFields(json)) return detailedReply(node, context, command, submitted);

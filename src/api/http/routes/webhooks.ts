@@ -26,7 +26,7 @@ import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 const permission = everything('admin');
 
 /**
- * The schema of a list in a filter. It accepts both numbers and text, because handles and types can be written either
+ * The schema of a list in a filter. Each item may be a number or text, because handles and types can be written either
  * way.
  */
 function filterList(type: 'string' | 'integer'): z.ZodOptional<z.ZodType<readonly (string | number)[]>> {
