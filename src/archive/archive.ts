@@ -1,12 +1,12 @@
 /**
- * An archive holds sealed objects, in one folder for each cluster. An object begins with
+ * An archive has one folder of objects for each cluster. Every object is checksummed or encrypted, and begins with
  *
  *   0 u32 magic "LNAR"   4 u16 format version = 1   6 u16 1 if it is encrypted, else 0
  *
- * A plain object continues with its content, and a CRC-32 over those 8 bytes, its key and its content. An encrypted
- * one continues with a 12-byte nonce, and its content and tag in AES-256-GCM, with those 8 bytes and its key as
- * associated data. Because the key is covered, an object is not accepted under another name. Batches, snapshots
- * and runs also have SHA-256 hashes of their own, which a restore verifies.
+ * A plain object continues with its content, and a CRC-32 over those 8 bytes, its key and its content. An encrypted one
+ * continues with a 12-byte nonce, and its content and tag in AES-256-GCM, with those 8 bytes and its key as associated
+ * data. The object's key, which is its name, is covered by both checks, so a renamed object is rejected. Batches,
+ * snapshots and runs also have SHA-256 hashes of their own, which a restore verifies.
  */
 import { randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -41,8 +41,8 @@ export class Archive {
   ) {}
 
   /**
-   * Opens the archive. This sends no request, so that an archive that is down does not keep a node from starting.
-   * Rejects with StartupError.
+   * Opens the archive without sending a request, so that a node can start while the archive is down. Rejects with
+   * StartupError.
    */
   static async open({ location, keyFile }: ArchiveSettings, environment: NodeJS.ProcessEnv): Promise<Archive> {
     const keyring = keyFile === undefined ? undefined : await loadKeys(keyFile);
@@ -127,7 +127,8 @@ export class Archive {
     if (isEncrypted && !this.keyring) {
       throw new MissingKeyError(`${this.url}${key} is encrypted; give its key with --archive-key-file.`);
     }
-    // Refuse a plain object, or anyone who can write to the store could substitute one for an encrypted object.
+    // Refuse an unencrypted object. Otherwise anyone who can write to the store could replace an encrypted object with
+    // a forged one.
     if (!isEncrypted && this.keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
     const associatedData = associatedDataOf(bytes.subarray(0, PREFACE_BYTES), key);
     const sealed = bytes.subarray(PREFACE_BYTES);

@@ -35,9 +35,9 @@ export class LogObjectCache {
 }
 
 /**
- * Reads old entries of a group. The archive of a restored cluster begins where the restore began. Older entries are in
- * the folder of the cluster that it was restored from, which is recognized by the hash chain. All methods reject with
- * ArchiveError.
+ * Reads old entries of a group from the archive. If this cluster was restored from another cluster, its own archive
+ * begins where the restore began. Older entries are in the other cluster's folder, and the hash chain identifies that
+ * folder. All methods reject with ArchiveError.
  */
 export class ArchivedHistory {
   /** The archive has no record before this offset. The value is 0 until a read has found where the archive begins. */
@@ -107,8 +107,8 @@ export class ArchivedHistory {
   }
 
   /**
-   * Returns the span of this cluster. If it has not archived anything yet, the span begins at the start of its local
-   * log.
+   * Returns the span of this cluster. If the cluster has not archived anything yet, the span begins at the start of the
+   * local log.
    */
   private async newestSpan(): Promise<Span> {
     const { index, nextOffset, time, hash } = this.localStart();
@@ -130,7 +130,8 @@ export class ArchivedHistory {
         const entry = (await log.load(name)).entries[lastIndex - name.firstIndex];
         if (entry?.header.hash.toString('hex') === next.previousHash) return { log, first: head.first, lastIndex };
       } catch (error) {
-        // An unrelated cluster may use another key. Its error matters only if no other cluster has the entry.
+        // An unrelated cluster may use another encryption key. An error in reading one cluster's folder therefore
+        // matters only if no other cluster has the entry.
         if (!(error instanceof ArchiveError)) throw error;
         failure ??= error;
       }

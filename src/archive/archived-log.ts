@@ -30,9 +30,9 @@ const HEAD_SCHEMA = z.object({
   completeUntil: COUNT_SCHEMA,
   /** The offsets in other partitions that the archived entries depend on. */
   needed: SEEN_OFFSETS_SCHEMA,
-  /** The index of the newest archived snapshot. Together with `streams`, it lets a reader detect missing objects. */
+  /** The index of the newest archived snapshot. This field and `streams` let a reader detect missing objects. */
   snapshotIndex: COUNT_SCHEMA.default(0),
-  /** The streams in the catalog, which only group 0 has. The groups of a stream have consecutive numbers. */
+  /** The streams in the catalog. Only group 0 has a catalog. The groups of a stream have consecutive numbers. */
   streams: z
     .array(z.object({ firstGroup: COUNT_SCHEMA, partitions: COUNT_SCHEMA, createdAt: COUNT_SCHEMA }))
     .default([]),
@@ -43,7 +43,10 @@ const HEAD_SCHEMA = z.object({
  */
 export type Head = z.output<typeof HEAD_SCHEMA>;
 
-/** Returns the groups of the streams that a head lists, and that were created before a log time. */
+/**
+ * Returns the group numbers of the streams that the head lists. Only streams created before the log time `before` are
+ * included.
+ */
 export function streamGroupsOf({ streams }: Head, before = Infinity): number[] {
   return streams
     .filter(({ createdAt }) => createdAt < before)
@@ -82,7 +85,7 @@ export class ArchivedLog {
     return this.logFolder + formatLogObjectName(name);
   }
 
-  /** Yields the objects that end at or after an index, ordered by their last index. */
+  /** Yields the objects that end at or after `fromIndex`, ordered by their last index. */
   async *objects(fromIndex: number): AsyncGenerator<LogObjectName, void, undefined> {
     for await (const name of this.archive.names(this.logFolder, paddedIndex(fromIndex))) {
       const parsed = parseLogObjectName(name);
@@ -108,11 +111,14 @@ export class ArchivedLog {
     return found;
   }
 
-  /** Finds the object that contains an entry. `lastIndex`, the last archived entry, is used only in the error. */
+  /**
+   * Finds the object that contains the entry at `index`. `lastIndex` is the last archived entry, and is used only in
+   * the error message.
+   */
   async objectWith(index: number, lastIndex?: number): Promise<LogObjectName> {
     let next: LogObjectName | undefined;
     let listedCount = 0;
-    // Among overlapping objects, a later one may begin earlier.
+    // Objects may overlap, so an object that is listed later may begin at an earlier entry.
     for await (const name of this.objects(index)) {
       if (name.firstIndex <= index) return name;
       next ??= name;

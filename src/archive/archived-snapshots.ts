@@ -10,11 +10,13 @@ const MANIFEST_SCHEMA = z.object({
   last: BOUNDARY_SCHEMA,
   file: FILE_SCHEMA,
   attachments: z.array(FILE_SCHEMA),
-  /** The index of the snapshot that was archived before this one, so that the loss of its manifest is noticed. */
+  /** The index of the previous archived snapshot. It lets a reader notice if that snapshot's manifest is lost. */
   previous: COUNT_SCHEMA.default(0),
 });
 
-/** Lists the files of a snapshot. It is written after them, so a snapshot with a manifest is complete. */
+/**
+ * Lists the files of a snapshot. The manifest is written after the files, so a snapshot with a manifest is complete.
+ */
 export type SnapshotManifest = z.output<typeof MANIFEST_SCHEMA>;
 
 /** Reads `length` bytes of a file into the given buffer, and returns them. */
@@ -23,8 +25,8 @@ export type ReadPart = (position: number, length: number, into: Buffer) => Promi
 const PART_BYTES = 4 << 20;
 
 /**
- * The snapshots of one group in the archive. Files are stored in parts. Attachments never change, so later snapshots
- * share those of earlier ones. All methods reject with ArchiveError.
+ * The snapshots of one group in the archive. Files are stored in parts. Attachments never change, so a later snapshot
+ * reuses the attachments of earlier snapshots. All methods reject with ArchiveError.
  */
 export class ArchivedSnapshots {
   constructor(private readonly log: ArchivedLog) {}
@@ -60,7 +62,8 @@ export class ArchivedSnapshots {
         break;
       }
     } catch (error) {
-      // The damaged manifest belongs to a later snapshot, which the restore does not need, so it is only reported.
+      // The damaged manifest belongs to a later snapshot that the restore does not need, so the damage is only
+      // reported.
       if (error instanceof ArchiveError) return error.message;
       throw error;
     }

@@ -6,23 +6,26 @@ import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
   readonly intervalMs: number;
-  /** Whether this node drops old segments. If so, it must know how much of the log is archived. */
+  /** Whether this node deletes old log segments. If so, the node must know how much of the log is archived. */
   readonly hasRetention: boolean;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
 }
 
-/** `log` and `snapshot` are uploads by the leader. `head` is a follower's check of their progress. */
+/**
+ * The leader runs `log` and `snapshot` jobs, which upload. A follower runs `head` jobs, which check how far the leader
+ * has uploaded.
+ */
 export type ArchiveJob = 'log' | 'snapshot' | 'head';
 
 const BARRIER_TIMEOUT_MS = 10_000;
 
-/** Decides what is due for one group on this node, and tracks how far its log is archived. */
+/** Decides which archive jobs are due for one group on this node, and tracks how far the group's log is archived. */
 export class GroupArchiver {
   /** The last entry that is known to be in the archive. */
   archivedIndex = 0;
   private readonly uploader: GroupUploader;
-  /** When the last successful upload of the log began, or this node became the leader. */
+  /** The time at which the last successful upload of the log began, or at which this node became the leader. */
   private upToDateAt: number;
   private uploadedAt = -Infinity;
   private checkedAt = -Infinity;
@@ -60,7 +63,10 @@ export class GroupArchiver {
     return this.group.replica.appliedIndex > this.archivedIndex;
   }
 
-  /** How long ago the archive was last up to date, or this node became the leader. It is 0 on a follower. */
+  /**
+   * Milliseconds since the archive was last up to date, or since this node became the leader. The value is 0 on a
+   * follower.
+   */
   get lagMs(): number {
     return this.isLeader && this.isBehind ? this.options.now() - this.upToDateAt : 0;
   }
@@ -75,12 +81,13 @@ export class GroupArchiver {
       const hasFullSegments = hasRetention && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
       return hasFullSegments && now() - this.checkedAt >= intervalMs ? ['head'] : [];
     }
-    // The head of an idle ledger partition is renewed too, because a restore must know that nothing is missing from it.
+    // The head is rewritten even if a ledger partition is idle, because a restore must know that the partition's
+    // archived log is complete.
     const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
     const hasFullObject = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
-    // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives them,
-    // and the members that have them could leave the group.
+    // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives these
+    // entries, and the members that do have the entries could leave the group.
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
     return [
@@ -108,7 +115,10 @@ export class GroupArchiver {
     this.bytesAtUpload = bytes;
   }
 
-  /** Uploads the applied entries, unless a new leader has done so. Any member may do that, since they are committed. */
+  /**
+   * Uploads the applied entries, unless a new leader has already uploaded them. Any member may upload applied entries,
+   * because they are committed.
+   */
   async flush(): Promise<void> {
     const head = await this.log.head();
     if (head && head.last.index >= this.group.replica.appliedIndex) this.archivedIndex = head.last.index;

@@ -10,7 +10,7 @@ import { encodeEntry, encodeLogObjectStart } from './log-object';
 
 /** The log and snapshots of a local group, as the uploader reads them. */
 export interface UploadSource {
-  /** The first index from which this node or a peer has the log. */
+  /** Returns the lowest log index that this node or a peer still has. */
   firstAvailableIndex(): Promise<number>;
   /** Reads one or more applied entries. Rejects if no node has them. */
   read(fromIndex: number, maxBytes: number): Promise<readonly StoredEntry[]>;
@@ -28,8 +28,8 @@ export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'parti
 }
 
 /**
- * The target size of a log object, which ends with the read that reaches this size. Sealing an object blocks the event
- * loop for a few milliseconds.
+ * The target size of a log object. Entries are read and added until the object reaches this size. Sealing an object
+ * blocks the event loop for a few milliseconds.
  */
 export const LOG_OBJECT_BYTES = 4 << 20;
 const READ_BYTES = 512 << 10;
@@ -59,7 +59,7 @@ export class GroupUploader {
   /**
    * Uploads the applied entries up to `lastIndex`, and yields the archived index after each step.
    * @param archived the head as it was read before `lastIndex` was chosen
-   * @param completeUntil a log time before which no write after `lastIndex` was acknowledged; 0 if none is known
+   * @param completeUntil a log time, or 0 if unknown. All writes acknowledged before it are at or before `lastIndex`.
    */
   async *uploadLog(
     archived: Head | undefined,
@@ -84,7 +84,7 @@ export class GroupUploader {
     } while (next <= lastIndex);
   }
 
-  /** Uploads the newest snapshot, with those of its attachments that the archive does not have. */
+  /** Uploads the newest snapshot, and any of its attachments that are not in the archive yet. */
   async uploadSnapshot(): Promise<void> {
     const { snapshots, attachments } = this.source;
     const archived = await this.snapshots.newest();
@@ -101,7 +101,8 @@ export class GroupUploader {
         await this.uploadFile(attachment, (...part) => attachments.read(attachment.name, ...part));
         this.archivedAttachments.add(attachment.name);
       }
-      // The name has the node's id, so that parts of two nodes' files for the same index are never mixed.
+      // The name includes the node's id, so that parts are never mixed if two nodes upload a snapshot with the same
+      // index.
       const file = { name: `${index}-${this.uploader.nodeId}.snap`, bytes: reader.bytes };
       await this.uploadFile(file, (...part) => reader.read(...part));
       const last = { index, term, nextOffset, time, hash };

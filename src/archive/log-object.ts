@@ -5,7 +5,7 @@
  *   u32 length, JSON: the offsets in other partitions that all earlier entries depend on
  *   for each entry: the batch; u32 number of runs of outcomes; for each run u32 first record, u32 rows, the rows
  *
- * As on disk, the outcomes that follow from the batch itself are left out.
+ * As on disk, outcomes are left out if they can be derived from the batch itself.
  */
 import { z } from 'zod';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';

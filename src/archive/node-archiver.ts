@@ -49,7 +49,10 @@ const MAX_RETRY_DELAY_MS = 5_000;
  * separate, so that large snapshots never delay the log.
  */
 const MAX_RUNNING: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
-/** Time allowed for the last uploads during a stop. It applies twice: before and after the handover of leadership. */
+/**
+ * Time allowed for the last uploads while the node stops. The timeout applies twice: before and after the handover of
+ * leadership.
+ */
 const STOP_TIMEOUT_MS = 1_500;
 
 /** Archives the groups that this node leads, in the background. Writes never wait for the archive. */
@@ -104,8 +107,8 @@ export class NodeArchiver {
   }
 
   /**
-   * Renews the heads of the ledger's partitions, so that a restore can end at any time before the stop. Call this
-   * before the node hands over its leadership. No more jobs are started afterwards. Never rejects.
+   * Updates the archive heads of the ledger's partitions, so that a restore can end at any time before the stop. Call
+   * this before the node hands over its leadership. No more jobs are started afterwards. Never rejects.
    */
   async beginStop(): Promise<void> {
     this.stopTicking?.();
@@ -127,7 +130,7 @@ export class NodeArchiver {
     }
   }
 
-  /** Runs one more upload of each group's log, and resolves when they are done or the time is up. */
+  /** Runs one more upload of each group's log. Resolves when the uploads are done or the time is up. */
   private async finishUploads(
     groups: ArchivedGroup[],
     upload: (archiver: GroupArchiver) => Promise<void>,
@@ -154,7 +157,7 @@ export class NodeArchiver {
     for (const group of [...this.groups.values()]) {
       const { archiver, jobs } = group;
       const dueJobs = archiver.dueJobs();
-      // Clear the failures of jobs that are no longer this node's task, so that they do not stay in the status.
+      // Clear the failures of jobs that this node no longer runs, so that the status stops showing those failures.
       for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot]) job.failure = undefined;
       for (const kind of dueJobs) {
         const job = jobs[kind];

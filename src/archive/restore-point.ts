@@ -50,7 +50,7 @@ async function timeOfOffset(partitions: readonly ArchivedGroup[], partition: num
   return header.time;
 }
 
-/** Returns the end of a log that keeps the entries before a time. */
+/** Returns where the group's log ends if only the entries before the time `limit` are kept. */
 export async function endBefore(group: ArchivedGroup, limit: number): Promise<PartitionEnd> {
   const { index, nextOffset, time } = group.head.last;
   if (time < limit) return { lastIndex: index, nextOffset };
@@ -62,7 +62,10 @@ export async function endBefore(group: ArchivedGroup, limit: number): Promise<Pa
   return { lastIndex: header.index - 1, nextOffset: header.baseOffset };
 }
 
-/** Finds the first entry that satisfies a monotonic condition, which the last archived entry must satisfy. */
+/**
+ * Finds the first entry that satisfies a condition. The condition must be monotonic, and must be true for the last
+ * archived entry.
+ */
 async function firstEntry(
   { log, head }: ArchivedGroup,
   isInOrBefore: (name: LogObjectName) => boolean,
@@ -82,7 +85,7 @@ async function firstEntry(
   }
 }
 
-/** Moves the ends back until no kept entry depends on an entry of another partition that is left out. */
+/** Shortens the restored logs until no kept entry depends on an entry that is left out of another partition's log. */
 export async function consistentEnds(
   partitions: readonly ArchivedGroup[],
   latest: readonly PartitionEnd[],
@@ -98,8 +101,8 @@ export async function consistentEnds(
 }
 
 /**
- * Returns the dependencies at the end of a log. Only the object that contains the end is read, because it records what
- * all earlier entries depend on.
+ * Returns the offsets in other partitions that a log depends on, up to its end. Only the object that contains the end
+ * is read, because each object records the dependencies of all earlier entries.
  */
 async function lastDependents(
   { log, head }: ArchivedGroup,

@@ -1,4 +1,6 @@
-/** Presents the archive as a backup, so that a restore from it is written and verified like any other. */
+/**
+ * Presents the archive as a backup, so that a restore from the archive uses the same code to write and verify the data.
+ */
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { INITIAL_BOUNDARY } from '../log/continuity';
 import { type PartitionEnd } from '../partitions/consistent-cut';
@@ -55,8 +57,8 @@ export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
 }
 
 /**
- * Chooses the end and the snapshot of each group. Rejects with ArchiveError.
- * @param acceptedLoss the groups of streams that the operator wants to be left out
+ * Chooses, for each group, where the restored log ends and which snapshot is used. Rejects with ArchiveError.
+ * @param acceptedLoss the stream groups that the operator has agreed to leave out
  */
 export async function planRestore(
   archive: Archive,
@@ -81,8 +83,8 @@ export async function planRestore(
     const log = new ArchivedLog(archive, clusterId, group);
     const head = await log.head();
     if (!head && streamGroups.has(group)) lostGroups.push(group);
-    // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether it
-    // existed at that point, so `assertNoStreamIsLost` is called again after it.
+    // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether such a
+    // stream existed at the restore point, so `assertNoStreamIsLost` is called again after the replay.
     if (head && (streamGroups.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
       plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
     }
@@ -92,7 +94,7 @@ export async function planRestore(
 }
 
 /**
- * Throws ArchiveError unless the operator has accepted the loss of all these groups.
+ * Throws ArchiveError unless the operator has accepted the loss of every group in `lost`.
  * @param log any log of the cluster
  */
 export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], acceptedLoss: readonly number[]): void {
@@ -124,7 +126,7 @@ async function planGroup({ log, head }: ArchivedGroup, end: PartitionEnd): Promi
   );
 }
 
-/** The groups of a plan as a backup. Reading it rejects with ArchiveError. */
+/** Presents the groups of a restore plan as a backup. Reads reject with ArchiveError. */
 export class RestoreSource implements BackupSource {
   readonly header: BackupHeader;
   private readonly group: GroupPlan;

@@ -16,7 +16,7 @@ export interface ArchivedGroupReport {
   readonly firstIndex: number;
   readonly lastIndex: number;
   readonly nextOffset: number;
-  /** Log times in microseconds: the earliest and latest that a restore can end at. Undefined if that is unknown. */
+  /** The earliest and the latest log time at which a restore can end, in microseconds. Undefined if unknown. */
   readonly from: number | undefined;
   readonly until: number | undefined;
 }
@@ -36,7 +36,7 @@ export async function verifyArchive(
   for (const group of groups) {
     const verifier = new GroupVerifier(new ArchivedLog(archive, clusterId, group), observer);
     reports.push(await verifier.run());
-    // A partition whose whole folder is gone must be noticed too.
+    // Check every partition, so that a partition is reported even if its whole folder is missing.
     for (let partition = 0; partition < (verifier.head?.partitions ?? 0); partition++) groups.add(partition);
     for (const stream of verifier.head ? streamGroupsOf(verifier.head) : []) groups.add(stream);
   }
@@ -150,7 +150,7 @@ class GroupVerifier {
     try {
       await step();
     } catch (error) {
-      // Without the key nothing can be checked, which does not mean that the archive is damaged.
+      // Nothing can be checked without the encryption key, but a missing key is not damage to the archive.
       if (!(error instanceof ArchiveError) || (error instanceof MissingKeyError && !this.head)) throw error;
       this.report(error);
     }

@@ -21,7 +21,7 @@ const MAX_NODES = 9;
 export interface ClusterOptions {
   /** Number of nodes. The first one bootstraps, and the others join it. */
   readonly nodes: number;
-  /** How many of the last nodes get --non-voter. */
+  /** The number of nodes, counted from the last, that are started with --non-voter. */
   readonly nonVoters?: number;
   /** The number of nodes, counted from the last, that are not started with the cluster. */
   readonly spares?: number;
@@ -50,7 +50,7 @@ export class ClusterProcess {
     readonly credentials: CredentialOptions,
   ) {}
 
-  /** Starts all nodes. Resolves when each is ready, and as many as possible are voters. */
+  /** Starts all nodes. Resolves when every node is ready and the cluster has as many voters as it can have. */
   static async start(options: ClusterOptions): Promise<ClusterProcess> {
     if (!Number.isInteger(options.nodes) || options.nodes < 1 || options.nodes > MAX_NODES) {
       throw new RangeError(`A cluster must have 1 to ${MAX_NODES} nodes, not ${options.nodes}.`);

@@ -7,23 +7,27 @@ import { errorCode } from '../platform/error-text';
 const MAX_PORTS = 64;
 /**
  * The first port of the range. The range lies below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere),
- * because an outgoing connection could take one of those before the server binds it. It starts above 10080, which
- * browsers block.
+ * because an outgoing connection could take an ephemeral port before the server binds it. The range starts above port
+ * 10080, because browsers block that port.
  */
 const MIN_PORT = 10_100;
 const MAX_PORT = 32_767;
 /**
- * Number of slices into which the range is divided among Jest's workers, which run in parallel and are numbered from 1.
+ * The port range is divided into this many slices for Jest's workers. The workers run in parallel and are numbered from
+ * 1.
  */
 const WORKER_SLICES = 16;
 
-/** Ports that were already handed out. They are not reused, because their servers may only be stopped temporarily. */
+/**
+ * Ports that were already handed out. A port is never handed out twice, because its server may be stopped only
+ * temporarily.
+ */
 const allocated = new Set<number>();
 
 /**
- * Finds ports of 127.0.0.1 that are free for both TCP and UDP. They are all kept open until enough have been found, so
- * that they are distinct. An unrelated process may still take one before it is used, but no other test gets the same
- * port, whether it runs in this Jest worker or another.
+ * Finds ports of 127.0.0.1 that are free for both TCP and UDP. Each port is kept open until enough have been found, so
+ * that the ports are distinct. An unrelated process may still take a port before it is used. No other test gets the
+ * same port, even in another Jest worker.
  */
 export async function freePorts(count: number): Promise<number[]> {
   if (!Number.isInteger(count) || count < 0 || count > MAX_PORTS) {

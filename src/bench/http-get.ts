@@ -10,7 +10,8 @@ export interface HttpResponse {
 }
 
 /**
- * Makes a GET request with custom certificates, which `fetch` does not support. Without `caFile` it uses plain HTTP.
+ * Makes a GET request with custom certificates. (`fetch` does not support custom certificates.) Uses plain HTTP if
+ * `caFile` is not given.
  */
 export async function httpGet(
   address: string,

@@ -9,7 +9,8 @@ const PROGRAM_PATH = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.
 /** Interval between two checks of a condition. */
 const POLL_INTERVAL_MS = 25;
 /**
- * A node exits on its own within 10 s of SIGTERM. If it takes longer than this, it is killed and an error is reported.
+ * A node exits on its own within 10 s of SIGTERM. A node that is still running after this timeout is killed, and an
+ * error is reported.
  */
 const STOP_TIMEOUT_MS = 60_000;
 /** Number of bytes from the end of a node's log that are included in error messages. */
@@ -34,8 +35,8 @@ process.once('exit', () => {
 });
 
 /**
- * A `ledger-node` process from dist/. Its loopback addresses and data directory stay the same, so that it can be
- * restarted. Its output goes to a file next to the data directory.
+ * A `ledger-node` process, run from dist/. The node keeps the same loopback addresses and data directory, so that it
+ * can be restarted. The node's output goes to a file next to the data directory.
  */
 export class NodeProcess {
   private child: ChildProcess | undefined;
@@ -108,7 +109,10 @@ export class NodeProcess {
     ];
   }
 
-  /** Resolves when /readyz returns 200. Rejects with the end of the log if the process ends or the time is up. */
+  /**
+   * Resolves when /readyz returns 200. If the process ends or the time is up, rejects with an error that quotes the
+   * last part of the node's log.
+   */
   async untilReady(timeoutMs: number): Promise<void> {
     await this.until(`/readyz of ${this.name} to answer 200`, timeoutMs, () => this.isReady());
   }
@@ -146,7 +150,7 @@ export class NodeProcess {
     return text;
   }
 
-  /** Stops the node with SIGTERM. If it does not end in time, it is killed, and this rejects. */
+  /** Stops the node with SIGTERM. If the node does not exit in time, kills it and rejects. */
   async stop(): Promise<ExitStatus> {
     if (!this.child) return this.ended;
     const child = this.child;

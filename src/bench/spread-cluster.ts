@@ -6,7 +6,7 @@ const POLL_INTERVAL_MS = 250;
 
 /**
  * Waits until every partition except partition 0 is on three members and has a leader, and the nodes' partition counts
- * differ by at most one. Resolves to those partitions.
+ * differ by at most one. Resolves to the list of partitions other than partition 0.
  * @param nodes the number of members that may hold partitions
  */
 export async function waitForPlacement(

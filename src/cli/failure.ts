@@ -17,8 +17,8 @@ interface Failure {
 }
 
 /**
- * Error reasons that have the same gRPC codes as an unreachable cluster, but come from a node that did respond. The
- * node rejected the read, for example because its projection is lagging or disabled.
+ * Error reasons with which a node rejects a read, for example because its projection is lagging or disabled. These
+ * errors have the same gRPC codes as an unreachable cluster, although a node did respond.
  */
 const REJECTED_READ_REASONS: ReadonlySet<string> = new Set([
   'NO_PROJECTION',

@@ -110,8 +110,8 @@ async function main(): Promise<void> {
     // Load the node's code lazily, so that it does not slow down usage errors and other commands. This uses require()
     // because import() would first scan the whole bundle for its exports, which takes longer than running it.
     const { runNode } = createRequire(__filename)('../node/run.js') as typeof Run;
-    // Call this only after loading: module loading code is not worth optimising, and changing a V8 flag invalidates
-    // Node's built-in code cache.
+    // Call this only after the code is loaded. The code that loads modules is not worth optimising, and changing a V8
+    // flag invalidates Node's built-in code cache.
     optimiseEarly();
     // From here on, the running node reports uncaught errors in its own log.
     stopReporting();

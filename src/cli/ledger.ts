@@ -5,7 +5,7 @@ import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from '
 const interrupted = new AbortController();
 let exitOnClosedStdout = true;
 
-// The first Ctrl-C stops streams and benchmarks, which then print their results so far. The second one ends the
+// The first Ctrl-C stops streams and benchmarks, which then print their results so far. A second Ctrl-C ends the
 // process.
 process.once('SIGINT', () => interrupted.abort());
 

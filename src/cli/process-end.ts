@@ -1,4 +1,4 @@
-/** Process-level error handling for both commands: uncaught errors and failures of stdout. */
+/** Process-level error handling for `ledger` and `ledger-node`: uncaught errors and failures of stdout. */
 import { fstatSync, writeSync } from 'node:fs';
 import { reasonOf } from '../platform/error-text';
 import { failureOf } from './failure';
@@ -22,8 +22,8 @@ export function reportUncaughtErrors(program: string): () => void {
 }
 
 /**
- * If stdout is a file, Node.js ignores partial writes on a nearly full disk, so the command would succeed with
- * truncated output. This function makes stdout write the remainder, so that the error is reported.
+ * If stdout is a file on a nearly full disk, Node.js ignores partial writes, so the command would succeed with
+ * truncated output. This function makes stdout try to write the remaining bytes, so that the disk error is reported.
  */
 export function retryPartialStdoutWrites(): void {
   const { stdout } = process;

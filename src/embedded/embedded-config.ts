@@ -10,8 +10,8 @@ export interface EmbeddedOptions {
   /** The port for HTTP and the console on 127.0.0.1; 0 selects a free port. Default: no HTTP. */
   readonly httpPort?: number;
   /**
-   * Accounts in the ledger `USD` are opened on first use and may be overdrawn, as with `ledger-node --dev`. This
-   * applies only when the ledger is first created.
+   * If true, accounts in the ledger `USD` are opened on first use and may be overdrawn, as with `ledger-node --dev`.
+   * This applies only when the ledger is first created.
    */
   readonly dev?: boolean;
   /**

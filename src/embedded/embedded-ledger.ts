@@ -21,7 +21,9 @@ export interface EmbeddedLedger {
   stop(): Promise<void>;
 }
 
-/** Maximum total file size of an in-memory ledger. Writes beyond it are refused as on a full disk. */
+/**
+ * Maximum total file size of an in-memory ledger. Beyond this size, writes are refused as they would be on a full disk.
+ */
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
 /**
@@ -82,7 +84,7 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
   };
 }
 
-/** Waits until SQL queries work. A paused projection may still serve its rows, so it does not block startup. */
+/** Waits until SQL queries work. A paused projection does not block startup, because it may still serve its rows. */
 async function waitForSql(client: LedgerClient): Promise<void> {
   const deadline = performance.now() + SQL_START_TIMEOUT_MS;
   for (;;) {

@@ -75,8 +75,8 @@ export function reasonNames(): string[] {
 }
 
 /**
- * Whether this program knows the reason. A reason that comes from another node, which may run a newer version, must be
- * checked.
+ * Whether this program knows the reason. Check every reason that comes from another node, because that node may run a
+ * newer version.
  */
 export function isReason(name: string): name is Reason {
   const code = REASONS_BY_NAME.get(name)?.grpc;

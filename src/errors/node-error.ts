@@ -4,7 +4,7 @@ import type { ErrorCode } from './reason-table';
 interface NodeErrorOptions {
   /** Overrides the code that the catalogue has for the reason. */
   readonly code?: ErrorCode;
-  /** How long the caller should wait before it tries again, if that makes sense. */
+  /** How long the caller should wait before it tries again. Set only if a retry makes sense. */
   readonly retryAfterMs?: number;
   /** Machine-readable details, such as `first_offset`. */
   readonly details?: Readonly<Record<string, string>>;

@@ -12,7 +12,8 @@ import { idStoreOptions, machineWith } from './scratch-machine';
 import type { SnapshotFileInfo } from './snapshot-audit';
 
 /**
- * After this many rows or bytes of extras, the replay writes them to a sorted file (a run) and drops them from memory.
+ * Once this many rows or this many bytes of extras are in memory, the replay writes them to a sorted file (a run) and
+ * frees the memory.
  */
 const RUN_SIZE = { runRows: 1 << 18, runExtras: 16 << 20, keptRows: 0, keptExtras: 0 };
 
@@ -26,8 +27,9 @@ interface GroupFiles {
 }
 
 /**
- * The state for a replay that may write temporary files. It moves transfers to sorted files on disk (runs) as a node
- * does, but keeps fewer of them in memory. It indexes only those ids in the snapshot's runs that the log refers to.
+ * The state for a replay that may write temporary files. Like a node, it moves transfers to sorted files on disk
+ * (runs), but it keeps fewer transfers in memory than a node does. An id in the snapshot's runs is indexed only if the
+ * log refers to that id.
  */
 export class BoundedState {
   readonly machine: LedgerMachine;

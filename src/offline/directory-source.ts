@@ -49,7 +49,8 @@ export class DirectorySource implements BackupSource {
    * Reads the whole log and the snapshots once. The backup includes entries at the end of the log that are not known to
    * be committed, since they may have been acknowledged.
    * @param report receives findings that don't prevent the backup, such as torn writes
-   * @param otherDirs the directories of other stopped nodes, for the groups that `dataDir` lacks or is behind in
+   * @param otherDirs the directories of other stopped nodes. They are used if a group is missing or out of date in
+   *   `dataDir`.
    * @throws StartupError if damage or a missing partition prevents the backup
    */
   static async open(

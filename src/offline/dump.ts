@@ -47,7 +47,10 @@ export interface DumpedRecord {
   /** Undefined for system records, which have no offset. */
   readonly offset: number | undefined;
   readonly type: number;
-  /** The produced value; for type 1 a ledger.v1.LogRecord, with the outcome if it is known. */
+  /**
+   * The produced value. For record type 1, this is a ledger.v1.LogRecord, which includes the outcome if the outcome is
+   * known.
+   */
   readonly value: Buffer;
   /** The authenticated subject that wrote the record; empty if the write was not authenticated. */
   readonly subject: string;
@@ -59,7 +62,7 @@ export type DumpItem = SegmentStart | DumpedEntry | DumpedRecord | Finding;
 
 const VERSION_BYTES = 4;
 
-/** Reads the log of a stopped node with all records and their outcomes, without changing it. */
+/** Reads all records and their outcomes from the log of a stopped node, without changing the log. */
 export async function* dumpLog(options: DumpOptions): AsyncGenerator<DumpItem, void, undefined> {
   yield* new Dump(options).items();
 }

@@ -26,7 +26,7 @@ export class LedgerCodeMap {
 
   /**
    * Records the code of a new ledger.
-   * @param number undefined for a ledger that a system record created, which gets the next free number
+   * @param number undefined if a system record created the ledger. Such a ledger gets the next free number.
    */
   add(code: string, number?: number): void {
     if ([...this.codes.values()].includes(code)) return;

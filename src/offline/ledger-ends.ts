@@ -8,12 +8,16 @@ import type { OnFinding } from './finding';
 import { auditLog, listSegments } from './log-audit';
 
 /**
- * Number of entries with dependencies that are tracked at the end of each log. The cut cannot exclude older entries.
+ * Only this many entries with dependencies are tracked at the end of each log. A consistent cut cannot leave out
+ * entries older than these.
  */
 const MAX_TRACKED_ENTRIES = 100_000;
 
 interface TrackedLog extends PartitionLog {
-  /** Offsets in other partitions that this log requires, because entries too old to be left out depend on them. */
+  /**
+   * Offsets in other partitions that must be kept. The entries of this log that depend on these offsets are too old to
+   * be left out.
+   */
   readonly needed: readonly SeenOffset[];
 }
 

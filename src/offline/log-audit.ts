@@ -21,7 +21,8 @@ export interface SegmentStart {
   readonly kind: 'segment';
   readonly path: string;
   /**
-   * The entry before this segment, from its header or else from the previous segment; undefined if both are damaged.
+   * The entry before this segment. It is taken from this segment's header, or else from the previous segment. Undefined
+   * if both are damaged.
    */
   readonly before: LogBoundary | undefined;
 }
@@ -115,7 +116,10 @@ async function statSegment(files: FileSystem, path: string, firstIndex: number):
   return { path, firstIndex, bytes: await fileSize(files, path) };
 }
 
-/** Reads the first index from the header of a reset segment (one that replaces the log), since its name lacks it. */
+/**
+ * Reads the first index from the header of a reset segment (a segment that replaces the log). The file name of such a
+ * segment does not contain the index.
+ */
 async function readResetSegmentIndex(files: FileSystem, path: string): Promise<number> {
   const header = decodeSegmentHeader(await readFileStart(files, path, SEGMENT_HEADER_BYTES));
   return typeof header === 'string' ? 1 : header.before.index + 1;
@@ -141,7 +145,10 @@ function boundaryFor({ firstIndex }: SegmentFileInfo, end: LogBoundary | undefin
   return end?.index === firstIndex - 1 ? end : undefined;
 }
 
-/** Checks that a segment continues the previous one. A gap between the two has already been reported. */
+/**
+ * Checks that a segment continues the hash chain of the previous segment. If there is a gap between the two, it has
+ * already been reported.
+ */
 function checkHashChain(
   segment: SegmentFileInfo,
   before: LogBoundary | undefined,

@@ -30,9 +30,9 @@ const NODE_ID_BYTES = 8;
 const CLUSTER_ID_BYTES = 16;
 const MIB = 1024 * 1024;
 const CACHE_BYTES = 4 * MIB;
-/** Number of bytes between syncs, which limits how much data waits in memory to be written. */
+/** The number of bytes written between two syncs. It limits how much data waits in memory to be written. */
 const SYNC_EVERY_BYTES = 8 * MIB;
-/** A placeholder address, which the node replaces with its own when it first starts. */
+/** A placeholder address. When the node first starts, it replaces the placeholder with its real address. */
 const UNKNOWN_ADDRESS = '127.0.0.1:8300';
 const INCOMING_SNAPSHOT_FILE = 'incoming.snapshot';
 /** Maximum number of group placements per catalog entry. */
@@ -67,7 +67,7 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
   const nodeId = randomBytes(NODE_ID_BYTES).toString('hex');
   const server = { id: nodeId, name: nodeName, rpcAddr: UNKNOWN_ADDRESS };
-  // Only the first group stores addresses; the other groups look them up there.
+  // Only the first group stores addresses. The other groups look up addresses in the first group.
   const serverWithoutAddress = { ...server, rpcAddr: '' };
   const { partitions } = options.source.header;
   const stable = await LevelStableStore.open({ dataDir, files });
@@ -118,7 +118,10 @@ class GroupWriter {
     return last.index;
   }
 
-  /** Records in the catalog, which this group stores, that this node is the only member of each of `groups`. */
+  /**
+   * Records in the catalog that this node is the only member of each group in `groups`. The catalog is stored in the
+   * group that is being written.
+   */
   async placeGroupsOnThisNode(groups: readonly number[]): Promise<void> {
     const { stable, server } = this.options;
     const encodePlacement = (group: number): Buffer =>
@@ -201,7 +204,7 @@ class GroupWriter {
       files: this.options.files,
       group: this.group,
       cacheBytes: CACHE_BYTES,
-      // Recording the error is enough, because the failed sync also rejects.
+      // Recording the error is enough, because the promise of the failed sync rejects too.
       onFatal: (error) => (this.failure ??= error),
     });
   }

@@ -29,7 +29,8 @@ export class OutcomeFileReader {
 
   /**
    * Reads the outcomes of a batch.
-   * @returns a row for each record, with zeros for missing ones; undefined if the segment's first offset is unknown
+   * @returns a row for each record, filled with zeros if the outcome is missing; undefined if the segment's first
+   *   offset is unknown
    */
   async read(batch: Buffer): Promise<Buffer | undefined> {
     if (this.firstOffset === undefined) return undefined;

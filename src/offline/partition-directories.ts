@@ -1,4 +1,6 @@
-/** Finds the groups of a cluster in the directories of stopped nodes, each of which may hold only some of them. */
+/**
+ * Finds the groups of a cluster in the directories of stopped nodes. Each directory may hold only some of the groups.
+ */
 import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
@@ -8,8 +10,8 @@ import { auditLog, listSegments } from './log-audit';
 import { auditStable, groupsWithLog } from './stable-audit';
 
 /**
- * Returns the directory to read each group from, in ascending order of the groups. Group 0 comes from `dataDir`, and any
- * other from the directory that has its newest entry.
+ * Returns the directory to read each group from, in ascending order of the groups. Group 0 comes from `dataDir`. Every
+ * other group comes from the directory that has the group's newest entry.
  * @throws StartupError if a directory belongs to another cluster, or if no directory has some partition of the ledger
  */
 export async function groupDirectories(
@@ -48,7 +50,10 @@ export async function partitionsElsewhere(files: FileSystem, dataDir: string, pa
   return all.filter((group) => group !== FIRST_GROUP && !localPartitions.includes(group));
 }
 
-/** Whether the log in `directory` is more up to date than the one in `other`, as Raft compares logs in an election. */
+/**
+ * Whether the log in `directory` is more up to date than the log in `other`. The logs are compared in the same way as
+ * in a Raft election.
+ */
 async function isNewer(files: FileSystem, group: number, directory: string, otherDirectory: string): Promise<boolean> {
   const [last, otherLast] = [await lastEntry(files, directory, group), await lastEntry(files, otherDirectory, group)];
   return (last.term - otherLast.term || last.index - otherLast.index) > 0;

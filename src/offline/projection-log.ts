@@ -12,7 +12,10 @@ import { auditLog, findCommitIndex, listSegments, type LogItem, type SegmentFile
 import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 
-/** Reads one partition's log of a stopped node with its outcomes, from the first entry to the last one known to be committed. */
+/**
+ * Reads one partition's log and outcomes from the directory of a stopped node, from the first entry to the last entry
+ * that is known to be committed.
+ */
 export class ProjectionLog implements ProjectionSource {
   private readonly items: AsyncGenerator<LogItem, void, undefined>;
   private next = 1;

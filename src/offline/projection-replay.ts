@@ -1,4 +1,4 @@
-/** Replays the log of a stopped node up to the last entry that its projection has applied. */
+/** Replays the log of a stopped node up to the last entry that the node's projection has applied. */
 import { join } from 'node:path';
 import { type BatchHeader, readHeader } from '../log/batch';
 import type { FileSystem } from '../platform/files';
@@ -66,7 +66,8 @@ export class ProjectionReplay {
   }
 
   /**
-   * Replays up to the target entry, or up to the first damaged or missing entry. `appliedIndex` shows how far it got.
+   * Replays up to the target entry, or up to the first damaged or missing entry. `appliedIndex` shows how far the
+   * replay got.
    */
   async run(onBatch: OnBatch): Promise<void> {
     const { group, machine, segments, targetIndex } = this;

@@ -81,7 +81,10 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
 }
 
 interface ProjectionReport extends Comparison {
-  /** Index of the last log entry that the projection has applied. With several partitions, this refers to the first. */
+  /**
+   * Index of the last log entry that the projection has applied. With several partitions, this is the index in the
+   * first partition.
+   */
   readonly index: number;
   /** The first offset that was compared with the log. Above 0 if the replay had to start from a snapshot. */
   readonly comparedFrom: number;

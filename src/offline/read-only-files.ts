@@ -1,8 +1,8 @@
 import { type FileSystem, FileSystemError, type OpenMode, type RandomAccessFile } from '../platform/files';
 
 /**
- * A file system that rejects all changes. Offline tools share code with a starting node, which would truncate torn
- * writes, remove temporary files and complete interrupted work.
+ * A file system that rejects all changes. It is needed because offline tools share code with node startup, and that
+ * code would truncate torn writes, remove temporary files and complete interrupted work.
  */
 export class ReadOnlyFiles implements FileSystem {
   constructor(private readonly files: FileSystem) {}

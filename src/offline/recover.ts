@@ -10,7 +10,9 @@ import { createVerifiedDirectory, type Restored } from './restore';
 
 export interface RecoverOptions {
   readonly dataDir: string;
-  /** The directories of other stopped nodes, for the partitions that `dataDir` lacks. They are only read. */
+  /**
+   * The directories of other stopped nodes. They supply the partitions that `dataDir` lacks, and are never modified.
+   */
   readonly partitionsFrom?: readonly string[];
   readonly files: FileSystem;
   readonly onFinding: OnFinding;
@@ -31,7 +33,8 @@ const OLD_DIRECTORY_SUFFIX = '.before-recovery';
 
 /**
  * Creates a new cluster from the directory of one node after the old cluster has lost its majority. The old directory
- * is never modified, only renamed. After a crash it is found under either its original name or the new one.
+ * is never modified, only renamed. If the recovery crashes, the old directory has either its original name or its new
+ * name.
  * @returns undefined if the recovery was not confirmed
  */
 export async function recover(options: RecoverOptions): Promise<Recovered | undefined> {
@@ -57,7 +60,8 @@ export async function recover(options: RecoverOptions): Promise<Recovered | unde
       { source, dataDir: directory, nodeName, files, onProgress, expectedBytes },
       directory + TEMPORARY_SUFFIX,
     );
-    // With retention, the embedded Postgres may hold the only copy of old rows. The new cluster adopts them.
+    // With retention, the embedded Postgres may hold the only copy of old rows, so the new cluster takes over these
+    // rows.
     const projectionFolder = join(directory, PROJECTION_FOLDER);
     if (await files.exists(projectionFolder))
       await cp(projectionFolder, join(directory + TEMPORARY_SUFFIX, PROJECTION_FOLDER), { recursive: true });

@@ -23,7 +23,7 @@ interface ReplayOptions {
   readonly directory: string;
   /** Sorted by index, ascending. */
   readonly snapshots: readonly VerifiedSnapshot[];
-  /** The state to start from. By default, the replay loads one, and keeps all later transfers in memory. */
+  /** The state to start from. By default, the replay loads a state itself, and keeps all later transfers in memory. */
   readonly start?: BoundedState | undefined;
   /** The commit index. Later entries are not applied, since they may never have been committed. */
   readonly committed: number;
@@ -165,7 +165,8 @@ export class Replay {
       const at = row * OUTCOME_ROW_BYTES;
       const end = at + OUTCOME_ROW_BYTES;
       if (stored.compare(derived, at, end, at, end) === 0) continue;
-      // After a crash, outcomes after the newest snapshot can be missing until the next start restores them.
+      // After a crash, the outcomes that follow the newest snapshot can be missing. The node restores them on its next
+      // start.
       if (!isDurable && isAllZero(stored, at, end)) continue;
       const offset = header.baseOffset + row;
       const missing = countMissingRows(stored, derived, at);

@@ -16,7 +16,7 @@ export interface RestoreOptions {
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
   readonly expectedBytes: number;
-  /** Checks the restored directory. If it throws, the directory is removed. */
+  /** Checks the restored directory. If this function throws, the directory is removed. */
   readonly check?: (verified: VerifyReport) => void;
 }
 
@@ -28,8 +28,8 @@ export interface Restored extends NewDirectory {
 const TEMPORARY_SUFFIX = '.restoring';
 
 /**
- * Creates the data directory of a new cluster from a backup. It is created under another name, verified with a replay,
- * and only then renamed, so that a failed restore leaves nothing that could be started.
+ * Creates the data directory of a new cluster from a backup. The directory is created under another name, verified with
+ * a replay, and only then renamed. A failed restore therefore leaves no directory in which a node could start.
  * @throws StartupError, BackupError
  */
 export async function restore(options: RestoreOptions): Promise<Restored> {

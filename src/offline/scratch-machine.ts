@@ -20,8 +20,8 @@ export function scratchMachine(files: FileSystem, snapshots: string, group = 0):
 }
 
 /**
- * Like `scratchMachine`, for a state that is only inspected. Its runs are not indexed, so ids cannot be looked up in
- * them.
+ * Like `scratchMachine`, for a state that is only inspected. The machine's runs are not indexed, so ids cannot be
+ * looked up.
  */
 export function inspectionMachine(files: FileSystem, snapshots: string): LedgerMachine {
   const options = idStoreOptions(files, snapshots);

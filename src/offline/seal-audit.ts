@@ -8,7 +8,7 @@ import { type OnFinding } from './finding';
 
 interface PartitionBooks {
   readonly movements: ReadonlyMap<string, PeriodMovements>;
-  /** Whether a cross-partition transfer is in flight. It may belong to a closed period. */
+  /** Whether a cross-partition transfer is in flight. Such a transfer may belong to a closed period. */
   readonly isSettling: boolean;
 }
 
@@ -36,7 +36,7 @@ export class SealAudit {
         }
         if (!period.seal || isSameSeal(sealOf(period, balances), period.seal)) continue;
         const sealDescription = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
-        // The seal may have reached this node before the last transfers of another partition did.
+        // This node may have received the seal before it received the last transfers of another partition.
         const mayBeBehind = parts.includes(undefined) || partitions.some((partition) => partition?.isSettling);
         const description = mayBeBehind
           ? `${sealDescription} was not confirmed, because this node lacks a partition or has unfinished transfers between partitions.`

@@ -1,6 +1,6 @@
 /**
- * Reads a whole segment and reports every defect in it. After damage, it continues at the next intact batch. Unlike
- * src/log/recovery.ts, which acts on the first defect when a log is opened, this module never modifies the file.
+ * Reads a whole segment and reports every defect. After damage, reading continues at the next intact batch. This module
+ * never modifies the file. In contrast, src/log/recovery.ts acts on the first defect when a log is opened.
  */
 
 import {
@@ -107,7 +107,7 @@ export class SegmentAudit {
     }
   }
 
-  /** The batch at `position`, or `mark` if a flush mark is expected there. */
+  /** Returns the batch at `position`, or the string `mark` if a flush mark is expected there. */
   private async nextBatch(): Promise<AuditedBatch | Defect | 'mark'> {
     const { mark } = this;
     if (mark && this.position === mark.position + FLUSH_MARK_BYTES + mark.bytes) {
@@ -254,7 +254,7 @@ function defect(description: string): Defect {
   return { kind: 'defect', description };
 }
 
-/** Reconstructs the entry before a batch, as far as that is possible from the batch's own header. */
+/** Reconstructs the log boundary before a batch, as far as the batch's own header allows. */
 function boundaryBefore(header: BatchHeader): LogBoundary {
   const { index, term, baseOffset, previousHash, time } = header;
   return { index: index - 1, term, nextOffset: baseOffset, hash: Buffer.from(previousHash), time: time - 1 };

@@ -12,7 +12,7 @@ interface IntactBatch {
   readonly position: number;
 }
 
-/** Searches a segment for the next intact batch after damage, and for bytes that are not zero. */
+/** Searches a damaged segment, either for the next intact batch or for bytes that are not zero. */
 export class SegmentSearch {
   private readonly scanWindow: SegmentWindow;
   private readonly candidateWindow: SegmentWindow;
@@ -26,7 +26,10 @@ export class SegmentSearch {
     this.candidateWindow = new SegmentWindow(file, size, false, STEP_BYTES);
   }
 
-  /** The first intact batch of this group at or after `from` whose index is at least `minIndex`. */
+  /**
+   * Returns the first intact batch of this group that starts at or after position `from` and has an index of at least
+   * `minIndex`.
+   */
   async intactBatchFrom(from: number, minIndex: number): Promise<IntactBatch | undefined> {
     const first = Math.ceil(from / ALIGNMENT) * ALIGNMENT;
     for (let start = first; start < this.size; start += STEP_BYTES) {

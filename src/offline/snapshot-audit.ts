@@ -47,7 +47,8 @@ export async function listSnapshotFiles(files: FileSystem, directory: string): P
 
 /**
  * Verifies a whole snapshot and the state in it.
- * @param into an empty state machine that receives the state. The caller then checks its invariants, and closes it.
+ * @param into an empty state machine that receives the state. The caller must then check the machine's invariants and
+ *   close the machine.
  * @returns undefined, after reporting a finding, if the snapshot is damaged or belongs to another group or cluster
  */
 export async function auditSnapshot(

@@ -1,6 +1,6 @@
 /**
- * Reads a directory's identity, votes and snapshot pointers. LevelDB writes to a database when it opens it, so this
- * opens a copy and leaves the original files unchanged.
+ * Reads a directory's identity, votes and snapshot pointers. LevelDB modifies a database even when just opening it, so
+ * this module opens a copy and leaves the original files unchanged.
  */
 
 import { copyFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
@@ -112,7 +112,10 @@ async function readCopy(dataDir: string, copy: string, group: number, report: On
   }
 }
 
-/** Reports contradictory votes as damage, and a slot whose write was interrupted by a crash as torn. */
+/**
+ * Checks the stored votes. Contradictory votes are reported as `damage`. A vote slot that a crash left half-written is
+ * reported as `torn`.
+ */
 async function auditVote(
   files: FileSystem,
   path: string,

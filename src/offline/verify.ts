@@ -236,7 +236,10 @@ class GroupVerifier {
     this.lastIndex = index;
   }
 
-  /** Detects entries lost from the end of the log by comparing its end with the one recorded in the stable store. */
+  /**
+   * Detects entries lost from the end of the log, by comparing the log's actual end with the end recorded in the stable
+   * store.
+   */
   private checkEnd(file: string, { logEnd, loss }: StableRecords, snapshots: readonly VerifiedSnapshot[]): void {
     const end = Math.max(this.lastIndex, snapshots.at(-1)?.meta.index ?? 0);
     if (logEnd && logEnd.index > end) {
@@ -248,7 +251,7 @@ class GroupVerifier {
     this.report({ kind: 'note', file, position: 0, what: description });
   }
 
-  /** Checks that a snapshot covers the dropped entries, if the start of the log was dropped. */
+  /** If the start of the log was dropped, checks that a snapshot covers the dropped entries. */
   private checkBeginning(snapshots: readonly VerifiedSnapshot[], segments: readonly SegmentFileInfo[]): void {
     const first = segments[0];
     if (!first || first.firstIndex === 1) return;

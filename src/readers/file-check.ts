@@ -1,4 +1,6 @@
-/** Validates the whole file before anything is sent, so that an error in it neither uses up ids nor moves money. */
+/**
+ * Validates the whole file before anything is sent, so that a file with an error neither uses up ids nor moves money.
+ */
 import { crc32 } from 'node:zlib';
 import { UsageError } from '../errors/command-errors';
 import { csvFields } from './formats/csv-fields';
@@ -60,7 +62,7 @@ export class FileCheck {
     const reader = new RowReader(this.options, { statement, total: () => (this.hasTotals = true) });
     for await (const records of batches) {
       for (const record of records) {
-        // Check skipped rows too, because a stray quote in one may have swallowed other rows.
+        // Check skipped rows too, because a stray quote in a skipped row may have joined other rows to it.
         const isRow = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.width > 0;
         const row = reader.read(record);
         if (isRow && checksQuotes) this.rejectJoinedRows(record, row?.parseError, reader.width);

@@ -151,8 +151,8 @@ function formatOf(head: string, requested: string | undefined): ImportFormat {
 }
 
 /**
- * Detects NDJSON (one object per line), where a broken line does not affect the others. Anything else is an array or a
- * sequence of multi-line objects.
+ * Detects the form of a JSON input. NDJSON has one object per line, so a broken line does not affect the other lines.
+ * Any other input is an array or a sequence of multi-line objects.
  */
 function jsonFormOf(head: string): RecordForm {
   const [first = ''] = head

@@ -56,11 +56,14 @@ export interface ImportRow {
   readonly fee?: NamedTransfer;
   readonly account?: NamedAccount;
   readonly parseError?: string;
-  /** The original line number for a row from a file of refused rows, otherwise the line of the record. */
+  /**
+   * The line number of the record. For a row from a file of refused rows, this is the row's line number in the original
+   * file.
+   */
   readonly line: number;
   /**
-   * Id of the row's transaction. Empty if it has none, and undefined if that is unknown because the row cannot be
-   * parsed.
+   * Id of the row's transaction. Empty if the row has no transaction. Undefined if the row cannot be parsed, so that
+   * its transaction is unknown.
    */
   readonly transaction: string | undefined;
   readonly verbatim?: VerbatimIds;

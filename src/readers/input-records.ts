@@ -5,8 +5,8 @@ const CARRIAGE_RETURN = 0x0d;
 const QUOTE = 0x22;
 const SPACE = 0x20;
 /**
- * Maximum size of a record, far above that of any valid row. Without a limit, an unclosed quote would swallow the rest
- * of the input.
+ * Maximum size of a record. It is far above the size of any valid row. Without a limit, an unclosed quote would turn
+ * the rest of the input into one record.
  */
 export const MAX_RECORD_BYTES = 64 * 1024;
 
@@ -34,7 +34,7 @@ export interface RecordSource {
   end(): InputRecord[];
 }
 
-/** Yields the records that each part of the input completes. */
+/** For each part of the input, yields the records that are complete once that part has been read. */
 export async function* splitRecords(input: AsyncIterable<Buffer>, source: RecordSource): AsyncGenerator<InputRecord[]> {
   for await (const part of input) yield source.push(part);
   yield source.end();

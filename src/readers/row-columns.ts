@@ -122,8 +122,8 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
 ]);
 
 /**
- * The columns of JSON input. Only JSON and exports can set labels, because tables from other systems use a column named
- * `labels` for other content.
+ * The columns of JSON input. Only JSON input and the ledger's own exports can set labels, because in tables from other
+ * systems a column named `labels` holds something else.
  */
 export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
   accounts: new Map([...ACCOUNT_COLUMNS, ['labels', ['labels', readLabels]]]),
@@ -131,7 +131,7 @@ export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
 };
 
 /**
- * Parses named values and omits empty ones. Throws RowError.
+ * Parses named values, omitting empty values. Throws RowError.
  * @param table the amount and date formats, if the input is CSV
  */
 export function readValues(

@@ -2,8 +2,8 @@ import { currencyCode, isCurrencyOf } from './formats/amount-format';
 import { RowError } from './row-values';
 
 /**
- * Returns the ledger of a row. Removes the currency, which comes from a column or from the amount, from `values`.
- * Throws RowError if that currency does not match the ledger.
+ * Returns the ledger of a row. Also removes the currency from `values`. The currency comes from a column or from the
+ * amount. Throws RowError if the currency does not match the ledger.
  *
  * @param fallback the value of `--ledger`
  */

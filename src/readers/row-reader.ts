@@ -25,7 +25,7 @@ export interface ReaderOptions {
   readonly kind: ImportKind | undefined;
   /** Ledger for rows that don't specify one. */
   readonly ledger: string | undefined;
-  /** Namespace for deriving the ids of rows that have none. Without it, such rows are refused. */
+  /** Namespace for deriving an id for each row that has no id. Without a namespace, such rows are refused. */
   readonly namespace: string | undefined;
   /** Whether the ids were exported from a ledger. If so, surrounding whitespace is part of the id. */
   readonly hasExactIds?: boolean;

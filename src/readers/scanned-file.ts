@@ -3,7 +3,7 @@ import { type FilePasses } from './file-passes';
 import { type AccountFigures } from './statement/statement-audit';
 import { type ValidationErrors } from './validation-errors';
 
-/** A file whose formats are decided, with the results of the checks that need no cluster. */
+/** A file whose formats have been detected, with the results of the checks that need no cluster. */
 export interface ScannedFile {
   /** Reads the rows of the file. */
   readonly passes: FilePasses;

@@ -19,7 +19,7 @@ export class ValidationErrors {
     this.add(line, message);
   }
 
-  /** Lists the first errors, each on a new line. Returns an empty text if there are none. */
+  /** Lists the first `maxShown` errors, each on a new line. Returns an empty string if there are no errors. */
   list(maxShown: number): string {
     const shown = this.kept
       .sort((a, b) => a.line - b.line)

@@ -1,6 +1,6 @@
 import { type Caller } from './caller';
 
-/** The access keys that the cluster has issued, with the names they were issued to. */
+/** The access keys that the cluster has issued, each with the name of its owner. */
 export interface AccessKeys {
   /** Returns the key's owner, or undefined if the key is unknown or has been revoked. */
   find(key: string): Caller | undefined;

@@ -1,6 +1,6 @@
 /**
- * The permissions of the caller of one call. The call's handler uses them to authorize the objects that the request
- * names.
+ * The caller's permissions for one call. The call's handler uses these permissions to authorize the objects that the
+ * request names.
  */
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { type Caller, ANONYMOUS } from './caller';
@@ -19,7 +19,7 @@ const MAX_STORED_CHECKS = 1_000;
 export interface AccessOptions {
   /** Returns the caller's permissions under the current policy. */
   readonly grants: () => Grants;
-  /** Returns a value whose identity changes with the policy. */
+  /** Returns a value that is a different object after every policy change. */
   readonly policy: () => unknown;
   /**
    * Throws a RefusedError if the call itself would now be refused. Permissions can be revoked, and credentials can
@@ -40,9 +40,12 @@ export interface AccessOptions {
 
 export class Access {
   private isAuthorized = false;
-  /** The policy under which the handler first asked for permissions. */
+  /** The policy that was in force when the handler first asked for permissions. */
   private authorizedUnder: unknown;
-  /** Checks that have passed and must pass again under a new policy, keyed by the action and object that they cover. */
+  /**
+   * Checks that have passed, keyed by the action and object that they cover. Each check must pass again after a policy
+   * change.
+   */
   private checks: Map<string, () => void> | undefined;
   private checksPassedUnder: unknown;
 
@@ -83,7 +86,10 @@ export class Access {
     return this.options.grants();
   }
 
-  /** Whether the caller has `admin` on everything. This query neither marks the call as authorized nor refuses it. */
+  /**
+   * Whether the caller has `admin` on everything. Calling this method neither marks the call as authorized nor refuses
+   * the call.
+   */
   isAdmin(): boolean {
     try {
       return this.options.grants().allows('admin', EVERYTHING);
@@ -95,8 +101,8 @@ export class Access {
   }
 
   /**
-   * Checks the credentials, and all permissions required so far, against the current policy. Throws a RefusedError if
-   * one fails.
+   * Checks the credentials, and all permissions required so far, against the current policy. Throws a RefusedError if a
+   * check fails.
    */
   revalidate(): void {
     this.options.revalidate();
@@ -107,7 +113,7 @@ export class Access {
   }
 
   /**
-   * Waits until this node has the newest policy and revocations, which a follower may not have applied yet. Await this
+   * Waits until this node has the newest policy and revocations. A follower may not have applied them yet. Await this
    * before a write is authorized and submitted. Returns undefined if there is nothing to wait for. Throws or rejects if
    * the caller is refused now.
    */
@@ -119,8 +125,8 @@ export class Access {
   }
 
   /**
-   * Periodically revalidates a stream that may be idle. `lost` is aborted with the refusal once the caller loses its
-   * permissions.
+   * Periodically revalidates a stream that may be idle. If the caller loses its permissions, the `lost` signal is
+   * aborted with the refusal as its reason.
    */
   watch(): { readonly lost: AbortSignal; readonly release: () => void } {
     const accessLost = new AbortController();
@@ -140,7 +146,8 @@ export class Access {
   }
 
   /**
-   * Throws a RefusedError if the caller lacks the permission. `revalidate` also throws once the permission is revoked.
+   * Throws a RefusedError if the caller lacks the permission. If the permission is revoked later, `revalidate` throws
+   * too.
    */
   authorize(action: Action, object = EVERYTHING): void {
     this.require(`${action} ${object}`, () => {

@@ -1,4 +1,4 @@
-/** Runs first for every call: authenticates the caller and checks that it may make this kind of call at all. */
+/** Runs first for every call. Authenticates the caller and checks that the caller may make this kind of call at all. */
 import { type Clock, type EventLog } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
 import { Access, fullAccess, notPermitted } from './access';
@@ -17,7 +17,7 @@ export interface AdmissionOptions {
   readonly policy: PolicySource;
   /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
-  /** Whether callers can authenticate without an access key, by a client certificate or an issuer's token. */
+  /** Whether callers can authenticate with a client certificate or an issuer's token instead of an access key. */
   readonly hasExternalAuth: boolean;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Pick<EventLog, 'warn'>;
@@ -42,8 +42,8 @@ export class Admission {
   }
 
   /**
-   * Validates a new cluster policy. Throws a PolicyError if it is invalid, or if no admin would be able to change it
-   * again.
+   * Validates a new cluster policy. Throws a PolicyError if the policy is invalid, or if no admin would be able to
+   * change the policy again.
    *
    * @param hasKey whether the cluster has an access key with this name
    */
@@ -66,14 +66,17 @@ export class Admission {
     );
   }
 
-  /** Whether an admin can still authenticate under the current policy if the cluster has only access keys with these names. */
+  /**
+   * Whether an admin could still authenticate under the current policy if the only access keys were those in
+   * `keyNames`.
+   */
   hasAdmin(keyNames: readonly string[]): boolean {
     const permissions = this.options.policy.permissions();
     if (!permissions || this.options.hasExternalAuth) return true;
     return keyNames.some((name) => permissions.of(name).allows('admin', EVERYTHING));
   }
 
-  /** How many calls were refused, by reason. */
+  /** Counts of refused calls, keyed by reason. */
   refused(): ReadonlyMap<string, number> {
     return this.refusals;
   }
@@ -99,7 +102,10 @@ export class Admission {
     }
   }
 
-  /** Waits until this node knows the cluster's policy and access keys, since it cannot authorize a call before that. */
+  /**
+   * Waits until this node knows the cluster's policy and access keys, because the node cannot authorize a call without
+   * them.
+   */
   private admitWhenCaughtUp(
     call: string,
     permission: CallPermission,

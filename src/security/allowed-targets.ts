@@ -3,8 +3,8 @@ import { BlockList, isIP } from 'node:net';
 /** The operator's rules for where this node may send requests on behalf of a caller. */
 export interface TargetRules {
   /**
-   * Lower-case host names that are allowed regardless of their address. `*.example.com` matches every subdomain that
-   * has a public address.
+   * Lower-case host names that are allowed whatever address they resolve to. `*.example.com` matches every subdomain
+   * that has a public address.
    */
   readonly names: readonly string[];
   readonly networks: readonly { readonly address: string; readonly prefix: number }[];

@@ -19,7 +19,7 @@ export interface KeyPair {
 
 export interface CertificateRequest {
   readonly commonName: string;
-  /** The extended key usages: the roles that the holder may take in a TLS connection. */
+  /** The extended key usages: the roles that the certificate's holder may take in a TLS connection. */
   readonly uses: readonly ('serverAuth' | 'clientAuth')[];
   /** Host names and IP addresses. */
   readonly hosts?: readonly string[];
@@ -106,7 +106,7 @@ function newKeys(): Promise<webcrypto.CryptoKeyPair> {
 
 function newSerial(): string {
   const bytes = webcrypto.getRandomValues(new Uint8Array(SERIAL_BYTES));
-  // Make the serial number positive and of full length in DER.
+  // Make the serial number positive, and make sure that its DER encoding has the full length.
   bytes[0] = (bytes[0]! & 0x3f) | 0x40;
   return Buffer.from(bytes).toString('hex');
 }

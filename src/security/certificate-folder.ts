@@ -11,7 +11,7 @@ const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 
 export interface NodeFiles {
   readonly folder: string;
-  /** File paths, keyed by the name of the flag that takes them, without the leading dashes. */
+  /** File paths, keyed by the name of the flag that takes each path. The names have no leading dashes. */
   readonly flags: Readonly<Record<string, string>>;
 }
 
@@ -34,7 +34,7 @@ export class CertificateFolder {
     private readonly peers: Authority,
   ) {}
 
-  /** Creates the folder and its authorities if there are none. */
+  /** Creates the folder and its certificate authorities if they do not exist yet. */
   static async open(path: string): Promise<CertificateFolder> {
     await mkdir(path, { recursive: true, mode: 0o700 });
     const gossipKeyPath = join(path, 'gossip.key');
@@ -49,7 +49,7 @@ export class CertificateFolder {
 
   /**
    * Creates or replaces the certificates of a node. `hosts` are the names and addresses, besides loopback, by which
-   * clients reach it. If the list is empty, the hosts of its previous certificate are kept.
+   * clients reach the node. If `hosts` is empty, the hosts of the node's previous certificate are kept.
    */
   async addNode(name: string, hosts: readonly string[], days: number): Promise<NodeFiles> {
     const folder = join(this.path, 'nodes', name);
@@ -104,7 +104,7 @@ async function loadOrCreateAuthority(path: string, name: string): Promise<Author
 
 /**
  * Saves a certificate and its key. The key is written first, so that a process that sees the new certificate also finds
- * its key.
+ * the new key.
  */
 async function savePair(path: string, { cert, key }: KeyPair): Promise<void> {
   await save(`${path}.key`, key);

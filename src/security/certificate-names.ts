@@ -2,11 +2,11 @@ import type { PeerCertificate } from 'node:tls';
 
 /**
  * Matches a URI. The pattern is strict, so that an access key name or a common name such as `shop:till` is not mistaken
- * for one.
+ * for a URI.
  */
 const URI_PATTERN = /^(?:[a-z][a-z0-9+.-]*:\/\/|urn:)[!-~]+$/i;
 
-/** Returns the certificate's common name, or undefined unless it has exactly one. */
+/** Returns the certificate's common name. Returns undefined if the certificate has no common name or more than one. */
 export function commonNameOf(certificate: PeerCertificate): string | undefined {
   // Node.js returns an array if there are several common names, and omits `subject` if the certificate has none.
   const name: unknown = (certificate as Partial<PeerCertificate>).subject?.CN;
@@ -25,8 +25,8 @@ export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefi
 
 /**
  * Whether the certificate identifies the given node, by its common name or by a URI that ends in `/NODE`. An authority
- * that issues URIs usually signs for many services, so the rest of the URI must be the same as in this node's own
- * certificate.
+ * that issues URIs usually signs certificates for many services. The part of the URI before `/NODE` must therefore be
+ * the same as in this node's own certificate.
  */
 export function identifiesNode(
   certificate: PeerCertificate,

@@ -5,10 +5,13 @@ import { ANONYMOUS, type Caller } from './caller';
 import { commonNameOf, uriOf } from './certificate-names';
 import { describeTlsError } from './tls-errors';
 
-/** The caller's identity as far as the connection itself establishes it. */
+/** The caller's identity as established by the connection alone. */
 export interface ConnectionCaller extends Caller {
   readonly encrypted: boolean;
-  /** Why the client's certificate was not accepted. Undefined if it is valid or the client presented none. */
+  /**
+   * Why the client's certificate was not accepted. Undefined if the certificate is valid or the client presented no
+   * certificate.
+   */
   readonly certificateError?: string;
 }
 

@@ -4,7 +4,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { type AccessKeys } from './access-keys';
 import { type Caller } from './caller';
 
-/** The prefix of every access key, which lets people and secret scanners recognise one. */
+/** The prefix of every access key. It lets people and secret scanners recognise a key. */
 const PREFIX = 'lnkey_';
 const SECRET_BYTES = 32;
 /** A key is `PREFIX` followed by the secret in base64url. */

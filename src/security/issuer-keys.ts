@@ -1,5 +1,6 @@
 /**
- * The public keys of an OpenID Connect issuer, read from a file, from a URL, or from the URL in its discovery document.
+ * The public keys of an OpenID Connect issuer. The keys are read from a file, from a URL, or from the URL in the
+ * issuer's discovery document.
  */
 import { readFile, stat } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,7 +26,7 @@ export interface IssuerKeys {
 
 const FETCH_TIMEOUT_MS = 5_000;
 const MAX_DOCUMENT_BYTES = 1 << 20;
-/** After this time the keys are fetched again, since the issuer may have withdrawn one. */
+/** After this time the keys are fetched again, because the issuer may have withdrawn a key. */
 const MAX_KEYS_AGE_MS = 300_000;
 /** Minimum interval between fetches. Without it, any caller could trigger many fetches with forged tokens. */
 const MIN_FETCH_INTERVAL_MS = 1_000;
@@ -75,7 +76,7 @@ export class RemoteKeys implements IssuerKeys {
     const { cached } = this;
     if (cached === undefined) return this.reload();
     if (this.options.now() - this.fetchedAt < MAX_KEYS_AGE_MS) return cached;
-    // The failure is logged. Once an outage is known, calls no longer wait for the issuer.
+    // The failure is logged. Once the issuer is known to be down, calls no longer wait for it.
     const refreshed = this.reload().catch(() => cached);
     return this.isFailing ? cached : refreshed;
   }

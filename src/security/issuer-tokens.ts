@@ -25,15 +25,15 @@ interface CachedToken {
 }
 
 /**
- * The accepted signature algorithms. All are asymmetric, so that the key that verifies a token cannot be used to forge
- * one.
+ * The accepted signature algorithms. All are asymmetric, so that the key that verifies tokens cannot be used to forge a
+ * token.
  */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
 /** Allowed difference between the clocks of the issuer and this node. */
 const CLOCK_TOLERANCE_SECONDS = 10;
 /**
- * How long a verified token is cached. Verifying a signature takes 0.2 ms, and is repeated periodically because the
- * issuer may have withdrawn its key.
+ * How long a verified token is cached. The cache saves the 0.2 ms that verifying a signature takes. Entries expire
+ * because the issuer may have withdrawn its key.
  */
 const CACHE_TTL_MS = 60_000;
 const MAX_CACHED_TOKENS = 4096;
@@ -64,8 +64,8 @@ export class IssuerTokens {
   }
 
   /**
-   * Checks the keys at startup. Rejects if they come from a file that is unusable. Remote keys are fetched in the
-   * background.
+   * Checks the keys at startup. Rejects if the keys come from a file and that file is unusable. Remote keys are fetched
+   * in the background.
    */
   async check(): Promise<void> {
     if (this.keys instanceof FileKeys) await this.keys.current();

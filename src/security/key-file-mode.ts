@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs';
 
 /**
- * Returns the mode of a private key file that other users can access, such as `0644`, or undefined if the file is safe.
- * As in ssh, the rule applies only to files that the current user owns, since keys that a system provides have their
- * own permissions. Throws if the file does not exist.
+ * Checks the mode of a private key file. Returns the mode, such as `0644`, if other users can access the file, and
+ * undefined if the file is safe. As in ssh, only files that the current user owns are checked, because keys that the
+ * system provides have their own permissions. Throws if the file does not exist.
  */
 export function insecureKeyMode(file: string): string | undefined {
   const { mode, uid } = statSync(file);

@@ -25,7 +25,7 @@ export interface CertificateExpiry {
  */
 export class LiveCertificates {
   private readonly listeners: ((material: TlsMaterial) => void)[] = [];
-  /** An error seen only once. It is not logged yet, because the file may still be in the middle of being written. */
+  /** An error that has occurred only once. The error is not logged yet, because the file may still be being written. */
   private unconfirmedError = '';
   private loggedError = '';
   private lastWarningDay = -1;

@@ -6,7 +6,7 @@ import { tlsOptionsOf, peerCertificateProblem, type TlsMaterial } from './tls-ma
 
 /**
  * The dialing side of TLS between nodes. Resolves after the handshake, once the other end has presented a certificate
- * from the peer authority. `admitPeer` checks later, when the peer has sent its name, whether the certificate belongs
+ * from the peer authority. Later, when the peer has sent its node name, `admitPeer` checks that the certificate belongs
  * to that node.
  */
 export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duplex> {
@@ -30,7 +30,7 @@ function describeHandshakeError(error: Error): string {
   return `no TLS with the peer: ${error.message}. It may run without --peer-tls-cert-file`;
 }
 
-/** Admits a peer if its certificate proves that it is the node it claims to be. */
+/** Admits a peer if the peer's certificate belongs to the node `nodeName`. */
 export function admitPeer(nodeName: string, connection: Duplex): Admission {
   const refused = (reason: string): Admission => ({ ok: false, reason });
   if (!(connection instanceof TLSSocket)) {

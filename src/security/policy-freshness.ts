@@ -6,9 +6,9 @@ export interface AccessState {
   identity(): object;
   /** Whether the state has already caught up on its own, as it does after startup. */
   hasCaughtUp(): boolean;
-  /** Whether the applied state has a policy or an access key, or callers can authenticate without either. */
+  /** Whether the applied state has a policy or an access key, or callers can authenticate in another way. */
   isSecured(): boolean;
-  /** The term in which this node leads the group, or 0 if it does not. */
+  /** The term in which this node leads the group, or 0 if this node is not the leader. */
   leaderTerm(): number;
   /** Resolves once this node has applied everything that was committed before the call. Throws or rejects if it cannot. */
   catchUp(timeoutMs: number): Promise<void>;
@@ -63,8 +63,8 @@ export class PolicyFreshness {
   }
 
   /**
-   * Whether this node's policy can be used without catching up. A leader applies a change before acknowledging it, so
-   * it only has to catch up once in each term.
+   * Whether this node's policy can be used without catching up. A leader applies each change before acknowledging it,
+   * so a leader only has to catch up once in each term.
    */
   private isCurrent(): boolean {
     const { state } = this;

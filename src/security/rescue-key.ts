@@ -8,8 +8,8 @@ import { accessKeyHash } from './issued-keys';
 import { type Grants } from './permissions/permissions';
 
 /**
- * The caller of the rescue key. It is compared by object identity, so an access key or a certificate with the same name
- * gains nothing.
+ * The caller identity for the rescue key. Callers are compared with this object by reference, so an access key or a
+ * certificate with the same name gets no extra permissions.
  */
 export const RESCUE_CALLER: Caller = { subject: 'rescue', by: 'key' };
 
@@ -29,7 +29,10 @@ export const RESCUE_GRANTS: Grants = {
 const KEY_PATTERN = /^[\w.~+/-]{32,256}=*$/;
 const USAGE_EXIT_CODE = 2;
 
-/** Returns the cluster's keys together with the one in the file. Rejects with a StartupError if the file cannot be used. */
+/**
+ * Returns the cluster's keys together with the rescue key in `file`. Rejects with a StartupError if the file cannot be
+ * used.
+ */
 export async function withRescueKey(keys: AccessKeys, file: string): Promise<AccessKeys> {
   const refuse = (reason: string): never => {
     throw new StartupError(

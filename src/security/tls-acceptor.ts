@@ -23,9 +23,9 @@ export interface TlsAcceptorOptions {
 }
 
 /**
- * The server side of TLS, for connections that were accepted elsewhere. Neither an invalid certificate nor a client
- * without TLS closes the connection here. The API server refuses both in its own protocol, so that the caller can read
- * the reason.
+ * The server side of TLS, for connections that were accepted elsewhere. This class keeps a connection open even if the
+ * client's certificate is invalid or the client does not use TLS. The API server refuses such clients in its own
+ * protocol, so that the caller can read the reason.
  */
 export class TlsAcceptor {
   private readonly server: Server;

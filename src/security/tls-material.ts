@@ -6,8 +6,8 @@ import { commonNameOf, identifiesNode, uriOf } from './certificate-names';
 import { certificatesIn, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
 
 /**
- * The purpose of a set of certificate, key and CA files. It is also the prefix of their flags, as in
- * `--server-tls-cert-file`.
+ * The purpose of a set of certificate, key and CA files. The value is also the prefix of the flags for these files, as
+ * in `--server-tls-cert-file`.
  */
 export type TlsUse = 'server' | 'peer';
 
@@ -131,9 +131,9 @@ function checkKey(leaf: X509Certificate, pem: Buffer, fail: (reason: string) => 
 }
 
 /**
- * Returns why a certificate does not authenticate its holder as the named node, or undefined if it does. The
- * certificate must name the node and allow both server and client authentication. A client certificate allows only the
- * latter, so it is never accepted from a peer, even if one authority signs both kinds.
+ * Returns why a certificate does not authenticate its holder as the named node, or undefined if there is no problem.
+ * The certificate must name the node and allow both server and client authentication. A client certificate allows only
+ * client authentication, so it is never accepted from a peer, even if one authority signs both kinds.
  * @param ownCertificate this node's own certificate
  */
 export function peerCertificateProblem(

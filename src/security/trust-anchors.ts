@@ -1,7 +1,8 @@
 /**
- * OpenSSL accepts a chain only if it ends at a self-signed certificate, or at one with explicit trust settings. Vault and
- * cert-manager hand out an intermediate certificate as the authority, so such a certificate gets these settings here. The option
- * `allowPartialTrustChain` of Node.js would do the same, but neither `tls.Server` nor gRPC passes it on.
+ * OpenSSL accepts a chain only if it ends at a self-signed certificate, or at a certificate with explicit trust
+ * settings. Vault and cert-manager hand out an intermediate certificate as the authority, so this module adds trust
+ * settings to such a certificate. The Node.js option `allowPartialTrustChain` would have the same effect, but neither
+ * `tls.Server` nor gRPC passes that option on.
  */
 import { X509Certificate } from 'node:crypto';
 
@@ -46,7 +47,8 @@ export function withTrustAnchors(pem: Buffer): Buffer {
  * it is trusted.
  */
 function asTrustedCertificate(certificate: X509Certificate): string | undefined {
-  // Trust settings override the extended key usage of the authority, so they must not allow more than it does.
+  // Trust settings override the authority's extended key usage, so the settings must not allow more than the extended
+  // key usage allows.
   const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [SERVER_AUTH, CLIENT_AUTH];
   const usages = [...DER_OF_USAGE].filter(([usage]) => allowed.includes(usage)).map(([, der]) => der);
   if (usages.length === 0) return undefined;

@@ -9,7 +9,10 @@ const FORMULA_PATTERN = /^'*[=+\-@\t\r]/;
 /** Matches numbers such as `-12.50` and `+1.234,56`, which are harmless and need no escaping. */
 const NUMBER_PATTERN = /^[+-]?\d[\d.,]*$/;
 
-/** Puts a quote before text that would be a formula; spreadsheets and `ledger import` read it back as the text. */
+/**
+ * Puts a single quote before text that a spreadsheet would treat as a formula. Spreadsheets and `ledger import` read
+ * the result back as the original text.
+ */
 export function escapeFormula(text: string): string {
   return FORMULA_PATTERN.test(text) ? `'${text}` : text;
 }

@@ -1,9 +1,9 @@
 /**
  * Parses times written as text. The HTTP API, the command line and imports all use this file.
  *
- * It accepts a day (`2024-05-31`, midnight UTC) and every ISO 8601 form that databases print, such as
+ * The parser accepts a day (`2024-05-31`, midnight UTC) and every ISO 8601 form that databases print, such as
  * `2024-05-31T12:00:00Z`, `2024-05-31 12:00:00.123456+00`, `2024-05-31 12:00` and `20240531T120000Z`. Without a zone, a
- * time is in UTC. Digits alone are microseconds since the Unix epoch, unless they are clearly something else (see
+ * time is in UTC. A plain number is read as microseconds since the Unix epoch, unless it is clearly something else (see
  * time-numbers.ts).
  */
 import { EARLIEST_TIME, isPlausibleMicros } from '../ledger/commands/time-numbers';
@@ -78,7 +78,7 @@ function readMicros(digits: string): number | string {
 }
 
 /**
- * For a number that is not in microseconds, guesses the intended time and returns it in ISO 8601. It also recognises
+ * For a number that is not in microseconds, guesses the intended time and returns it in ISO 8601. The guess also covers
  * years and spreadsheet day numbers.
  */
 export function guessTimeFromDigits(digits: string): string | undefined {
@@ -127,8 +127,8 @@ function isoOf(ms: number): string {
 export type Point = { readonly offset: number } | { readonly time: number };
 
 /**
- * Parses an offset (up to 15 digits) or a time, or returns the error message. Times outside the ledger's range, including
- * `infinity`, are moved to its ends.
+ * Parses an offset (up to 15 digits) or a time, or returns the error message. Times outside the ledger's range,
+ * including `infinity`, are clamped to that range.
  *
  * @param end which end of a range this is: it decides how a time early in 1970 is rounded
  */
@@ -145,7 +145,8 @@ export function readPoint(text: string, end: 'from' | 'to'): Point | string {
     return `${JSON.stringify(text)} is not a valid time or offset: write ${forms}`;
   }
   if (micros >= EARLIEST_TIME) return { time: Math.min(micros, LATEST_TIME) };
-  // gRPC refuses times between 0 and EARLIEST_TIME. Rounding outwards keeps the range at least as wide as requested.
+  // The gRPC API refuses times between 0 and EARLIEST_TIME. Round the start of a range down and the end of a range up,
+  // so that the range is at least as wide as requested.
   return { time: micros <= 0 || end === 'from' ? 0 : EARLIEST_TIME };
 }
 
@@ -156,8 +157,9 @@ const INFINITE_TIMES: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * Detects a date passed as an offset: returns the date if the offset is past the end of the log and its digits look like a past
- * time. An offset past the end isn't an error in itself: readers poll with it, and use it as an open end.
+ * Detects a date that was passed as an offset by mistake. Returns the date if the offset is past the end of the log and
+ * its digits look like a time in the past. An offset past the end is not an error in itself, because readers use such
+ * offsets to poll and to leave a range open-ended.
  *
  * @param last offset of the last record
  */

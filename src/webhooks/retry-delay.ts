@@ -4,7 +4,10 @@ const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 300_000;
 /** `Retry-After` is capped, so that a receiver's mistake cannot stall a webhook for days. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
-/** The part of a delay that is random, so that webhooks that failed together are not retried together. */
+/**
+ * The fraction of a delay that is random. The randomness keeps webhooks that failed at the same time from being retried
+ * at the same time.
+ */
 const JITTER = 0.25;
 
 /**

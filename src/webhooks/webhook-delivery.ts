@@ -47,8 +47,8 @@ interface Feed {
 }
 
 /**
- * Delivers the records of one webhook, retrying each until it is accepted. The records of a partition are delivered in
- * order, and partitions are delivered concurrently.
+ * Delivers the records of one webhook, retrying each record until the receiver accepts it. The records of a partition
+ * are delivered in order, and partitions are delivered concurrently.
  */
 export class WebhookDelivery {
   /** Aborting this stops all feeds. */
@@ -56,7 +56,10 @@ export class WebhookDelivery {
   private failure: Error | undefined;
   /** Partitions whose current record has failed to be delivered. */
   private readonly failingPartitions = new Set<number>();
-  /** The end of the receiver's `Retry-After`, on the monotonic clock. It applies to all partitions. */
+  /**
+   * The time at which the receiver's `Retry-After` delay ends, on the monotonic clock. The delay applies to all
+   * partitions.
+   */
   private notBefore = 0;
 
   constructor(
@@ -197,10 +200,13 @@ export class WebhookDelivery {
     }
   }
 
-  /** The current secret, and the earlier ones that have not expired. A rotation applies to the next attempt. */
+  /**
+   * Returns the current secret and any earlier secrets that have not expired. A secret rotation takes effect with the
+   * next attempt.
+   */
   private secrets(): readonly Buffer[] {
     const current = this.options.current();
-    // The webhook may have been deleted and another one created with the same name.
+    // The webhook may have been deleted, and another webhook may have been created with the same name.
     if (current?.createdAt === this.webhook.createdAt) this.webhook = current;
     const { secret, oldSecrets } = this.webhook;
     const now = this.options.now();
@@ -210,7 +216,7 @@ export class WebhookDelivery {
   private async handleFailure(problem: string): Promise<'failing' | 'paused'> {
     const { current, giveUpMs, now, report } = this.options;
     const latest = current();
-    // An operator paused the webhook during this attempt. Reporting it as failing would undo the pause.
+    // An operator paused the webhook during this attempt. Reporting the webhook as failing would undo the pause.
     if (latest?.state === WebhookState.PAUSED) return 'paused';
     const isFailing = latest?.state === WebhookState.FAILING;
     if (isFailing && now() - latest.since > giveUpMs * 1000) {

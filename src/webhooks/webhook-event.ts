@@ -16,8 +16,9 @@ export interface WebhookEvent {
 }
 
 /**
- * Builds the event for a record. Resolves to undefined for a replayed request, because it changed nothing and a
- * receiver could mistake it for a second payment. The same applies to a record that a split reserved and did not use.
+ * Builds the event for a record. Resolves to undefined for a replayed request, because the request changed nothing and
+ * a receiver could mistake its event for a second payment. Also resolves to undefined for a record that a split
+ * reserved and did not use.
  */
 export async function eventOf(
   ledger: Ledger,
@@ -30,15 +31,16 @@ export async function eventOf(
   const start = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
   return {
-    // The time is part of the id, because a cluster that was restored may have other records at later offsets.
+    // The time is part of the id, because after a restore, a cluster may store different records at offsets that were
+    // used before.
     id: `record-${position}-${record.timestamp}`,
     body: JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record, start) }),
   };
 }
 
 /**
- * Finds the first record of a cross-partition transfer, or resolves to undefined if retention has dropped it. The
- * decide and settle steps move money, but refer to the transfer only by that record's offset.
+ * Finds the first record of a cross-partition transfer, or resolves to undefined if retention has dropped that record.
+ * The decide and settle steps move money, but refer to the transfer only by that record's offset.
  */
 async function findStartRecord(
   ledger: Ledger,

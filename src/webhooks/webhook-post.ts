@@ -23,7 +23,9 @@ export interface WebhookResponse {
   readonly retryAfter: string | undefined;
 }
 
-/** Sends requests to allowed addresses only. It follows no redirects, and connections stay open for the next request. */
+/**
+ * Sends requests to allowed addresses only. Redirects are not followed, and connections stay open for the next request.
+ */
 export class WebhookPoster {
   private readonly agents = {
     'http:': new HttpAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
@@ -32,8 +34,8 @@ export class WebhookPoster {
   private readonly resolve: LookupFunction;
 
   constructor(private readonly targets: AllowedTargets) {
-    // Check the address inside the lookup, so that the connection goes to exactly the checked address even if DNS
-    // changes.
+    // Check the address inside the DNS lookup, so that the connection goes to exactly the checked address even if the
+    // DNS record changes.
     this.resolve = (host, options, callback) =>
       lookup(host, { ...options, all: true }, (error, addresses) => {
         const allowed = error ? [] : addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));

@@ -22,14 +22,14 @@ const USAGE_HINT = 'write a folder, or s3://bucket/prefix with an optional ?endp
 const BUCKET_PATTERN = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 const PREFIX_PATTERN = /^([\w-][\w.-]*\/)*$/;
 
-/** Whether the text begins with a URL scheme, unlike a path. */
+/** Whether the text begins with a URL scheme. If it does not, the text is a path. */
 export function hasScheme(text: string): boolean {
   return /^[a-z][a-z0-9+.-]+:\/\//i.test(text);
 }
 
 /**
- * Parses an archive URL. Returns the location or an error message, which never repeats the text because it may contain
- * a secret.
+ * Parses an archive URL. Returns the location or an error message. The message never quotes the URL, because the URL
+ * may contain a secret.
  */
 export function parseArchiveUrl(text: string): ArchiveLocation | string {
   if (text.trim() === '') return USAGE_HINT;

@@ -59,8 +59,8 @@ export class FolderStore implements ObjectStore {
   close(): void {}
 
   /**
-   * Writes and syncs a new file. It does not use NodeFiles, whose synchronous calls would block the process if a mount
-   * hangs.
+   * Writes and syncs a new file. NodeFiles is not used here, because its synchronous calls would block the process if a
+   * mount hangs.
    */
   private async writeDurably(path: string, parts: readonly Buffer[]): Promise<void> {
     const file = await open(path, 'wx', 0o600);
@@ -77,7 +77,10 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  /** Writes as much of an object as possible without the page cache, and returns the number of bytes. */
+  /**
+   * Writes as much of an object as possible with direct I/O, which bypasses the page cache. Returns the number of bytes
+   * written.
+   */
   private async writeWholeBlocks(path: string, parts: readonly Buffer[]): Promise<number> {
     const blocks = this.directWrites.blocksIn(0, parts);
     if (!blocks) return 0;

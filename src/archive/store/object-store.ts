@@ -1,11 +1,15 @@
 /** A flat store of small objects whose keys are paths. All methods reject with ArchiveError. */
 export interface ObjectStore {
-  /** Stores an object atomically and durably, replacing any with the same key. The caller may reuse `parts` afterwards. */
+  /**
+   * Stores an object atomically and durably, replacing any object with the same key. The caller may reuse `parts`
+   * afterwards.
+   */
   put(key: string, parts: readonly Buffer[]): Promise<void>;
   /** Reads an object. Resolves to undefined if there is no such object. */
   get(key: string): Promise<Buffer | undefined>;
   /**
-   * Lists the names of the objects directly in a folder, in ascending order, at most {@link LIST_PAGE_SIZE}.
+   * Lists the names of the objects directly in a folder, in ascending order. Returns at most {@link LIST_PAGE_SIZE}
+   * names.
    * @param folder ends with a slash
    * @param after only greater names are listed
    */

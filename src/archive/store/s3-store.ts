@@ -1,4 +1,4 @@
-/** This module is loaded on demand, because the SDK takes time and memory that most nodes do not need to spend. */
+/** This module is loaded on demand, because loading the AWS SDK takes time and memory, and most nodes do not use S3. */
 import { GetObjectCommand, ListObjectsV2Command, NoSuchKey, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { errorText } from '../../platform/error-text';
 import { copyInto } from '../../platform/tuning/rarely-counted-memory';
@@ -13,10 +13,13 @@ export interface BucketAccess {
   readonly region: string;
 }
 
-/** Timeout of a request, including its retries and the transfer of its body, which has a few MiB. */
+/** Timeout of a request. It includes the retries and the transfer of the body, which can be a few MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Bodies of these sizes are put together in reused buffers, because allocating them causes garbage collections. */
+/**
+ * Request bodies in this size range are assembled in reused buffers, because allocating a new buffer for each body
+ * causes garbage collections.
+ */
 const REUSED_BODY_BYTES = { min: 256 << 10, max: 6 << 20 };
 
 /** Stores objects in an S3-compatible bucket. */
@@ -30,8 +33,8 @@ export class S3Store implements ObjectStore {
     { region, sessionToken, ...key }: BucketAccess,
   ) {
     const { endpoint } = location;
-    // The SDK warns that its future versions need a newer Node.js. Its version is pinned, so operators cannot act on
-    // that.
+    // Turn off the SDK's warning that future SDK versions need a newer Node.js. The SDK version is pinned, so operators
+    // cannot act on the warning.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
     // Credentials, region and defaults mode are all explicit, so the SDK never asks an instance metadata service.
     this.client = new S3Client({

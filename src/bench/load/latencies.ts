@@ -19,9 +19,7 @@ export class Latencies {
     return this.total;
   }
 
-  /**
-   * Returns the latency in milliseconds that this fraction of the operations did not exceed, or 0 if there were none.
-   */
+  /** Returns the latency percentile for `fraction`, in milliseconds. Returns 0 if no latency was recorded. */
   percentile(fraction: number): number {
     const rank = Math.max(1, Math.ceil(this.total * fraction));
     let seen = 0;

@@ -17,8 +17,8 @@ interface SuiteOptions extends WorkloadOptions {
   /** Called when a step has ended. */
   readonly onResult?: (name: string, result: LoadResult) => void;
   /**
-   * Reads the nodes' counters. It is called before and after each step, and the difference is stored with the step's
-   * result.
+   * Reads the nodes' counters. This function is called before and after each step, and the difference is stored with
+   * the step's result.
    */
   readonly readCounters?: () => Promise<Counters>;
 }

@@ -15,7 +15,7 @@ export interface WorkloadOptions {
   readonly accounts: number;
   readonly credentials?: CredentialOptions;
   readonly timeoutMs?: number;
-  /** The client of another version, for comparing two versions under the same load. */
+  /** The client class of another version of this package, for comparing two versions under the same load. */
   readonly clientClass?: typeof LedgerClient;
   readonly signal: AbortSignal;
 }
@@ -35,7 +35,7 @@ interface PackedLoad {
 
 /**
  * Generates load on a running cluster, with transfers between its own accounts. The accounts have no balance limits, so
- * no transfer is refused. Ids consist of a random prefix for this run and a counter, so none is used twice. The client
+ * no transfer is refused. Ids consist of a random prefix for this run and a counter, so no id is used twice. The client
  * retries after an election or a disk stall, and transfers that come back as duplicates are not counted.
  */
 export class Workload {

@@ -114,7 +114,9 @@ class Marketplace {
     if (day % 5 === 0) await this.overdraw(startMs + DAY_MS / 2);
   }
 
-  /** Adds holds in each state and some refusals, so that they appear among the newest transactions. */
+  /**
+   * Adds a hold in each possible state and some refused transfers, so that these appear among the newest transactions.
+   */
   async finish(): Promise<void> {
     const { client } = this;
     await this.overdraw(Date.now());
@@ -159,7 +161,7 @@ class Marketplace {
     );
   }
 
-  /** Deducts an order's price from the customer's tracked funds, and makes a deposit first if they are too low. */
+  /** Deducts an order's price from the customer's tracked funds. If the funds are too low, makes a deposit first. */
   private async topUp(customer: string, cents: number, ms: number): Promise<void> {
     const remainingCents = (this.funds.get(customer) ?? 0) - cents;
     const deposit = remainingCents < 0 ? 25_000 + 5_000 * this.random(4) : 0;
@@ -174,7 +176,7 @@ class Marketplace {
     if (cents > 0) await this.pay('payout', payableAccountOf(seller), BANK_ACCOUNT, formatEuros(cents), ms);
   }
 
-  /** Makes a customer try to withdraw more than any customer has, which the ledger refuses. */
+  /** Makes a customer try to withdraw more money than any customer has. The ledger refuses the withdrawal. */
   private async overdraw(ms: number): Promise<void> {
     const id = `withdrawal-${this.nextPayment++}`;
     await this.client.transfer({

@@ -94,7 +94,7 @@ export function collectRepeated(value: string, previous: readonly string[] = [])
   return [...previous, value];
 }
 
-/** The options with which accounts and transfers carry the caller's own data. */
+/** The options that attach the caller's own data to an account or a transfer. */
 export interface UserDataOptions {
   readonly userData?: bigint;
   readonly metadata?: string;

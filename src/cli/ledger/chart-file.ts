@@ -28,7 +28,7 @@ const CHART_SCHEMA = z.strictObject({
 
 /**
  * Parses the YAML form of a chart.
- * @param file the name of the text in error messages
+ * @param file the file name to show in error messages
  */
 export function parseChart(
   file: string,
@@ -52,8 +52,8 @@ export function parseChart(
 }
 
 /**
- * Parses YAML with the failsafe schema, which reads every value as text, so that a limit never becomes a floating-point
- * number.
+ * Parses YAML with the failsafe schema. That schema reads every value as text, so a balance limit never becomes a
+ * floating-point number.
  */
 function parseYaml(file: string, text: string): unknown {
   try {

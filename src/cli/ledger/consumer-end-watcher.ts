@@ -1,4 +1,7 @@
-/** Tells a member of a named consumer when all records that the stream had at the start have been consumed. */
+/**
+ * Tells a member of a named consumer when it can stop: when all records that were in the stream at the start have been
+ * consumed.
+ */
 import { type AssignedPartition, type ConsumedRecord, type StreamDescription } from '../../client';
 import { sleep } from '../../platform/waiting';
 
@@ -44,8 +47,8 @@ export class ConsumerEndWatcher {
   }
 
   /**
-   * Polls the cluster for the consumer's positions while this member has no partitions, because it cannot see the
-   * progress of other members itself. Resolves when the signal is aborted.
+   * While this member has no partitions, polls the cluster for the consumer's positions. The member has no other way to
+   * see the progress of the other members. Resolves when `signal` is aborted.
    */
   async watch(signal: AbortSignal): Promise<void> {
     for (;;) {

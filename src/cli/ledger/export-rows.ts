@@ -7,7 +7,7 @@ export function kindOf({ kind, reverses }: TransferView): string {
 }
 
 /**
- * Returns the amount that a transfer moved or held, which can be less than `amount` for a balancing transfer. For a
+ * Returns the amount that a transfer moved or held. For a balancing transfer, this can be less than `amount`. For a
  * refused transfer, returns the requested amount.
  */
 function listedAmount({
@@ -27,8 +27,8 @@ function listedAmount({
 }
 
 /**
- * Returns a hold's timeout if it still applies. An outdated timeout is not exported, because the hold could then expire
- * during an import, before the row that ends it or gives it another timeout.
+ * Returns a hold's timeout if it still applies. An outdated timeout is not exported. If it were, the hold could expire
+ * while the export is being imported, before the row that ends the hold or changes its timeout.
  */
 function currentTimeout({ changedHold, hold = changedHold, timeoutMs, timestamp }: ListedTransfer): number | undefined {
   const isTimeoutCurrent =

@@ -11,7 +11,7 @@ const MAX_BYTES = 8 * 1024 * 1024;
 
 /**
  * Reads a whole file or standard input.
- * @param command the name of the command, with which error messages begin
+ * @param command the name of the command, used as the prefix of error messages
  * @param file a path, or "-" for standard input
  */
 export async function readBytes(terminal: Terminal, command: string, file: string, maxBytes: number): Promise<Buffer> {

@@ -47,8 +47,9 @@ export class Session {
   }
 
   /**
-   * Returns the value of `--key` as a record key for `produce`, unless `--cert` is given, in which case it is the
-   * private key. Commander assigns an option to the program if both the program and the subcommand define it.
+   * Returns the value of `--key` as the record key for `produce`. If `--cert` is given, `--key` is the TLS private key
+   * instead. Both the program and `produce` define `--key`, and in that case Commander assigns the value to the
+   * program.
    */
   takeRecordKey(): string | undefined {
     const { key, ...others } = this.options;
@@ -63,8 +64,8 @@ export class Session {
   }
 
   /**
-   * For commands that stream their output: shows how many items have been printed, unless the output itself is visible
-   * on the terminal.
+   * Shows how many items a command has printed so far, for commands that stream their output. Shows nothing if the
+   * output itself goes to the terminal.
    */
   reportPrinted(count: number, label: string): void {
     if (!this.printsToTerminal) this.progress.showText(`${count} ${label}`);
@@ -127,8 +128,8 @@ export class Session {
   }
 
   /**
-   * Like `withClient`, for a write with an id. A write cannot be cancelled once it is sent, so the first Ctrl-C only
-   * explains how to retry it safely, for users who don't want to wait for the response.
+   * Like `withClient`, for a write with an id. A write cannot be cancelled once it is sent. The first Ctrl-C therefore
+   * only explains how to retry the write safely, in case the user does not want to wait for the response.
    */
   async write<T>(id: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
     const { signal } = this.terminal;

@@ -15,13 +15,13 @@ export interface Terminal {
   /** Aborted by Ctrl-C. Streams and benchmarks then stop and print their results so far. */
   readonly signal: AbortSignal;
   /**
-   * Keeps the command running if stdout is closed. Commands that write use this, so that `ledger produce - | head -1`
-   * still produces every line.
+   * Keeps the command running if stdout is closed. Commands that write to the cluster call this, so that
+   * `ledger produce - | head -1` still produces every line.
    */
   continueIfStdoutCloses(): void;
   /**
-   * Set in the shell: the consistency token that covers all earlier commands, and a function with which a command
-   * merges its own token into it.
+   * Set only in the shell. `token` is the consistency token that covers all earlier commands. A command calls `observe`
+   * to merge its own token into `token`.
    */
   readonly seen?: { readonly token: string; observe(token: string): void };
 }

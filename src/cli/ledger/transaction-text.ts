@@ -118,8 +118,8 @@ export function transferJson(transfer: TransferInput): object {
 }
 
 /**
- * Parses a transaction document. It accepts the same fields as the HTTP API, including `dry_run`, because ignoring that
- * field would move real money.
+ * Parses a transaction document. The accepted fields are the same as in the HTTP API. They include `dry_run`, because
+ * ignoring that field would move real money.
  */
 function documentOf(root: JsonObject, transfers: readonly unknown[], id: string | undefined): ParsedTransaction {
   const unknownField = Object.keys(root).find((name) => !TRANSACTION_FIELDS.includes(name));
@@ -166,8 +166,8 @@ function malformedDocumentError(text: string): UsageError {
 }
 
 /**
- * Parses one transfer. Unknown fields are rejected, because ignoring one could result in a different transfer than
- * intended.
+ * Parses one transfer. Unknown fields are rejected, because ignoring a field could result in a transfer that the user
+ * did not intend.
  */
 function transferOf(value: unknown, location: string): TransferInput {
   if (!isObject(value)) throw new UsageError(`transaction: ${location} is not a JSON object`);
@@ -183,7 +183,8 @@ function fieldOf(name: string, value: unknown, location: string): Partial<Transf
   if (value === null) return {};
   if (Object.hasOwn(STRING_FIELDS, name)) {
     if (typeof value !== 'string') throw invalidFieldError(name === 'amount' ? 'text, such as "0.50"' : 'text');
-    // Reject an empty reference to the earlier transfer, which would turn this transfer into an independent payment.
+    // Reject an empty reference to the earlier transfer. Without the reference, this transfer would become an
+    // independent payment.
     if (value === '' && (name === 'reverses' || name === 'pending_id')) throw invalidFieldError('the id of a transfer');
     if (value === '' && name === 'amount') throw invalidFieldError('a decimal, such as "0.50"');
     return { [STRING_FIELDS[name as keyof typeof STRING_FIELDS]]: value };

@@ -15,7 +15,7 @@ import { type Printer } from './printer';
 export const STDIO_PATH = '-';
 const PARTIAL_SUFFIX = '.part';
 const READ_BYTES = 1024 * 1024;
-/** The mode of a backup file, which only its owner can read, because a backup contains all transfers. */
+/** The file mode of a backup. Only the owner can read the file, because a backup contains all transfers. */
 const FILE_MODE = 0o600;
 
 /**
@@ -50,8 +50,8 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
 }
 
 /**
- * Writes a backup to stdout. If the reader closes the pipe early, it gets an incomplete backup. Other commands exit
- * with status 0 in that case, but this one must fail.
+ * Writes a backup to stdout. If the reading program closes the pipe early, the backup is incomplete, so this command
+ * must fail. Other commands exit with status 0 when the pipe is closed.
  */
 async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
   const onError = ({ code }: NodeJS.ErrnoException): void => {

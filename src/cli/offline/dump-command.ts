@@ -118,8 +118,8 @@ function printRecord(printer: Printer, item: DumpedRecord, showSecrets: boolean)
 }
 
 /**
- * Redacts the secrets in a system record; no other records contain any. The raw bytes of an undecodable record may
- * contain secrets too.
+ * Redacts the secrets in a system record. Other kinds of record contain no secrets, but the raw bytes of an undecodable
+ * record may.
  */
 function withoutSecrets(record: LedgerRecord): LedgerRecord {
   const fields = { ...record.fields };

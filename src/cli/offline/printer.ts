@@ -47,7 +47,7 @@ export class Printer {
 
   /**
    * Prints either `document` or `line`, depending on the output format.
-   * @param document its `type` field identifies the kind of document. Undefined fields are omitted.
+   * @param document the JSON output. Its `type` field identifies the kind of document. Undefined fields are omitted.
    */
   print(document: object, line: string): void {
     this.bar.clear();

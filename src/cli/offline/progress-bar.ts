@@ -5,7 +5,7 @@ const WIDTH = 30;
 const REDRAW_INTERVAL_MS = 100;
 const CLEAR_LINE = '\r\u001b[2K';
 
-/** Shows progress on one line of a terminal, and nothing if the output is not a terminal. */
+/** Shows progress on one line of a terminal. Shows nothing if the output is not a terminal. */
 export class ProgressBar {
   private drawnAt = Number.NEGATIVE_INFINITY;
   private isDrawn = false;

@@ -93,7 +93,7 @@ function OpenHolds({ account: { name, balance } }: { account: Account }) {
   const filters = { account: name, kind: OPEN_HOLDS_FILTER, result: 'ok' };
   const pages = usePages(transfersPath(filters, PAGE_SIZE), (page: TransferPage) => matchesOf(filters, page));
   const found = sum(pages.value?.items.map(({ hold }) => hold?.amount ?? '0') ?? []);
-  // Stop searching the account's history once the holds that were found add up to its pending totals.
+  // Stop searching the account's history once the holds found so far add up to the account's pending totals.
   const isComplete = isZero(sum([balance.debits_pending, balance.credits_pending, negate(found)]));
   return (
     <Card title="Open holds">

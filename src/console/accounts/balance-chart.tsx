@@ -31,7 +31,10 @@ async function samplePoints({ account, entries }: Statement, from: string): Prom
   return [...points, last];
 }
 
-/** Charts the balance: exactly if `entries` are all entries of the range, and otherwise from samples. */
+/**
+ * Charts the balance. If `entries` contains every entry of the range, the chart is exact. Otherwise the chart is drawn
+ * from samples.
+ */
 export function BalanceChart({ page, entries, from }: { page: Statement; entries: readonly Entry[]; from: string }) {
   const isComplete = page.next_page_token === '';
   const points = useAsync(`${from} ${entries[0]?.offset} ${isComplete}`, async () =>

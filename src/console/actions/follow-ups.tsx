@@ -33,7 +33,10 @@ function requestOf(
   return { dryRun: [apiPath(['transactions']), { id, transfers: [dryRunTransfer] }], commit, parties };
 }
 
-/** Whether the caller may make all of these transfers, or their reversals. */
+/**
+ * Whether the caller may make all of these transfers. If `isReversed` is true, checks the reversals of the transfers
+ * instead.
+ */
 function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): boolean {
   const paths = transfers.map(({ ledger, from, to }) =>
     apiPath(['access'], { ledger: ledger ?? '', ...(isReversed ? { from: to, to: from } : { from, to }) }),
@@ -47,8 +50,8 @@ function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): bo
 }
 
 /**
- * The field for the amount. If `total` is undefined, the transfers are in several ledgers, so the action can only apply
- * to their full amounts.
+ * The input field for the amount. `total` is undefined if the transfers are in several ledgers. In that case the action
+ * can only apply to the full amount of each transfer.
  */
 function AmountField({ total, ledger }: { total: string | undefined; ledger: string | null | undefined }) {
   if (total === undefined) return <p>This applies to the full amount of every transfer.</p>;
@@ -67,7 +70,7 @@ function AmountField({ total, ledger }: { total: string | undefined; ledger: str
 export function FollowUps({ payment }: { payment: Payment }) {
   const { transfers, isTransaction, holdEvents } = payment;
   const totals = paymentTotals(payment);
-  // For a single hold, leave out its captures, which are refunded on their own pages.
+  // For a single hold, leave out the hold's captures. Each capture is refunded from its own page.
   const refundableTransfers = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
     ({ kind, amount_moved: moved }) => kind !== 'reversal' && isPositive(moved ?? ''),
   );

@@ -18,7 +18,7 @@ export interface MoneyRequest {
   readonly commit: Call;
   /** The page to open afterwards. */
   readonly href?: string;
-  /** The accounts of a single transfer, which its dry run does not name. */
+  /** The accounts of a single transfer. They are given here because the result of its dry run does not name them. */
   readonly parties?: { readonly from: string; readonly to: string };
 }
 

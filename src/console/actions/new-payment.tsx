@@ -14,8 +14,8 @@ function destinationOf(account: string, part: string): object {
 }
 
 /**
- * Builds the request from the form. A payment to one account is sent as a split with one destination, so that both use
- * the same dry run.
+ * Builds the request from the form. A payment to one account is sent as a split with one destination, so that payments
+ * and splits use the same dry run.
  */
 function requestOf(values: FormValues, id: string, payees: number): MoneyRequest {
   const fieldValue = (name: string): string => values[name]?.trim() ?? '';

@@ -1,6 +1,6 @@
 /**
- * Gives each money request an id. The id is remembered until the node has answered, so the same request gets the same id
- * even after its dialog was closed or the page was reloaded, and cannot pay twice.
+ * Gives each money request an id, so that the request cannot pay twice. The id is remembered until the node has
+ * answered. A repeated request therefore gets the same id, even after its dialog was closed or the page was reloaded.
  */
 import { toHex } from '../format/text';
 

@@ -8,7 +8,10 @@ import { type Cluster } from './types';
 const POLL_INTERVAL_MS = 1_000;
 /** Timeout of a poll. It is short, so that a node that is down is noticed within two seconds. */
 const TIMEOUT_MS = 900;
-/** Timeout of a poll if no other node could take over. It is longer, to allow for a busy node or a slow network. */
+/**
+ * Timeout of a poll if there is no other node to switch to. This timeout is longer, to allow for a busy node or a slow
+ * network.
+ */
 const ONLY_NODE_TIMEOUT_MS = 10_000;
 /** A node that this browser has never reached is no longer polled after this many attempts. */
 const MAX_ATTEMPTS = 3;
@@ -16,7 +19,7 @@ const MAX_ATTEMPTS = 3;
 export interface NodeStatus {
   readonly url: string;
   readonly cluster: Cluster;
-  /** False if the node did not answer the last poll. Its status is then the last known one. */
+  /** False if the node did not answer the last poll. In that case the status is the last one that the node reported. */
   readonly isAnswering: boolean;
 }
 
@@ -37,7 +40,10 @@ export interface ClusterState {
 
 export const clusterState = new Store<ClusterState>({ nodes: new Map() });
 
-/** Connection attempts by URL. The count is -Infinity once a node has answered, so that it is always polled. */
+/**
+ * The number of connection attempts, keyed by node URL. The count is set to -Infinity once a node has answered, so that
+ * the node is always polled.
+ */
 const attempts = new Map<string, number>();
 
 export async function monitorCluster(): Promise<void> {

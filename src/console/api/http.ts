@@ -33,7 +33,10 @@ export function isForbidden(error: unknown): boolean {
   return error instanceof CallError && error.status === 403;
 }
 
-/** Stores the access token until the tab is closed, or forgets it. The page reloads, so that no old data remains. */
+/**
+ * Stores the access token until the tab is closed. If `token` is undefined, removes the stored token. Then reloads the
+ * page, so that no old data remains.
+ */
 export function changeToken(token: string | undefined): void {
   if (token === undefined) sessionStorage.removeItem(TOKEN_KEY);
   else sessionStorage.setItem(TOKEN_KEY, token);
@@ -131,7 +134,10 @@ export async function write<T>(path: string, body: object, method: 'POST' | 'PAT
   return response.json().catch(throwAsTimeout) as Promise<T>;
 }
 
-/** Maximum number of pages in a download, about a million lines. `ledger statement` can print more. */
+/**
+ * Maximum number of pages in a download, which is about a million lines. The `ledger statement` command can print more
+ * lines.
+ */
 export const MAX_PAGES = 1_000;
 
 /** Downloads all pages of a response and saves them as one file. */

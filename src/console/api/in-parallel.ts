@@ -1,10 +1,13 @@
 /**
- * Maximum number of concurrent requests. A browser opens six connections to a node, and one is left free for the page's
- * other requests.
+ * Maximum number of concurrent requests. A browser opens six connections to a node, and one connection is left free for
+ * the page's other requests.
  */
 const MAX_CONCURRENT_REQUESTS = 5;
 
-/** Loads something for each item, several at a time, and keeps the order. No more loads start after one has failed. */
+/**
+ * Calls `load` for each item, several items at a time, and returns the results in the order of the items. If a call
+ * fails, no more calls are started.
+ */
 export async function inParallel<Item, T>(items: readonly Item[], load: (item: Item) => Promise<T>): Promise<T[]> {
   const results: T[] = [];
   const waiting = [...items.entries()].reverse();

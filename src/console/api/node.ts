@@ -1,4 +1,6 @@
-/** Tracks which node the console calls: the node that served the page, or another one while that node is down. */
+/**
+ * Tracks which node the console calls. This is the node that served the page or, while that node is down, another node.
+ */
 import { Store } from './store';
 
 /** Base URL of the node that served the page. It is empty, so that requests use relative URLs. */

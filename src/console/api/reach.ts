@@ -1,7 +1,7 @@
 /**
- * The page's Content Security Policy only allows calls to the nodes that the cluster had when the page was loaded. So
- * other nodes are called through a hidden frame from the same node, which is reloaded with a fresh policy whenever the
- * membership changes.
+ * The page's Content Security Policy only allows calls to the nodes that the cluster had when the page was loaded.
+ * Other nodes are therefore called through a hidden frame, which is loaded from the node that served the page. Whenever
+ * the membership changes, the frame is reloaded and gets an up-to-date policy.
  */
 let frame: HTMLIFrameElement | undefined;
 let requestedUrls = '';
@@ -18,7 +18,8 @@ export function updateReachableNodes(urls: readonly string[]): void {
   newFrame.hidden = true;
   newFrame.src = '/reach';
   newFrame.addEventListener('load', () => {
-    // An inaccessible document is the browser's error page, which means that the node did not answer.
+    // If the frame's document is inaccessible, the browser is showing its own error page. That means that the node did
+    // not answer.
     if (newFrame.contentDocument === null) {
       newFrame.remove();
       requestedUrls = '';

@@ -15,7 +15,7 @@ const DEBOUNCE_MS = 150;
 
 const reloadCount = new Store(0);
 
-/** Loads everything on the page again, such as after a write. */
+/** Reloads all data on the page, for example after a write. */
 export function reloadAll(): void {
   reloadCount.set(reloadCount.value + 1);
 }
@@ -26,8 +26,8 @@ export function useDataVersion(): string {
 }
 
 /**
- * Calls `load` when `key` changes, and again every `intervalMs` while the tab is visible. The last value for the same key is
- * kept if a later call fails.
+ * Calls `load` when `key` changes, and again every `intervalMs` while the tab is visible. If a call fails, the last
+ * value that was loaded for the same key is kept.
  */
 export function useAsync<T>(key: string, load: () => Promise<T>, intervalMs = 0): Loaded<T> {
   const [state, setState] = useState<Loaded<T> & { readonly key: string }>();
@@ -61,7 +61,8 @@ export function useLoaded<T>(path: string, intervalMs = 0): Loaded<T> {
 }
 
 /**
- * Debounces typed text: returns it as it was when the user last paused, so that not every keystroke causes a request.
+ * Debounces typed text, so that not every keystroke causes a request. Returns the text as it was when the user last
+ * paused.
  */
 export function useDebounced(typed: string): string {
   const [text, setText] = useState('');

@@ -34,7 +34,7 @@ export function getPage<P>(path: string, token: string): Promise<P> {
 /**
  * Loads the first page of a list, and further pages on demand.
  *
- * @param variant tells lists apart that have the same path, but select different items
+ * @param variant distinguishes lists that have the same path but select different items
  */
 export function usePages<P extends Page, Item>(
   path: string,

@@ -23,7 +23,7 @@ export interface Tree {
   readonly columns: readonly Column<ReportRow>[];
   /** The query parameters for the links to accounts. */
   readonly accountQuery: Parameters;
-  /** Whether to add accounts without postings, which reports leave out. */
+  /** Whether to also show accounts that have no postings. Reports leave out such accounts. */
   readonly withUnused?: boolean;
 }
 
@@ -31,8 +31,8 @@ export interface Level {
   readonly report: Report;
   readonly rows: readonly ReportRow[];
   /**
-   * The names of the first accounts below this level. They are usually enough to distinguish leaves from branches
-   * without another request.
+   * The names of the first few accounts below this level. These names are usually enough to distinguish leaves from
+   * branches without another request.
    */
   readonly names: readonly string[];
   readonly hasAllNames: boolean;

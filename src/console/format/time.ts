@@ -14,7 +14,7 @@ export function formatTime(ms: number, withSeconds = false): string {
 
 const MS_PER_UNIT = { day: DAY_MS, hour: 3_600_000, minute: 60_000, second: 1_000 };
 
-/** Formats a duration in the largest unit in which it is a whole number. */
+/** Formats a duration in the largest unit that gives a whole number. */
 export function formatDuration(ms: number): string {
   const [unit, size] = Object.entries(MS_PER_UNIT).find(([, length]) => ms % length === 0) ?? ['millisecond', 1];
   return countWithNoun(ms / size, unit);
@@ -26,8 +26,8 @@ export function dayOf(ms: number): string {
 }
 
 /**
- * Converts an inclusive last day to the exclusive end that the API takes. Other text is passed on for the server to
- * validate.
+ * Converts an inclusive last day to the exclusive end that the API takes. Text that is not a date is returned
+ * unchanged, for the server to validate.
  */
 export function dayAfter(day: string): string {
   const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;

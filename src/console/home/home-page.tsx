@@ -22,7 +22,7 @@ import { Amount } from '../ui/values';
 const ACTIVITY_DAYS = 30;
 const MAX_LISTED_TRANSACTIONS = 8;
 const MAX_LISTED_ACCOUNTS = 10;
-/** Refresh interval of the sums. They cost the database far more than a list, so they are refreshed less often. */
+/** Refresh interval of the sums. Sums cost the database far more than a list does, so they are refreshed less often. */
 const SUMS_REFRESH_MS = 60_000;
 const LIST_REFRESH_MS = 5_000;
 
@@ -125,7 +125,7 @@ function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>;
 }
 
 /**
- * Whether the error means that totals are unavailable. They need a projection, and the permission to read the whole
+ * Whether the error means that totals are unavailable. Totals need a projection and the permission to read the whole
  * ledger.
  */
 function areTotalsUnavailable(error: Error | undefined): boolean {

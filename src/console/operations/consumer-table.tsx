@@ -9,7 +9,7 @@ type Position = Consumers['positions'][number];
 interface Consumer {
   readonly name: string;
   readonly lag: number;
-  /** The consumer's position in the partition in which it is furthest behind. */
+  /** The consumer's position in the partition where the consumer is furthest behind. */
   readonly slowest: Position;
 }
 

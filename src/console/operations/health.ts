@@ -1,4 +1,4 @@
-/** Derives the condition of the cluster and of its nodes from their reports. */
+/** Derives the health of the cluster and of each node from the status that the nodes report. */
 import { type ClusterState } from '../api/cluster-monitor';
 import { type Member } from '../api/types';
 import { countWithNoun } from '../format/text';

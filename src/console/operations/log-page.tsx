@@ -17,7 +17,7 @@ const MAX_RECORDS = 200;
 const INITIAL_RECORDS = 50;
 const RECONNECT_MS = 1_000;
 
-/** Titles for the results that are not refusals, although they are not `ok`. */
+/** Titles for results that are neither `ok` nor a refusal. */
 const NEUTRAL_RESULTS: Readonly<Record<string, string>> = { record_unused: 'Unused', transfer_under_way: 'Started' };
 
 function Result({ outcome }: LogRecord) {
@@ -62,7 +62,10 @@ const COLUMNS: readonly Column<LogRecord>[] = [
   { title: 'Result', isNumber: true, cell: (record) => <Result {...record} /> },
 ];
 
-/** Shows the newest records of a partition as they arrive. Without `nextOffset`, it shows only new ones. */
+/**
+ * Shows the newest records of a partition as they arrive. Without `nextOffset`, shows only records that arrive from now
+ * on.
+ */
 function Records({ partition, nextOffset }: { partition: number; nextOffset: number | undefined }) {
   const [records, setRecords] = useState<readonly LogRecord[]>([]);
   const [error, setError] = useState<Error>();

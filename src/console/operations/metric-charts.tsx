@@ -27,8 +27,8 @@ function valueOf(sample: Sample | undefined, field: keyof Sample): number | null
 }
 
 /**
- * Loads the metrics history of each node. A node that does not answer is left out of the charts, and the table of nodes
- * reports it.
+ * Loads the metrics history of each node. A node that does not answer is left out of the charts. The table of nodes
+ * reports such a node.
  */
 async function loadHistories(): Promise<MetricsHistory[]> {
   const urls = [...clusterState.value.nodes.values()].filter(({ isAnswering }) => isAnswering).map(({ url }) => url);
@@ -82,7 +82,7 @@ function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
   );
 }
 
-/** Charts the last hour, which each node keeps in memory. */
+/** Charts the metrics of the last hour. Each node keeps these metrics in memory. */
 export function MetricCharts() {
   const histories = useAsync('metrics', loadHistories, REFRESH_MS);
   return <Loading of={histories}>{(found) => <Charts histories={found} />}</Loading>;

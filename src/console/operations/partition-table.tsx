@@ -7,7 +7,7 @@ import { type Column, LongTable } from '../ui/table';
 import { Badge } from '../ui/values';
 import { nextOffsetOf, nodeStatus } from './health';
 
-/** Shows a node's name, and its problem if it has one. */
+/** Shows a node's name and, if the node has a problem, the problem. */
 function NodeBadge({ state, name }: { state: ClusterState; name: string }) {
   const member = state.cluster?.members.find((candidate) => candidate.name === name);
   const status = member && nodeStatus(state, member);

@@ -2,8 +2,8 @@ const INTERVAL_MICROS = 5_000_000;
 const SAMPLES_PER_HOUR = 720;
 
 /**
- * Returns every time at which a sample was due, from the first of `times` to the last, and for at most an hour. A time at
- * which all nodes were stopped is included, so that a chart has a gap there instead of a straight line.
+ * Returns every time at which a sample was due, from the first of `times` to the last. The result covers at most an
+ * hour. Times at which all nodes were stopped are included, so that a chart has a gap there instead of a straight line.
  */
 export function sampleTimes(times: readonly number[]): number[] {
   if (times.length === 0) return [];

@@ -14,7 +14,10 @@ import { Amount, Badge, Id, Time } from '../ui/values';
 import { ConsumerTable } from './consumer-table';
 
 const REFRESH_MS = 2_000;
-/** Each webhook reads the log as a consumer with this prefix. The Webhooks page shows their lag. */
+/**
+ * Each webhook reads the log as a consumer whose name has this prefix. The Webhooks page shows the lag of these
+ * consumers.
+ */
 const WEBHOOK_PREFIX = 'webhook.';
 
 const STREAM_COLUMNS: readonly Column<Streams['streams'][number]>[] = [

@@ -1,4 +1,4 @@
-/** Stores the matches of a reconciliation and optionally books the other lines, after a preview. */
+/** Shows a preview, then stores the matches of a reconciliation and optionally books the unmatched statement lines. */
 import { useState } from 'preact/hooks';
 import { apiPath, CallError, getIfExists } from '../api/http';
 import { type Account, type Reconciliation } from '../api/types';
@@ -65,7 +65,8 @@ function Preview({ result, book, isBookUnknown }: Review) {
 
 async function apply(upload: Upload, { result, book }: Review): Promise<Reconciliation> {
   try {
-    // The preview has shown in which direction the money moves, so the node must not choose it again.
+    // The preview has already shown the direction in which the money moves. Send that direction, so that the node does
+    // not choose it again.
     return await reconcile(upload, { apply: true, book, money_in: result.money_in });
   } catch (error) {
     if (!(error instanceof CallError && error.isOutcomeUnknown)) throw error;
@@ -82,7 +83,7 @@ function ApplyDialog({ upload, result, applied, close }: ApplyProps & { close: (
       return close();
     }
     const book = values['book']?.trim() ?? '';
-    // The ledger may have changed since the comparison on the page.
+    // The ledger may have changed since the comparison on the page was made.
     const [fresh, other] = await Promise.all([
       reconcile(upload),
       book && getIfExists<Account>(apiPath(['accounts', book])),

@@ -6,14 +6,14 @@ import { type FormValues } from '../ui/dialog';
 import { parseLabels } from '../ui/fields';
 
 /**
- * Maximum size of a statement file, which is the node's limit. It is checked here because a browser whose upload is cut
- * off would not show the node's refusal.
+ * Maximum size of a statement file. The node has the same limit. The size is also checked here, because a browser does
+ * not show the node's refusal if the upload is cut off.
  */
 const MAX_FILE_BYTES = 15 * 2 ** 20;
 
 export interface Upload {
   readonly account: string;
-  /** A copy of the file, so that the statement that was compared is also the one that is applied. */
+  /** A copy of the file's content, so that exactly the statement that was compared is later applied. */
   readonly content: Blob;
   readonly parameters: Parameters;
 }
@@ -55,7 +55,10 @@ export function reconcile(
   return write(apiPath(['accounts', account, 'reconcile'], { ...parameters, ...extraParameters }), content);
 }
 
-/** Returns the matches that are not stored yet, and the lines that can be booked because no transfer resembles them. */
+/**
+ * Returns the matches that are not stored yet, and the statement lines that can be booked. A line can be booked if no
+ * transfer resembles it.
+ */
 export function pendingActions({ matched, only_at_bank: onlyAtBank }: Reconciliation) {
   return {
     matches: matched.filter(({ by }) => by !== 'earlier'),

@@ -8,12 +8,12 @@ import { setQuery, useRoute } from './router';
 
 const LAST_LEDGER_KEY = 'ledger';
 
-/** The ledgers that the previous page has loaded, so that the next one can ask for its data at once. */
+/** The ledger codes that the previous page loaded. They are kept so that the next page can request its data at once. */
 let knownCodes: readonly string[] | undefined;
 
 /**
- * Returns the codes of the ledgers. The ledger of the oldest account comes first, so that the default ledger is not an
- * unused one.
+ * Returns the codes of the ledgers. The ledger of the oldest account comes first, so that an unused ledger does not
+ * become the default.
  */
 async function loadLedgers(): Promise<readonly string[]> {
   const [{ ledgers }, { accounts }] = await Promise.all([

@@ -11,7 +11,7 @@ const NOTICE_MS = 60_000;
 export function Notices() {
   const { cluster, error, homeName, leader } = useStore(clusterState);
   const url = useStore(nodeUrl);
-  // No notice is needed for a missing access token, because the page itself asks for it.
+  // No notice is needed for a missing access token, because the page itself asks for the token.
   if (error) return error.needsToken ? null : <Notice tone="bad">{error.message} The page may be out of date.</Notice>;
   return (
     <>

@@ -27,7 +27,10 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
   return { accounts: account ? [account] : [], transfers: transfer ? [transfer] : [] };
 }
 
-/** Finds a transaction that the projection lacks, or any transaction on a node without a projection. */
+/**
+ * Finds a transaction that is not in the projection. On a node without a projection, every transaction is found this
+ * way.
+ */
 async function lookUpTransaction(id: string): Promise<Match[]> {
   // A browser would resolve an id that consists only of dots as a relative path.
   if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];

@@ -17,7 +17,9 @@ import { Totals } from './transaction-table';
 import { amountOf, distinct, kindName } from './transfer-groups';
 
 const REFRESH_MS = 5_000;
-/** Maximum number of transfers in a diagram, beyond which it would be unreadable. The table still lists all of them. */
+/**
+ * Maximum number of transfers in a diagram. A larger diagram would be unreadable. The table still lists every transfer.
+ */
 const MAX_DIAGRAM_TRANSFERS = 24;
 
 const transferLink = (id: string | null) => id !== null && <Id id={id} href={link(['transfers', id])} />;
@@ -41,7 +43,8 @@ const LEG_COLUMNS: readonly Column<Transfer>[] = [
 
 function transferFacts(transfer: Transfer): Fact[] {
   const { request_id: id, transaction, ledger, imported_time: imported, timeout_ms: timeout, metadata } = transfer;
-  // A send that was refused as a whole is listed like a transfer, but it is its own transaction and has no proof.
+  // A send that was refused as a whole is listed like a transfer. However, such a send is its own transaction and has
+  // no proof.
   const isSend = transaction === id;
   return [
     [

@@ -17,18 +17,21 @@ export interface Payment {
   /** The captures, voids and changes of the payment's holds. */
   readonly holdEvents: readonly Transfer[];
   readonly refunds: readonly Transfer[];
-  /** If the transaction captures, voids or refunds, this is the transfer that its first transfer refers to. */
+  /**
+   * If the transaction is a capture, a void or a refund, this is the earlier transfer that the transaction's first
+   * transfer refers to.
+   */
   readonly origin: Transfer | undefined;
 }
 
 type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
 
-/** Maximum number of ids per request, so that they fit into a URL. */
+/** Maximum number of ids per request, so that the ids fit into a URL. */
 const IDS_PER_LIST = 50;
 
 /**
- * Looks up the transaction of each transfer. For a cross-partition transfer only the projection knows this, so without
- * a projection the transfer is shown on its own.
+ * Looks up the transaction of each transfer. Only the projection knows the transaction of a cross-partition transfer.
+ * Without a projection, such a transfer is shown on its own.
  */
 async function transactionIds(ids: readonly string[]): Promise<Map<string, string | null>> {
   if (clusterState.value.cluster?.ledger_partitions === 1) return new Map();
@@ -61,7 +64,10 @@ async function lookUp(ids: readonly string[]): Promise<Transfer[]> {
     }));
 }
 
-/** Loads a transfer from the history. A refused transfer whose id was not used up can be found only there. */
+/**
+ * Loads a transfer from the history. If a transfer was refused without using up its id, the history is the only place
+ * that has the transfer.
+ */
 async function loadFromHistory(id: string): Promise<Transfer> {
   const { transfers } = await get<TransferPage>(
     apiPath(['transfers'], { id, result: 'any', newest_first: true, page_size: 1 }),
@@ -98,7 +104,8 @@ export interface PaymentTotals {
 }
 
 /**
- * Returns the totals of a payment, or undefined if its transfers are in several ledgers, whose amounts cannot be added.
+ * Returns the totals of a payment. Returns undefined if the payment's transfers are in several ledgers, because amounts
+ * in different ledgers cannot be added.
  */
 export function paymentTotals({ transfers, holdEvents, refunds }: Payment): PaymentTotals | undefined {
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));

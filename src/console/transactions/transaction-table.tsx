@@ -105,7 +105,7 @@ interface TransactionTableProps {
   readonly label: string;
   readonly transfers: readonly Transfer[];
   /**
-   * Whether the list has more pages. Its last transaction may then be incomplete, so it is hidden until the next page
+   * Whether the list has more pages. If so, the last transaction may be incomplete, and is hidden until the next page
    * is loaded.
    */
   readonly hasMore?: boolean;

@@ -18,8 +18,8 @@ import { distinct, KIND_NAMES } from './transfer-groups';
 const PAGE_SIZE = 100;
 const EXPORT_PAGE_SIZE = 1_000;
 /**
- * A filter value that the API does not support. For it, the page requests all holds and leaves out those that have
- * ended.
+ * A filter value that the API does not support. When this value is selected, the page requests all holds and leaves out
+ * the holds that have ended.
  */
 export const OPEN_HOLDS_FILTER = 'open';
 
@@ -45,7 +45,7 @@ export function matchesOf({ kind }: Route['query'], { transfers }: TransferPage)
 
 function Filters() {
   const { result = '', ledger, ...others } = useRoute().query;
-  // On a phone, the filters would push the list off the screen.
+  // The filters can be collapsed, because on a phone they would push the list off the screen.
   const [isCollapsed, setCollapsed] = useState(Object.keys(others).every((name) => name === 'kind'));
   const reasons = distinct([...Object.keys(EXPLANATIONS), result]).filter(
     (name) => !['', 'ok', 'refused'].includes(name),

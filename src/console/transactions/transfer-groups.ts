@@ -1,4 +1,4 @@
-/** Groups transfers by transaction, and derives what lists and detail pages say about them. */
+/** Groups transfers by transaction, and derives the summaries that lists and detail pages show. */
 import { type Transfer } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
 import { link } from '../shell/router';
@@ -78,7 +78,10 @@ export function distinct<T>(values: readonly T[]): T[] {
   return [...new Set(values)];
 }
 
-/** Returns the transfer that caused a transaction to be refused, as opposed to those that failed along with it. */
+/**
+ * Returns the transfer that caused a transaction to be refused. The transaction's other transfers failed only because
+ * of that transfer.
+ */
 export function findRefusedTransfer(transfers: readonly Transfer[]): Transfer | undefined {
   const refused = transfers.filter(({ result }) => result !== 'ok');
   return refused.find(({ result }) => result !== 'linked_transfer_failed') ?? refused[0];

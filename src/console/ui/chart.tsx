@@ -15,7 +15,7 @@ interface ChartProps {
   /** Milliseconds since the Unix epoch, in ascending order. */
   readonly times: readonly number[];
   readonly series: readonly Series[];
-  /** Formats the value under the pointer, or the last one. */
+  /** Formats a value for display: the value under the pointer, or otherwise the last value. */
   readonly format: (value: string) => string;
   /** The shape of the chart. Each bar stands for a whole day. */
   readonly shape?: 'line' | 'area' | 'steps' | 'bars';
@@ -36,7 +36,10 @@ function timeTicks(_: uPlot, ticks: number[], _axis: number, _space: number, ste
   );
 }
 
-/** Returns the indexes of the values that lie between two gaps. They have no line, so they are drawn as points. */
+/**
+ * Returns the indexes of the values that have a gap on both sides. No line can be drawn through such a value, so it is
+ * drawn as a point.
+ */
 function isolatedPoints({ data }: uPlot, series: number): number[] {
   const values = Array.from(data[series] ?? []);
   const isGap = (i: number): boolean => (values[i] ?? null) === null;
@@ -89,15 +92,15 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
   };
 }
 
-/** Counts the interruptions between values, but not the time before the first one or after the last. */
+/** Counts the gaps between values. The time before the first value and after the last value does not count as a gap. */
 function countGaps({ values }: Series): number {
   const runs = values.filter((value, i) => value !== null && (values[i - 1] ?? null) === null).length;
   return Math.max(0, runs - 1);
 }
 
 /**
- * Returns the index of the newest sample to show. Nodes take their samples at different moments, so the previous index
- * is used if a series lacks only the last value.
+ * Returns the index of the newest sample to show. Nodes take their samples at different moments, so a series may be
+ * missing just its last value. In that case the previous index is used.
  */
 function newestIndex(series: readonly Series[]): number {
   const ends = series.map(({ values }) => values.findLastIndex((value) => value !== null));
@@ -138,8 +141,8 @@ function usePlot(props: ChartProps, onHover: (index: number | undefined) => void
 }
 
 /**
- * A chart with a caption. The caption shows the values under the pointer or selected with the arrow keys, and otherwise
- * the last values.
+ * A chart with a caption. The caption shows the values that the user selects with the pointer or the arrow keys. By
+ * default it shows the last values.
  */
 export function Chart(props: ChartProps) {
   const { label, times, series, format, shape } = props;

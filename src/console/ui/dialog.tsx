@@ -30,7 +30,10 @@ interface FormDialogProps {
   readonly close: () => void;
   /** If set, the dialog has a button that returns to its previous step. */
   readonly back?: (() => void) | undefined;
-  /** Submits the form. If it rejects, the dialog shows the error. It is not called again while a call is in flight. */
+  /**
+   * Submits the form. If the promise rejects, the dialog shows the error. This function is not called again while a
+   * call is in flight.
+   */
   readonly submit: (values: FormValues) => Promise<void> | void;
   readonly children: ComponentChildren;
 }
@@ -57,7 +60,7 @@ function useModal(hasPreviousStep: boolean) {
   const hadPreviousStep = useRef(hasPreviousStep);
   useLayoutEffect(() => {
     if (hadPreviousStep.current === hasPreviousStep) return;
-    // In the last step the title gets the focus, so that a second Enter confirms nothing.
+    // In the last step the title gets the focus, so that pressing Enter twice does not confirm the action by accident.
     if (hasPreviousStep) dialog.current!.querySelector('h2')!.focus();
     else focusFirstField(dialog.current!);
     hadPreviousStep.current = hasPreviousStep;
@@ -69,7 +72,7 @@ function useModal(hasPreviousStep: boolean) {
 export function FormDialog({ title, action, isBlocked = false, close, back, submit, children }: FormDialogProps) {
   const dialog = useModal(back !== undefined);
   const titleId = useId();
-  // A second click can arrive before the next render, so state alone would not stop it.
+  // A ref is used instead of state, because a second click can arrive before the next render updates the state.
   const isInFlight = useRef(false);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();

@@ -3,8 +3,8 @@ import { setQuery, useRoute } from '../shell/router';
 import { AccountSuggestions } from './account-suggestions';
 
 /**
- * The attributes for each type of input. Preact types them as a union by `type`, so each type needs an object of its
- * own.
+ * The attributes for each type of input. In Preact's types, the attributes are a union discriminated by `type`, so each
+ * input type needs its own object.
  */
 const INPUT_TYPES = {
   text: { type: 'text' },
@@ -26,7 +26,10 @@ interface FieldProps {
   readonly isAccount?: boolean;
 }
 
-/** A field of a form. An amount uses a text input, because a number field would make it a float. */
+/**
+ * A field of a form. An amount uses a text input, because a number input would turn the amount into a floating-point
+ * number.
+ */
 export function Field({
   label,
   name,
@@ -104,7 +107,10 @@ export function labelParameters(text = ''): Record<string, string> {
   return Object.fromEntries(Object.entries(parseLabels(text)).map(([key, value]) => [`label.${key}`, value || '""']));
 }
 
-/** A filter whose value is a parameter of the page's URL. It applies on Enter or when it loses the focus. */
+/**
+ * A filter field whose value is a parameter of the page's URL. The filter is applied when the user presses Enter or
+ * leaves the field.
+ */
 export function Filter({
   label,
   name,
@@ -117,7 +123,7 @@ export function Filter({
   // The value is set only when the URL changes, so that other renders keep what is being typed.
   const input = useSyncedInput(value);
   const apply = ({ validity, value: typed }: HTMLInputElement): void => {
-    // While the year 2026 is typed, a date field reports the years 2, 20 and 202.
+    // Ignore incomplete years: while the user types 2026, a date field reports the years 2, 20 and 202.
     if (!validity.rangeUnderflow) setQuery({ [name]: typed.trim() });
   };
   return (

@@ -1,8 +1,8 @@
 /** Keeps the keyboard focus in a sensible place when the page changes. */
 
 /**
- * Moves the focus to the dialog's title or to the page when the focused control is removed, as the Void button is after
- * a void.
+ * Moves the focus to the dialog's title or to the page when the focused control is removed. For example, the Void
+ * button is removed after a hold is voided.
  */
 export function keepFocusIn(main: HTMLElement): void {
   let focused: Element | undefined;

@@ -56,8 +56,8 @@ export type Fact = readonly [name: string, value: ComponentChildren];
 
 /**
  * Shows a list of named values.
- * @param look `facts` is a list with two columns, `amounts` one with right-aligned values, and `stats` a row of large
- * figures
+ * @param look `facts` is a list with two columns, `amounts` is a list with right-aligned values, and `stats` is a row
+ *   of large figures
  */
 export function Facts({
   facts,

@@ -43,7 +43,7 @@ export function Skeleton() {
   );
 }
 
-/** Shows an error. It offers to sign in if an access token could help, and otherwise to try again. */
+/** Shows an error. If an access token could help, offers to sign in. Otherwise offers to try again. */
 export function ErrorState({ error }: { error: Error }) {
   const status = error instanceof CallError ? error.status : 0;
   const signIn = SIGN_IN_LABELS[status];

@@ -60,7 +60,7 @@ export function Table<Row>({ label, columns, rows, hasRowLinks = false, empty }:
   );
 }
 
-/** A table of rows that are all loaded, but may be too many to draw at once. */
+/** A table whose rows are all loaded, but which may have too many rows to draw at once. */
 export function LongTable<Row>({ rows, ...table }: TableProps<Row>) {
   const [count, setCount] = useState(ROWS_PER_STEP);
   return (

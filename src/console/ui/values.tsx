@@ -110,7 +110,7 @@ export function Name({ name }: { name: string }) {
   );
 }
 
-/** A link to an account. The name is empty for the payee of a refused send with several payees. */
+/** A link to an account. `name` is empty if the account is the payee of a refused send that had several payees. */
 export function AccountLink({ name }: { name: string }) {
   if (name === '') return <span class="muted">Not recorded</span>;
   return (
@@ -120,7 +120,7 @@ export function AccountLink({ name }: { name: string }) {
   );
 }
 
-/** Shows labels, each as a link to the list of everything that has that label. */
+/** Shows labels. Each label links to the list of all items with that label. */
 export function Labels({
   labels,
   page,

@@ -8,8 +8,9 @@ export class AccountingReplay {
   private waitingCloses: { readonly command: ClosePeriodCommand; readonly subject: string }[] = [];
 
   /**
-   * @param wasPartitioned whether the old ledger had several partitions. If so, the other partitions accepted transfers
-   * for a period until the close reached them, so the close is replayed only when the period is sealed.
+   * @param wasPartitioned whether the old ledger had several partitions. If so, each of the other partitions kept
+   *   accepting transfers for a closed period until it received the close command. The close command is therefore
+   *   replayed only when the period is sealed.
    */
   constructor(
     private readonly ledger: NewLedger,

@@ -9,7 +9,7 @@ const PAGE_SIZE = 1_000;
 export interface LedgerReport {
   readonly ledger: string;
   readonly accounts: number;
-  /** Sum of the positive balances, which equals the amount that the accounts with negative balances owe. */
+  /** Sum of the positive balances. It equals the total owed by the accounts with negative balances. */
   readonly held: string;
   /** Total amount on hold. */
   readonly pending: string;

@@ -22,15 +22,18 @@ const DEFAULT_SETTINGS = {
 
 /**
  * Replays the logs of the old partitions and writes equivalent records to the logs of the new ones, with the same times
- * and ids. Commands that had no effect are omitted. The old logs are merged by time, except that a record waits for the
- * records that it depends on, because the clocks of their leaders may have differed.
+ * and ids. Commands that had no effect are omitted. The old logs are merged by time. However, the clocks of the old
+ * leaders may have differed, so a record also waits for the records that it depends on.
  */
 export class LedgerReplay {
   readonly oldReader: PartitionedReader;
   readonly transfers: TransferPlacer;
   private readonly accounting: AccountingReplay;
   private readonly crossTransfers: OldCrossTransfers;
-  /** Maps old offsets of the default stream to new ones, at the start and end of each batch with produced records. */
+  /**
+   * Maps old offsets of the default stream to new offsets. There is a mapping for the start and the end of each batch
+   * that has produced records.
+   */
   private readonly offsetMappings: { readonly from: number; readonly to: number }[] = [];
   private readonly ledgerCodes = new Set<string>();
   /** Transfers collected so far for a transaction that is not yet complete. */
@@ -202,8 +205,8 @@ export class LedgerReplay {
       case 'delete_webhook':
       case 'report_webhook':
       case 'rotate_webhook_secret':
-        // A webhook's positions would be wrong after repartitioning, so it is kept only if both ledgers have a single
-        // partition.
+        // A webhook's positions would be wrong after repartitioning, so a webhook is kept only if the old and the new
+        // ledger each have a single partition.
         if (partitions.length === 1 && this.old.length === 1) add(first, command, subject);
         break;
       default:

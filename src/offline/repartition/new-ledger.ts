@@ -16,8 +16,8 @@ import { type NewPartition } from './new-partition';
 const MAX_BUFFERED_BYTES = 512 << 10;
 
 /**
- * The partitions of the new ledger. Most records are buffered and written in large entries. A command whose records
- * depend on the state is executed at once instead, with an entry for each step.
+ * The partitions of the new ledger. Most records are buffered and written in large entries. If a command's records
+ * depend on the current state, the command is executed at once instead, with one entry for each step.
  */
 export class NewLedger {
   readonly reader: PartitionedReader;
@@ -47,7 +47,10 @@ export class NewLedger {
     this.at(0).write(BatchKind.System, this.time);
   }
 
-  /** Sets the kind and the timestamp for the next records, which are those of their batch in the old log. */
+  /**
+   * Sets the batch kind and the timestamp for the next records. Both values come from the records' batch in the old
+   * log.
+   */
   beginBatch(kind: number, time: number): void {
     this.flush();
     this.kind = kind;
@@ -66,7 +69,7 @@ export class NewLedger {
     if (this.partitions.some(({ bufferedBytes }) => bufferedBytes > MAX_BUFFERED_BYTES)) this.flush();
   }
 
-  /** Routes a transfer or a transaction and takes all of its steps, as a node would. */
+  /** Routes a transfer or a transaction and executes all of its steps, as a node would. */
   execute(commands: readonly Command[], subject: string): readonly Outcome[] {
     this.flush();
     const partitions = this.partitions.map((partition) => ({
@@ -83,7 +86,10 @@ export class NewLedger {
     return commands.map((_, i) => decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES));
   }
 
-  /** Releases an expired hold. Only the hold that expires first can be released, so earlier ones are released with it. */
+  /**
+   * Releases an expired hold. Holds can only be released in the order in which they expire, so any hold that expires
+   * earlier is released too.
+   */
   expire(payer: string, transferId: string): void {
     this.flush();
     const partition = this.partitionOf(payer);

@@ -22,7 +22,7 @@ interface NewRecord {
 
 const TERM = 1;
 
-/** One partition of the new ledger: its state machine and its log, which is written just as a leader would write it. */
+/** One partition of the new ledger: a state machine and a log. The log is written just as a leader would write it. */
 export class NewPartition {
   private end: LogBoundary = INITIAL_BOUNDARY;
   private records: NewRecord[] = [];
@@ -54,7 +54,7 @@ export class NewPartition {
 
   /**
    * Buffers a record for the next entry.
-   * @returns the record's offset, which only applies if it is not written in a system batch
+   * @returns the record's offset. The offset is meaningless if the record is written in a system batch.
    */
   add(type: number, bytes: Buffer, subject = '', check?: NewRecord['check']): number {
     const offset = this.end.nextOffset + this.records.length;
@@ -113,7 +113,10 @@ export class NewPartition {
     await this.machine.close();
   }
 
-  /** Appends a batch and applies it. No archived ids have to be preloaded, because this state machine archives none. */
+  /**
+   * Appends a batch and applies it. No archived ids have to be preloaded, because this state machine never archives
+   * ids.
+   */
   private append(kind: number, count: number, time: number, payload: readonly Buffer[]): Buffer {
     const { end } = this;
     const takesOffsets = kind === BatchKind.Records;

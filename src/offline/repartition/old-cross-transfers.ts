@@ -42,7 +42,10 @@ export function isStep(command: Command): command is CrossTransferCommand {
 
 export class OldCrossTransfers {
   private readonly undecided = new Map<string, UndecidedTransfer>();
-  /** The proposals that have no decision yet, with their transfers once those have started. */
+  /**
+   * The proposals that have no decision yet. Each maps to its transfer, or to undefined if the transfer has not
+   * started.
+   */
   private readonly proposals = new Map<string, UndecidedTransfer | undefined>();
 
   /** @param reader the combined view of the old partitions */
@@ -51,7 +54,7 @@ export class OldCrossTransfers {
     private readonly reader: LedgerReader,
   ) {}
 
-  /** Whether the earlier steps of this transfer, which are in other partitions, have been replayed. */
+  /** Whether the earlier steps of this transfer have been replayed. Those steps are in other partitions. */
   isReady(partition: number, command: CrossTransferCommand, { result, replayed }: OutcomeRow): boolean {
     const proposal = command.kind === 'start_crossing' ? command.multiPayer?.proposal : undefined;
     if (proposal && !replayed) return this.hasStarted({ from: proposal.partition, start: proposal.start });
@@ -89,7 +92,7 @@ export class OldCrossTransfers {
       const started = this.undecided.get(keyOf(command.from, command.start));
       if (!started) return { opened };
       started.isAccepted = true;
-      // A hold is replayed only at its decision, because its timeout starts there.
+      // A hold is replayed only when its decision is reached, because the hold's timeout starts with the decision.
       started.isReplayed = command.settles === true && !isPending(started.transfer);
       return { opened, transfer: started.isReplayed ? this.toDecidedTransfer(started, outcome) : undefined };
     }
@@ -126,7 +129,7 @@ export class OldCrossTransfers {
     }
     const subject = proposal?.subject ?? writer;
     if (!hasStarted) return { transfer: this.toDecidedTransfer({ transfer, subject }, outcome) };
-    // A step that puts nothing on hold changes an existing hold, which the payee has already accepted.
+    // If a step puts nothing on hold, the step changes an existing hold. The payee has already accepted that hold.
     const isAccepted = outcome.effect !== 'held';
     const undecided = { transfer, subject, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
@@ -153,7 +156,7 @@ export class OldCrossTransfers {
       debitHandle: outcome.debitHandle === 0 ? 0 : handleOf('debit'),
       creditHandle: handleOf('credit'),
     };
-    // The refusals of a transaction are spread over several partitions, so each is replayed on its own.
+    // The refusals of a transaction are spread over several partitions, so each refusal is replayed on its own.
     const group = outcome.result === ResultCode.OK ? transfer.group : undefined;
     return {
       command: { ...transfer, group, inheritedLabels: undefined },
@@ -165,7 +168,8 @@ export class OldCrossTransfers {
 
 /**
  * Runs `inspect` on the old state as it would be once every decision has reached the payee's partition. A backup can
- * end between the two, for example just after a hold has expired.
+ * end after a decision was made but before the decision reached that partition, for example just after a hold has
+ * expired.
  */
 export function withDecisionsSettled<T>(partitions: readonly OldPartition[], inspect: () => T): T {
   const settlements = partitions.flatMap(({ number: from, machine }) =>
@@ -188,8 +192,8 @@ export function withDecisionsSettled<T>(partitions: readonly OldPartition[], ins
 }
 
 /**
- * Whether the payees have accepted this transfer and the later ones of its transaction. Their decisions follow each other,
- * so the transaction is then replayed without interruption.
+ * Whether the payees have accepted this transfer and all later transfers of the same transaction. If so, the
+ * transaction is replayed without interruption, because the decisions of its transfers follow each other.
  */
 function areRemainingAccepted(
   transfers: ReadonlyMap<string, UndecidedTransfer | undefined>,
@@ -198,7 +202,8 @@ function areRemainingAccepted(
 ): boolean {
   const currentTransfer = transfers.get(keyOf(partition, start));
   const { index = 0, size = 1 } = currentTransfer?.transfer.group ?? {};
-  // The first decision of a transaction waits for all of its transfers, so later decisions check only their own.
+  // The first decision of a transaction waits for all of the transaction's transfers, so each later decision checks
+  // only its own transfer.
   const count = index === 0 ? size : 1;
   return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(
     (member) => member?.isAccepted,

@@ -46,7 +46,7 @@ export class OldPartition {
     this.taken++;
   }
 
-  /** Moves on to the next batch with records, if the current one has none left. */
+  /** Moves on to the next batch that has records, if the current batch has no records left. */
   async refill(): Promise<void> {
     while (this.next === undefined) {
       const step = await this.batches.next();

@@ -16,7 +16,8 @@ interface RepartitionOptions extends RestoreOptions {
   /** Number of ledger partitions in the new cluster. */
   readonly partitions: number;
   /**
-   * Whether to place accounts by the keys in their names. This cannot be turned off for a ledger that already does so.
+   * Whether to place accounts by the keys in their names. This cannot be turned off for a ledger that already uses
+   * placement keys.
    */
   readonly placementKeys?: boolean;
 }
@@ -60,8 +61,8 @@ function assertReplayable({ header: { group, before } }: BackupSource): void {
 }
 
 /**
- * Returns the log of each old partition. The last one is read from the backup itself, and the others are copied to
- * temporary files first, which are added to `spools`.
+ * Returns the log of each old partition. The last partition's log is read from the backup itself. The other logs are
+ * first copied to temporary files, and these files are added to `spools`.
  */
 async function oldLogs(
   backup: BackupSource,
@@ -118,7 +119,10 @@ async function replay(
   }
 }
 
-/** Returns a backup source that yields the new partitions, followed by the streams that come after `lastOld`, unchanged. */
+/**
+ * Returns a backup source that yields the new partitions first. It then yields the streams that come after `lastOld`,
+ * without changing them.
+ */
 async function chainSources(
   partitions: readonly NewPartition[],
   header: BackupHeader,

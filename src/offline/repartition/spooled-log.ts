@@ -5,9 +5,9 @@ const HEADER_BYTES = 8;
 const PART_BYTES = 1 << 20;
 
 /**
- * A log in a temporary file. A new partition needs one because its backup header is known only when the partition is
- * complete. The old partitions need one each because they are read side by side, whereas a backup stores them one after
- * the other.
+ * A log in a temporary file. A new partition needs such a file because its backup header is known only when the
+ * partition is complete. The old partitions need such files because they are read side by side, whereas a backup stores
+ * them one after the other.
  */
 export class SpooledLog {
   private buffered: Buffer[] = [];

@@ -17,8 +17,8 @@ const DECIMAL_POINT_PATTERN = new RegExp(
   `^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:\\.\\d*)?$`,
 );
 /**
- * Matches numbers with a decimal comma. A thousands group never starts with zero, so 0.500 does not match: it has a
- * decimal point.
+ * Matches numbers with a decimal comma. `0.500` does not match: a number with thousands separators never starts with
+ * zero, so that point is a decimal point.
  */
 const DECIMAL_COMMA_PATTERN = new RegExp(
   `^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:,\\d*)?$`,
@@ -88,8 +88,8 @@ export interface Amount {
 }
 
 /**
- * Detects the decimal mark from all amounts in a file, then parses them. On its own, `1.500` could be 1.5 or 1500, but
- * a single `12.50` elsewhere in the file resolves the ambiguity.
+ * Detects the decimal mark from all amounts in a file, then parses the amounts. On its own, `1.500` could be 1.5 or
+ * 1500, but a single `12.50` elsewhere in the file resolves the ambiguity.
  */
 export class AmountFormat {
   private point: Example | undefined;
@@ -125,8 +125,8 @@ export class AmountFormat {
   }
 
   /**
-   * The fields that identify the ledgers of rows with ambiguous amounts such as `1.500`. Empty if something else in the
-   * file determines the decimal mark.
+   * For each row with an ambiguous amount such as `1.500`, the fields that identify the row's ledger. Empty if
+   * something else in the file determines the decimal mark.
    */
   get ambiguousOwners(): readonly AmountOwner[] {
     return this.mark || this.point || this.comma || this.hasAmbiguousComma ? [] : [...this.owners.values()];

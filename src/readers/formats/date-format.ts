@@ -26,7 +26,7 @@ interface Example {
   readonly text: string;
 }
 
-/** Detects from all dates in a file whether the day or the month comes first, then parses them. */
+/** Uses all dates in a file to detect whether the day or the month comes first, then parses the dates. */
 export class DateFormat {
   private dayFirst: Example | undefined;
   private monthFirst: Example | undefined;

@@ -6,9 +6,12 @@ import { type Columns } from '../row-values';
 import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
 import { type TableOptions } from './table-options';
 
-/** All fields of a transfer, including those that can only be set through a mapping. */
+/** All fields of a transfer, including the fields that can only be set through a mapping. */
 export const MAPPED_COLUMNS: Columns = new Map([...TRANSFER_COLUMNS, ...STATEMENT_COLUMNS]);
-/** Fields that a statement derives from its own account and the counter account, and never reads from a column. */
+/**
+ * Fields that are never read from a column of a statement. They are derived from the statement's own account and the
+ * counter account.
+ */
 const PARTY_FIELDS = new Set(['from', 'to']);
 
 const NO_MAPPING: MappingRules = {

@@ -10,8 +10,8 @@ export function monthNamed(name: string): number | undefined {
 }
 
 /**
- * Maps every unambiguous prefix of a month name with at least three letters to its month. For example, French `jui` is
- * excluded because it matches two months.
+ * Maps each prefix of a month name to its month. A prefix must have at least three letters and be unambiguous. For
+ * example, French `jui` is excluded because it matches two months.
  */
 function allNames(): ReadonlyMap<string, number> {
   const found = new Map([

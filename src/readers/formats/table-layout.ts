@@ -1,4 +1,4 @@
-/** Detects the layout of a table: its separator and its header line, which may follow some title rows. */
+/** Detects the layout of a table: the separator and the header line. The header line may come after some title rows. */
 import { UsageError } from '../../errors/command-errors';
 import { DIRECTION_WORDS, STATUS_WORDS, Vocabulary } from '../statement/words';
 import { AmountFormat, type DecimalMark } from './amount-format';
@@ -18,11 +18,12 @@ const MAX_TITLE_ROWS = 50;
 const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
 
 /**
- * Matches the first line of a file of refused rows, which records the formats if those rows alone would be ambiguous.
+ * Matches the first line of a file of refused rows. That line records the amount and date formats, if the refused rows
+ * alone would leave the formats ambiguous.
  */
 const FORMAT_LINE_PATTERN = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
 
-/** Returns the line that `FORMAT_LINE_PATTERN` matches, or an empty string if none is needed. */
+/** Returns the line that `FORMAT_LINE_PATTERN` matches, or an empty string if no such line is needed. */
 export function formatLine({ amounts, dates }: TableOptions): string {
   const options = [amounts.inferredOption, dates.inferredOption].filter((option) => option !== undefined);
   return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
@@ -37,7 +38,7 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
   const [, decimal, dates] = FORMAT_LINE_PATTERN.exec(head.replace(/^\ufeff/, '')) ?? [];
   const zone = profile['time-zone'];
   const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
-  // Columns that have only a number and no name cannot be recognized, so unmapped ones are ignored.
+  // A column that has a number but no name cannot be recognized, so such a column is ignored unless it is mapped.
   const isNumbered = layout.names !== undefined && profile.columns === undefined;
   const mapping =
     isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head)
@@ -95,11 +96,11 @@ function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: strin
 }
 
 interface Header extends TableLayout {
-  /** Number of column names in the line that the import recognizes. */
+  /** The number of recognized column names in the line. */
   readonly knownColumnCount: number;
   /**
-   * Whether the line contains a date or an amount. If so, a word such as "Credit" in it may be a value and not a column
-   * name.
+   * Whether the line contains a date or an amount. If so, a word such as "Credit" in the line may be a value and not a
+   * column name.
    */
   readonly looksLikeData: boolean;
 }

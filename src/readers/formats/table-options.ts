@@ -35,6 +35,8 @@ export interface TableOptions {
   readonly statement?: StatementRules;
   /** Lines that are labelled like a total but turned out to define accounts. */
   readonly dataLines?: ReadonlySet<number>;
-  /** True during the first pass, which only detects the formats of amounts and dates without parsing them. */
+  /**
+   * True during the first pass. That pass only detects the formats of amounts and dates, and does not parse the values.
+   */
   readonly isLearning: boolean;
 }

@@ -24,8 +24,8 @@ export function hasTotalLabel(cells: readonly string[]): boolean {
 const MAX_NOTES = 20;
 
 /**
- * Verifies totals. Rows must be added in order. A total may cover all rows above it, or only those since the previous
- * total.
+ * Verifies totals. Rows must be added in order. A total may cover all rows above it, or only the rows since the
+ * previous total.
  */
 export class TableTotals {
   private readonly fileSums = new Map<string, Decimal>();

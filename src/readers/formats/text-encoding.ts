@@ -30,10 +30,11 @@ export interface FileEncoding {
 }
 
 /**
- * Detects the encoding from a byte-order mark, or recognizes UTF-16 without one, or Windows-1252 if nothing else fits.
- * If the encoding is ambiguous, throws a UsageError that names the line and suggests `--encoding`.
+ * Detects the encoding of a file. A byte-order mark is used if there is one, but UTF-16 is also recognized without a
+ * mark. Windows-1252 is chosen if nothing else fits. If the encoding is ambiguous, throws a UsageError that names the
+ * line and suggests `--encoding`.
  *
- * @param requested the value of `--encoding`. As on the web, a UTF-8 byte-order mark overrides it.
+ * @param requested the value of `--encoding`. As on the web, a UTF-8 byte-order mark overrides this value.
  */
 export async function detectEncoding(file: string, requested: string | undefined): Promise<FileEncoding> {
   const head = await beginningOf(file, false);
@@ -84,8 +85,8 @@ function detectUtf16(firstBytes: Buffer): string | undefined {
 }
 
 /**
- * Bytes that are the same letter in all Latin Windows code pages: ÄÖÜäöüßÉé. Next to an ASCII letter, they cannot be
- * Cyrillic or Greek either.
+ * Bytes that are the same letter in all Latin Windows code pages: ÄÖÜäöüßÉé. If such a byte is next to an ASCII letter,
+ * it cannot be a Cyrillic or Greek letter either.
  */
 const COMMON_LATIN_BYTES = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
 

@@ -5,7 +5,7 @@ import { UsageError } from '../../errors/command-errors';
 const FIXED_OFFSET_PATTERN = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 const MS_PER_HOUR = 3_600_000;
 
-/** Zone abbreviations. RFC 5322 defines the American ones, and the others are unambiguous worldwide. */
+/** Zone abbreviations. RFC 5322 defines the American abbreviations, and the others are unambiguous worldwide. */
 const ABBREVIATIONS: Readonly<Record<string, string>> = {
   EST: '-05:00',
   EDT: '-04:00',
@@ -51,7 +51,10 @@ export interface ZonedText {
   /** The text without the zone name. */
   readonly text: string;
   readonly name?: string;
-  /** Undefined if there is no name, or if it is unknown or, like BST and IST, stands for several zones. */
+  /**
+   * Undefined if the text has no zone name, if the name is unknown, or if the name stands for several zones (as BST and
+   * IST do).
+   */
   readonly zone?: TimeZone | undefined;
 }
 
@@ -96,7 +99,10 @@ export class TimeZone {
     }
   }
 
-  /** Appends the zone's offset to a time in the format of `readTime`, unless it already has an offset. */
+  /**
+   * Appends the zone's offset to a time, unless the time already has an offset. `text` must be in the format that
+   * `readTime` accepts.
+   */
   withOffset(text: string): string {
     let local: number | undefined;
     calendarMicros(text, (clock) => (local = clock) * 0);

@@ -11,8 +11,8 @@ export function hashedId(text: string): string {
 }
 
 /**
- * Derives an id from the line number. The row's content is deliberately left out, so that a row that is edited after it
- * was imported is refused instead of being paid again.
+ * Derives an id from the line number. The row's content is deliberately not part of the id. If a row is edited after it
+ * was imported, the row is therefore refused instead of being paid again.
  */
 export function lineId(namespace: string, line: number): string {
   return hashedId(`${namespace}\n${line}`);

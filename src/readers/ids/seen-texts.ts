@@ -10,8 +10,8 @@ const INITIAL_SLOTS = 1 << 10;
 const MAX_TEXTS = 16_000_000;
 
 /**
- * Hash table that maps strings, identified by a 64-bit hash, to positive numbers. It stops adding strings after 16
- * million.
+ * A hash table that maps strings to positive numbers. A string is identified by its 64-bit hash. The table stops adding
+ * strings once it holds 16 million.
  */
 export class SeenTexts {
   private high = new Uint32Array(INITIAL_SLOTS);

@@ -1,4 +1,4 @@
-/** Finds the ids in a row whose parsed form differs from the text in the file. */
+/** Finds a row's ids that parsing has changed, compared with their text in the file. */
 import { unescapeFormula } from '../../text/spreadsheet-text';
 import { type VerbatimIds } from '../import-row';
 

@@ -1,6 +1,6 @@
 /**
- * Import profiles for common export formats. Users can copy one with `--save-profile` as a starting point for their
- * own.
+ * Import profiles for common export formats. With `--save-profile`, users can copy a profile as a starting point for
+ * their own profile.
  */
 import { type ImportProfile } from './import-profile';
 

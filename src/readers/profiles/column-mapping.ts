@@ -18,28 +18,43 @@ export function columnName(text: string): string {
 export interface MappingRules {
   /** Candidate columns for each field. The first one that exists in the file is used. */
   readonly map: ReadonlyMap<string, readonly string[]>;
-  /** Fields of `map` that may be missing from the file. In a profile, their column list ends with an empty name. */
+  /**
+   * Fields of `map` that may be missing from the file. A profile marks such a field by ending the field's column list
+   * with an empty name.
+   */
   readonly optional: ReadonlySet<string>;
-  /** Value of each field when no column provides one. `{Column}` is replaced by the value of that column. */
+  /** The value of each field when no column provides a value. `{Column}` is replaced by the value of that column. */
   readonly set: ReadonlyMap<string, string>;
   /**
-   * Required values by column or field name. A row is imported only if it has one of the values in each of these
-   * columns.
+   * Required values, keyed by column or field name. A row is imported only if each listed column holds one of that
+   * column's required values.
    */
   readonly only: ReadonlyMap<string, readonly string[]>;
-  /** Excluded values by column or field name. A row that has one of them is skipped. */
+  /**
+   * Excluded values, keyed by column or field name. A row is skipped if a listed column holds one of that column's
+   * excluded values.
+   */
   readonly skip: ReadonlyMap<string, readonly string[]>;
   readonly ignoresColumns: boolean;
 }
 
-/** Fields whose column is never guessed among several candidates, because a wrong choice would move wrong amounts. */
+/**
+ * If several columns match one of these fields, the import does not guess, because a wrong choice would move wrong
+ * amounts.
+ */
 const NEVER_GUESSED_FIELDS = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
-/** Fields that hold money. Their header may include a currency, as in `Amount (EUR)` or `Betrag in €`. */
+/**
+ * Fields that hold money. The column name of such a field may include a currency, as in `Amount (EUR)` or
+ * `Betrag in €`.
+ */
 const MONEY_FIELDS = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
 const CURRENCY_SUFFIX_PATTERN = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
 const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
 const OCCURRENCE_PATTERN = / \(occurrence (\d+)\)$/;
-/** Columns prepended to a row in the file of refused rows, once for each time the row was refused. */
+/**
+ * Columns that are prepended to a row in the file of refused rows. They are prepended again each time the row is
+ * refused.
+ */
 export const REFUSED_ROW_COLUMNS = ['line', 'result', 'message'];
 
 /**
@@ -57,11 +72,11 @@ interface Condition {
   readonly isIncluded: boolean;
 }
 
-/** A sequence of literal strings and indexes of the columns whose values are inserted between them. */
+/** A template is a list of literal strings and column indexes. Each index is replaced by the value of that column. */
 type Template = readonly (string | number)[];
 
 /**
- * The mapping rules applied to the header of one file. The constructor throws a UsageError if they don't match the
+ * The mapping rules applied to the header of one file. The constructor throws a UsageError if the rules don't match the
  * header.
  */
 export class HeaderMapping {
@@ -132,8 +147,8 @@ export class HeaderMapping {
 
   /** Returns the columns that are neither mapped to a field nor used by `--skip`. */
   unusedColumns(): { readonly index: number; readonly title: string }[] {
-    // The column that names the counter account, such as a type column, counts as unused because it may also indicate
-    // the direction.
+    // The column that names the counter account (for example a type column) still counts as unused, because that column
+    // may also indicate the direction of the payment.
     const used = this.sources.filter(({ field }) => field !== 'counter_account');
     const usedColumns = new Set(
       [...used, ...this.conditions.filter(({ isIncluded }) => !isIncluded)].map(({ column }) => column),
@@ -162,8 +177,8 @@ export class HeaderMapping {
   }
 
   /**
-   * Returns whether the row passes `--only` and `--skip`. A row that is too short to have the column passes, so that
-   * its error is reported.
+   * Returns whether the row passes `--only` and `--skip`. A row that is too short to have the filtered column passes,
+   * so that the row is reported as an error.
    */
   accepts(cells: readonly string[]): boolean {
     return this.conditions.every((condition) => meetsCondition(condition, cells));
@@ -217,7 +232,7 @@ export class HeaderMapping {
     }
     if (['amount', 'debit', 'credit'].includes(field)) this.currency ??= splitCurrency(first)?.currency;
     // Some banks have two currency columns with the same name, one after the balance and one after the amount. Use the
-    // latter.
+    // column after the amount.
     const afterAmount = (this.columnOf('amount') ?? -2) + 1;
     const isAfterAmount = field === 'currency' && this.names[afterAmount] === first;
     this.sources.push({ field, column: isAfterAmount ? afterAmount : this.uniqueIndexOf(first) });
@@ -275,8 +290,8 @@ export class HeaderMapping {
   }
 
   /**
-   * Returns the index of a column given by name or by 1-based position, or -1. A number prefixed with `#` is always a
-   * position.
+   * Returns the index of a column that is given by name or by 1-based position. Returns -1 if there is no such column.
+   * A number prefixed with `#` is always a position.
    */
   private indexOf(name: string): number {
     const namedIndex = this.names.indexOf(name, this.firstColumn);
@@ -324,7 +339,7 @@ function textOf(cells: readonly string[], column: number): string {
   return text.startsWith("'") ? unescapeFormula(text) : text;
 }
 
-/** Fills in a template. Returns an empty string if all the columns it refers to are empty. */
+/** Fills in a template. Returns an empty string if every column in the template is empty. */
 function fillTemplate(parts: Template, cells: readonly string[]): string {
   const isEmpty =
     parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');

@@ -43,8 +43,8 @@ export type ImportProfile = Readonly<z.infer<typeof PROFILE_SCHEMA>>;
 type Texts = NonNullable<ImportProfile['map']>;
 
 /**
- * Fields that express the same information in different ways. Mapping one with a flag removes the profile's mapping of
- * its alternatives.
+ * Fields that express the same information in different ways. If a flag maps one of these fields, the profile's
+ * mappings of the alternative fields are removed.
  */
 const ALTERNATIVE_FIELDS: Readonly<Record<string, readonly string[]>> = {
   amount: ['debit', 'credit'],
@@ -60,7 +60,7 @@ function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlyS
     Object.entries(flags.map ?? {}).map(([field, names]) => [columnName(field), listOf(names).map(columnName)]),
   );
   const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVE_FIELDS[field] ?? [])]);
-  // If the amount is mapped to the net column, the fee has already been deducted from it.
+  // If the amount is mapped to the net column, the fee has already been deducted from the amount.
   const isAmountNet = listOf(profile.map?.['net'] ?? []).some((name) =>
     mapped.get('amount')?.includes(columnName(name)),
   );
@@ -74,8 +74,8 @@ function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlyS
 }
 
 /**
- * Merges flags into a profile. Flags override it field by field in `map` and `set`, and column by column in `only` and
- * `skip`.
+ * Merges flags into a profile. In `map` and `set`, the flags override the profile field by field. In `only` and `skip`,
+ * they override it column by column.
  */
 export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportProfile {
   const replaced = replacedFields(profile, flags);
@@ -167,7 +167,7 @@ export function rejectTableOptions(profile: ImportProfile): void {
     throw new UsageError(`import: --${unsupportedFlag} is for tables, and the file is JSON`);
 }
 
-/** Returns every column that the rules refer to, including those in `{Column}` placeholders. */
+/** Returns every column that the rules refer to, including the columns in `{Column}` placeholders. */
 export function namedColumns({ map, set, only, skip }: MappingRules): ReadonlySet<string> {
   const placeholders = [...set.values()].flatMap((text) =>
     [...text.matchAll(/\{([^{}]*)\}/g)].map(([, name = '']) => name),

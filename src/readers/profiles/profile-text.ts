@@ -5,7 +5,7 @@ import { type ImportProfile, PROFILE_SCHEMA } from './import-profile';
 
 /**
  * Parses a profile that is written in YAML or JSON.
- * @param source what error messages call the text
+ * @param source the name of the profile in error messages
  */
 export function parseProfile(text: string, source: string): ImportProfile {
   let value: unknown;

@@ -33,7 +33,7 @@ export const ACCOUNT_EXPORT_COLUMNS = [
   'labels',
 ];
 
-/** The headers that the import recognizes. Exports of version 0.1.0 end before `labels`. */
+/** The headers that the import recognizes. Exports from version 0.1.0 have only the columns before `labels`. */
 export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].flatMap((columns) => [
   columns,
   columns.slice(0, columns.indexOf('labels')),

@@ -16,7 +16,7 @@ import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 type Row = Readonly<Record<string, string>>;
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
-/** Columns to import. The excluded ones describe the transfer's outcome in the source ledger. */
+/** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
 );
@@ -92,14 +92,16 @@ class ExportConverter {
     this.time = time || this.time;
     const transaction = this.transactionOf(row['transaction'] ?? '');
     if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold };
-    // An adjustment has neither an amount nor a timeout if it only set a timeout that no longer applies.
+    // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
+    // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
     return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
   }
 
   /**
-   * Returns the transaction id to import a row with. Other transfers can be interleaved with the rows of a
-   * multi-partition transaction; the rows after such a gap are imported as standalone transfers.
+   * Returns the transaction id under which a row is imported. In an export, other transfers can appear between the rows
+   * of a multi-partition transaction. The transaction's rows after such an interruption are imported as standalone
+   * transfers.
    */
   private transactionOf(id: string): string {
     const { endedTransactions: ended, transaction: previous } = this;
@@ -113,8 +115,8 @@ class ExportConverter {
 }
 
 /**
- * Converts a row to an account. Returns undefined for in-transit accounts between partitions, which each cluster opens
- * itself.
+ * Converts a row to an account. Returns undefined for the in-transit accounts between partitions, because each cluster
+ * opens those accounts itself.
  */
 function accountOf(row: Row): Row | undefined {
   const { account: name = '' } = row;
@@ -126,8 +128,8 @@ function pickNonEmpty(row: Row, names: readonly string[]): Row {
 }
 
 /**
- * Derives the id of the void that replaces an expiry, which has no id of its own. The id depends only on the hold, so
- * that it is the same in every import.
+ * Derives an id for the void that is imported in place of an expiry. An expiry has no id of its own. The derived id
+ * depends only on the hold, so it is the same in every import.
  */
 function expiryId(hold: string): string {
   return `expiry-${createHash('sha256').update(hold).digest('hex').slice(0, 32)}`;

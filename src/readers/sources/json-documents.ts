@@ -57,7 +57,7 @@ export class JsonDocuments implements RecordSource {
     if (this.depth > 0)
       throw new UsageError(`import: the file ends within the object that begins in line ${this.start.line}`);
     if (this.array === 'open') throw new UsageError('import: the file ends within the JSON array: it is not complete');
-    // Trailing bytes after the last object are returned as an empty record: they count as input, but are not a row.
+    // Any bytes after the last object are returned as an empty record. The bytes count as input, but are not a row.
     return this.rest.length === 0 ? [] : [{ line: this.line, bytes: Buffer.alloc(0), raw: this.rest }];
   }
 
@@ -74,7 +74,7 @@ export class JsonDocuments implements RecordSource {
     }
   }
 
-  /** Scans a byte inside an object. Returns true if it ends the object. */
+  /** Scans a byte inside an object. Returns true if the byte ends the object. */
   private scanInsideObject(byte: number): boolean {
     if (this.stringState === 'escaped') this.stringState = 'open';
     else if (this.stringState === 'open') {

@@ -42,7 +42,7 @@ interface TableOptions {
 
 /**
  * Converts a workbook to CSV in `folder`, and leaves any other file as it is.
- * @param name what error messages call the file
+ * @param name the name of the file in error messages
  */
 export async function tableOf(
   path: string,

@@ -4,7 +4,10 @@ import { formatDecimal, ZERO } from './exact';
 import { type StatementEntry } from './statement-reader';
 import { type SummaryKind } from './summary-labels';
 
-/** Maximum number of balances kept from above the first row. A real statement has only a few. */
+/**
+ * Maximum number of balances that are kept from the lines above the first row. A real statement has only a few such
+ * balances.
+ */
 const MAX_DEFERRED = 100;
 
 interface StatedBalance {
@@ -14,8 +17,8 @@ interface StatedBalance {
 }
 
 /**
- * Checks the balances of a statement. Each of them implies an opening balance, and all must imply the same one. Rows
- * must be added oldest first.
+ * Checks the balances of a statement. An opening balance can be computed from each stated balance, and the result must
+ * always be the same. Rows must be added oldest first.
  */
 export class BalanceCheck {
   /** The sum of the rows so far. */
@@ -24,7 +27,10 @@ export class BalanceCheck {
   private impliedOpening: Decimal | undefined;
   /** Line of the most recent stated balance, and the sum of the rows at that point. */
   private anchor = { line: 0, sum: ZERO };
-  /** Lines of the rows before the first running balance. They can only be verified if there is an opening balance. */
+  /**
+   * Line numbers of the rows before the first running balance. These rows can only be verified if there is an opening
+   * balance.
+   */
   private readonly unchecked = new Set<number>();
   private hasOpening = false;
   private readonly deferred: StatedBalance[] = [];
@@ -80,7 +86,7 @@ export class BalanceCheck {
   }
 
   /**
-   * Checks that a stated balance implies the same opening balance as the previous one.
+   * Checks that a stated balance implies the same opening balance as the previous stated balance.
    * @param opening the opening balance row, if `value` was computed from it
    */
   private compare(line: number, value: Decimal, check: string, opening?: StatedBalance): void {

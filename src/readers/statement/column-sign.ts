@@ -40,7 +40,8 @@ export class ColumnSign {
   }
 
   /**
-   * Returns whether an amount with this sign is a refund, which flows in the opposite direction to the column's name.
+   * Returns whether an amount with this sign is a refund. A refund moves money the opposite way: in a debit column, for
+   * example, a refund is a credit.
    */
   isRefund(isNegative: boolean): boolean {
     return isNegative !== (this.sign === 'minus');

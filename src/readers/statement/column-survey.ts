@@ -1,5 +1,5 @@
 /**
- * Inspects the unmapped columns to find any that could affect a row's amount, its direction, or whether it should be
+ * Looks for unmapped columns that could affect a row's amount, the row's direction, or whether the row should be
  * imported.
  */
 import { type HeaderMapping } from '../profiles/column-mapping';
@@ -38,7 +38,8 @@ export interface Ambiguity {
 
 export interface SurveyResult {
   /**
-   * Fields that were mapped automatically because a column's content was unambiguous, with the 1-based column number.
+   * Fields that were mapped automatically because a column's content was unambiguous. Each field maps to its 1-based
+   * column number.
    */
   readonly inferredColumns: ReadonlyMap<string, number>;
   readonly ambiguities: readonly Ambiguity[];
@@ -121,7 +122,9 @@ export class ColumnSurvey {
     return { inferredColumns, ambiguities: [...ambiguities, ...this.missingColumnAmbiguities(header)] };
   }
 
-  /** Returns the column that gives the direction of unsigned amounts, if it can be identified unambiguously. */
+  /**
+   * Returns the column that gives the direction of unsigned amounts, if that column can be identified unambiguously.
+   */
   private directionColumn(): Column | undefined {
     if (this.hasMinus) return undefined;
     const found = this.columns.filter(({ words, name, isFreeText }) => {

@@ -52,8 +52,8 @@ export class StatementAmounts {
   private readonly credits: ColumnSign;
   private readonly fees: ColumnSign;
   /**
-   * The first line whose amount is marked as a credit, the first whose amount is negative, and the first with neither a
-   * marker nor a direction.
+   * The number of the first line with each kind of amount: `marked` as a credit, `negative`, or `bare` (with neither a
+   * marker nor a direction).
    */
   private readonly first: { marked?: number; negative?: number; bare?: number } = {};
 
@@ -165,7 +165,9 @@ export class StatementAmounts {
     return direction === 'in' ? value : value.abs().negated();
   }
 
-  /** Returns the fee. If the row has a net amount, that determines whether the fee was charged or refunded. */
+  /**
+   * Returns the fee. If the row has a net amount, the net amount determines whether the fee was charged or refunded.
+   */
   private feeOf(gross: Decimal, fee: Decimal | undefined, net: Decimal | undefined): Decimal {
     if (net === undefined) return normalizeSign(fee, this.fees);
     const difference = gross.minus(net);

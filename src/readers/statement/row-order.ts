@@ -7,14 +7,14 @@ import { type SummaryRow } from './summary-rows';
 
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 
-/** The last row of an account that had a running balance, and the sum of the rows after it. */
+/** An account's last row that had a running balance, and the sum of the account's later rows. */
 interface BalanceAnchor {
   readonly balance: Decimal;
   readonly net: Decimal;
   sumSinceAnchor: Decimal;
 }
 
-/** Infers the row order from the running balances, or from the dates if there are none. */
+/** Infers the row order from the running balances. If there are no running balances, uses the dates. */
 export class RowOrder implements StatementObserver {
   readonly isObserveOnly = true;
   private readonly anchors = new Map<string, BalanceAnchor>();
@@ -22,8 +22,8 @@ export class RowOrder implements StatementObserver {
   private balanceVotes = 0;
   private dateVotes = 0;
   /**
-   * Number of opening balances. Several statements in one file are in date order regardless of the order within each,
-   * so dates are then not used.
+   * Number of opening balances. If the file has several statements, dates are not used to infer the row order, because
+   * the statements are in date order whatever the order of the rows within each statement.
    */
   private openingCount = 0;
   private last: { readonly text: string; readonly time: number } | undefined;

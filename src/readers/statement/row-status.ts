@@ -6,13 +6,16 @@ import { foldText, type Status, type Vocabulary } from './words';
 export interface StatusEvidence {
   readonly texts: FieldTexts;
   readonly net: Decimal;
-  /** The running balance in this row. `before` is the balance before it. */
+  /** The running balance in this row. `before` is the balance before this row. */
   readonly balance: Decimal | undefined;
   readonly before: Decimal | undefined;
   readonly hasBalances: boolean;
 }
 
-/** Returns whether the running balance includes the row, or undefined if the balances don't show this. */
+/**
+ * Returns whether the running balance includes the row's amount. Returns undefined if the balances don't reveal the
+ * answer.
+ */
 export function isInBalance({ net, balance, before }: StatusEvidence): boolean | undefined {
   if (balance === undefined) return undefined;
   if (before === undefined) return balance.equals(net) ? true : undefined;

@@ -1,4 +1,4 @@
-/** Checks that a statement is internally consistent, and sums up the money it moves. */
+/** Checks that a statement is internally consistent, and adds up the money that the statement moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../errors/command-errors';
 import { type ValidationErrors } from '../validation-errors';
@@ -20,7 +20,7 @@ export interface AccountFigures {
   readonly moneyIn: Decimal;
   readonly moneyOut: Decimal;
   readonly opening: Decimal | undefined;
-  /** Undefined if the file has no closing balance, or if options exclude rows that this balance includes. */
+  /** Undefined if the file has no closing balance, or if options exclude rows that the closing balance includes. */
   readonly closing: Decimal | undefined;
   readonly checks: readonly string[];
   /** Line of an opening balance that is formatted like a payment. */
@@ -60,7 +60,7 @@ export class StatementAudit implements StatementObserver {
   private readonly firstRows = new Map<string, StatementEntry>();
   private readonly totals: TotalCheck;
   private current: AccountAudit | undefined;
-  /** Balances above the first row that name no account. */
+  /** Balances that appear above the first row and do not name an account. */
   private readonly unassigned: SummaryRow[] = [];
   private readonly summaries = new LineList();
   private readonly unbooked = new LineList();

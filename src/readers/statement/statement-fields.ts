@@ -1,4 +1,4 @@
-/** The fields that only statements have, and the column names that are recognized for them in every statement. */
+/** The fields that only statements have, and the column names that every statement may use for these fields. */
 import { currencyCode } from '../formats/amount-format';
 import { columnName, type MappingRules } from '../profiles/column-mapping';
 import { type Columns, readText, readTrimmedText } from '../row-values';
@@ -26,7 +26,7 @@ export const INTERPRETED_FIELDS: ReadonlySet<string> = new Set([
   'transaction',
 ]);
 
-/** Fields that `--map` and `--set` accept in addition to those of a transfer. */
+/** Fields that `--map` and `--set` accept in addition to the fields of a transfer. */
 export const STATEMENT_COLUMNS: Columns = new Map([
   ['currency', ['currency', (value: unknown) => currencyCode(readText(value))]],
   ...[...INTERPRETED_FIELDS]

@@ -1,4 +1,4 @@
-/** Derives ids for statement rows that stay the same from one export to the next. */
+/** Derives ids for statement rows. A row gets the same id in every export that contains it. */
 import { hashedId } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
 
@@ -35,7 +35,10 @@ export class ContentIds {
   }
 }
 
-/** Returns an account-specific replacement for a bank's id that another account's statement has already used. */
+/**
+ * Returns an account-specific id to use instead of a bank's id. This is needed if another account's statement has
+ * already used the bank's id.
+ */
 export function scopedId(account: string, id: string): string {
   return hashedId(JSON.stringify(['account', account, id]));
 }

@@ -36,8 +36,8 @@ export interface StatementEntry extends RowAmounts {
   /** Whether the balances and totals in the file include this row. */
   readonly isCounted: boolean;
   /**
-   * Why the row is not imported: the bank has not booked it, or the user excluded it by its status or by another
-   * column.
+   * Why the row is not imported. Either the bank has not booked the row, or the user excluded the row by its status or
+   * by another column.
    */
   readonly omission: 'unbooked' | 'by-status' | 'by-filter' | undefined;
 }
@@ -61,9 +61,9 @@ export interface StatementReaderOptions {
 
 export interface EarlierMatcher {
   /**
-   * Returns the id under which the row was imported, or undefined if it was not.
-   * @param requiresSameLine match only the same line number, because a file of refused rows lacks the other identical
-   * rows
+   * Returns the id under which the row was imported, or undefined if the row was not imported.
+   * @param requiresSameLine whether the line number must match too. This is needed for a file of refused rows, because
+   *   such a file lacks the other identical rows of the original.
    */
   idOf(transfer: Partial<NamedTransfer>, line: number, requiresSameLine: boolean): string | undefined;
 }
@@ -144,8 +144,8 @@ export class StatementReader {
   }
 
   /**
-   * Parses a row that `--only` or `--skip` excludes, and ignores any errors in it. If the row mattered, the balance
-   * check will fail.
+   * Parses a row that `--only` or `--skip` excludes, and ignores any errors in the row. If an unreadable row affects
+   * the balance, the balance check will fail.
    */
   private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
     try {
@@ -203,8 +203,8 @@ export class StatementReader {
   }
 
   /**
-   * Handles an empty direction column: only a negative or zero amount is unambiguous. Throws RowError for a positive
-   * one.
+   * Handles a row whose direction column is empty. Only a negative or zero amount is then unambiguous, so a positive
+   * amount throws RowError.
    */
   private requireSignedAmount(texts: FieldTexts): FieldTexts {
     if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
@@ -249,8 +249,8 @@ export class StatementReader {
   private ledgerFor(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
     const { ledger, rules } = this.options;
     if (currency !== undefined) values['amountCurrency'] = currency;
-    // A bank file or a column header names a currency even if the ledger code is not one, such as "household". Ignore
-    // the currency in that case.
+    // A bank file or a column header may name a currency although the ledger code, such as "household", is not a
+    // currency. Ignore the currency in that case.
     const isCurrency = ledger === undefined || /^[A-Z]{3}$/.test(ledger);
     if (rules.isBankFile && !isCurrency) delete values['currency'];
     if (isCurrency && !this.header.isDecided('currency')) values['currency'] = this.header.currency;
@@ -272,7 +272,7 @@ export class StatementReader {
     if (!rules.isBankFile) {
       if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids');
       // Use line-based ids if there are no dates, because May's and June's rent would otherwise look identical. Also
-      // use them for files with transactions, whose rows belong together.
+      // use line-based ids for files with transactions, because the rows of a transaction belong together.
       if (!table.dates.hasDates || !this.header.has('effective_time') || this.header.has('transaction')) {
         return { id: lineId(namespace, line) };
       }

@@ -1,4 +1,7 @@
-/** The passes over a statement that follow the first one: they decide its columns and its order, and audit its sums. */
+/**
+ * The passes over a statement after the first pass. They determine the statement's columns and row order, and check its
+ * sums.
+ */
 import { join } from 'node:path';
 import { UsageError } from '../../errors/command-errors';
 import { FileCheck } from '../file-check';

@@ -56,7 +56,8 @@ export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: bool
 }
 
 /**
- * Returns the only number in the cells, which may follow a label and a colon. Undefined unless there is exactly one.
+ * Returns the only number in the cells. The number may follow a label and a colon. Returns undefined unless there is
+ * exactly one number.
  */
 export function soleFigure(cells: readonly string[]): string | undefined {
   const texts = cells.map((cell) => cell.slice(cell.lastIndexOf(':') + 1).trim());

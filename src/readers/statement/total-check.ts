@@ -12,7 +12,7 @@ export class Sums {
   received = ZERO;
   paid = ZERO;
   fees = ZERO;
-  /** Sum of the debit column. Unlike `paid`, it is reduced by refunds in that column. */
+  /** Sum of the debit column. Unlike `paid`, this sum is reduced by refunds in that column. */
   debits = ZERO;
   rows = 0;
 
@@ -74,7 +74,8 @@ export class TotalCheck {
 
   /**
    * Checks the remaining totals at the end of the file.
-   * @param accounts the sums of each account, since a file with several currencies has a total for each
+   * @param accounts the sums of each account. They are needed because a file with several currencies has one total per
+   *   currency.
    */
   finish(accounts: readonly Sums[]): void {
     this.dropMatchedTotals([this.section, this.fileTotals]);

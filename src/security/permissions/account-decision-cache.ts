@@ -3,7 +3,9 @@
  */
 
 const PAGE_SIZE = 4096;
-/** Each operation has two bits: whether it has been decided, and whether it is allowed. */
+/**
+ * Each operation has two bits: one says that a decision is cached, and the other says that the operation is allowed.
+ */
 const DECIDED = 1;
 const ALLOWED = 2;
 const BITS_PER_OPERATION = 2;

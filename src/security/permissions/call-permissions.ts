@@ -1,6 +1,6 @@
 /**
- * The permission that a call requires. Every method of the .proto files is listed below; one that is missing is refused,
- * and a test fails. An HTTP route names its permission in its own definition.
+ * The permission that a call requires. Every method of the .proto files must be listed below. If a method is missing,
+ * calls to it are refused and a test fails. An HTTP route names its permission in its own definition.
  */
 import { type Action } from './objects';
 
@@ -12,8 +12,8 @@ export type CallPermission =
   /** The caller needs all of these actions on `*`. */
   | { readonly needs: 'everything'; readonly actions: readonly Action[] }
   /**
-   * The caller needs one of these actions on the objects that the request names. The handler checks them through
-   * Access.
+   * The caller needs one of these actions on the objects that the request names. The handler checks these objects
+   * through Access.
    */
   | { readonly needs: 'objects'; readonly actions: readonly Action[]; readonly objects: string };
 
@@ -59,7 +59,8 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
   'log.v1.Log/JoinConsumer': onObjects('the stream', 'consume'),
 
-  // Webhooks need `admin`, because a webhook sends any records it is configured for without further checks.
+  // Webhooks need `admin`, because once a webhook exists, it sends the selected records without further permission
+  // checks.
   'log.v1.Log/CreateWebhook': everything('admin'),
   'log.v1.Log/ListWebhooks': everything('admin'),
   'log.v1.Log/DeleteWebhook': everything('admin'),
@@ -126,7 +127,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'cluster.v1.Cluster/RevokeAccessKey': everything('admin'),
   'cluster.v1.Cluster/GetPolicy': everything('admin'),
   'cluster.v1.Cluster/SetPolicy': everything('admin'),
-  // SQL can read everything that the node's database user can, including other schemas and files on the database
+  // SQL can read everything that the node's database user can read, including other schemas and files on the database
   // server.
   'cluster.v1.Cluster/Sql': everything('admin'),
 

@@ -22,16 +22,16 @@ export class ClusterPolicy {
   permissions(): Permissions | undefined {
     const text = this.applied();
     if (text !== this.text) this.load(text);
-    // Store the string even if it is unchanged. After a snapshot it is an equal but distinct string, and comparing it
-    // with the old one would scan the whole text on every call.
+    // Store the string even if its content is unchanged. After a snapshot is loaded, the text is a new string with the
+    // same content, and comparing that with the old string would scan the whole text on every call.
     this.text = text;
     if (this.invalid) throw this.invalid;
     return this.current;
   }
 
   /**
-   * Parses a new policy. This can fail although the policy was validated when it was set, because another version of
-   * the program may have validated it.
+   * Parses a new policy. The policy was validated when it was set, but parsing can still fail, because another version
+   * of the program may have done the validation.
    */
   private load(text: string): void {
     try {
@@ -42,7 +42,8 @@ export class ClusterPolicy {
       if (!(error instanceof PolicyError)) throw error;
       const advice = 'Start a node with --rescue-key-file, and set a new one.';
       this.events.warn({}, `The policy of the cluster cannot be used: ${error.message} ${advice}`);
-      // The error's message quotes a line of the policy, which callers may not read, so it is only logged.
+      // The error's message quotes a line of the policy, and callers may not read the policy, so that message is only
+      // logged.
       const message = `The policy of the cluster cannot be used; the log of this node says why. ${advice}`;
       this.invalid = new RefusedError('POLICY_INVALID', message, { code: 'UNAVAILABLE', cause: error });
     }

@@ -36,8 +36,8 @@ export function accountObject(operation: AccountOperation, ledger: string, name:
 }
 
 /**
- * Returns the policy object that a refusal shows for an account. It reveals neither whether the account exists nor its
- * ledger.
+ * Returns the policy object that a refusal shows for an account. The object reveals neither whether the account exists
+ * nor which ledger the account is in.
  */
 export function objectInAnyLedger(
   operation: AccountOperation,

@@ -21,11 +21,17 @@ export interface Grants {
   allows(action: Action, object: string): boolean;
   /** Whether the subject may perform this action on every object. */
   allowsAll(action: Action): boolean;
-  /** Returns false only if the subject is known to have this permission on no object. */
+  /**
+   * Whether the subject might have this permission on some object. Returns false only if the subject certainly does
+   * not.
+   */
   allowsAny(action: Action): boolean;
   /** Whether the subject is known to have this permission on every object that begins with the prefix. */
   allowsPrefix(action: Action, prefix: string): boolean;
-  /** Returns false only if the subject is known to have this permission on no object that begins with the prefix. */
+  /**
+   * Whether the subject might have this permission on some object that begins with the prefix. Returns false only if
+   * the subject certainly does not.
+   */
   allowsAnyWithPrefix(action: Action, prefix: string): boolean;
   allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean;
   /** Whether a payment may open this account in a ledger with `auto_open`. */
@@ -56,7 +62,7 @@ export class Permissions {
     return this.current;
   }
 
-  /** Replaces the policy. The new one also applies to streams that are already open. */
+  /** Replaces the policy. The new policy also applies to streams that are already open. */
   change(policy: Policy): void {
     this.current = policy;
     this.clearCache();
@@ -72,7 +78,7 @@ export class Permissions {
     return grants;
   }
 
-  /** The permissions of the caller's subject and of the roles in its token. */
+  /** The permissions of the caller's subject and of the roles in the caller's token. */
   ofCaller(caller: Caller): Grants {
     const { subject, roles } = caller;
     if (roles === undefined || this.current.tokenRoles.size === 0) return this.of(subject);
@@ -89,7 +95,8 @@ export class Permissions {
   }
 
   private addPage(): void {
-    // Calls that are being authorized keep their own reference to their cache until they finish.
+    // Clearing is safe, because a call that is being authorized keeps its own reference to the old cache until the call
+    // finishes.
     if (this.pages >= MAX_PAGES) this.clearCache();
     this.pages++;
   }
@@ -101,7 +108,7 @@ export class Permissions {
   }
 }
 
-/** Adds a cache of the decisions about accounts to a subject's policy. */
+/** A subject's policy, with a cache of authorization decisions about accounts. */
 class SubjectGrants extends SubjectPolicy implements Grants {
   private readonly accounts: AccountDecisionCache;
 

@@ -1,4 +1,4 @@
-/** A casbin model with its policy lines, which say which subject may perform which action on which object. */
+/** A casbin model and its policy lines. The lines say which subject may perform which action on which object. */
 import { type Assertion, Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
 import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
@@ -47,8 +47,8 @@ export class Policy {
   private readonly lines: readonly string[][];
   private readonly onlyAllows: boolean;
   /**
-   * A fast path for matchers in which only the object remains to be compared. Undefined if the slower casbin enforcer
-   * is needed.
+   * A fast function that compares only the object. It is used if the model's matcher needs no other comparison.
+   * Undefined if the slower casbin enforcer is needed.
    */
   private readonly matchesObject: ((object: string, pattern: string) => boolean) | undefined;
   /** The conditions of a matcher of the plain form `a && b && c`, or undefined for any other matcher. */
@@ -82,7 +82,8 @@ export class Policy {
     enforcer.initRmMap();
     const roles = definition(model, 'g');
     roles.rm = enforcer.getRoleManager();
-    // casbin's default role manager adds the link before it returns its promise, which cannot reject for two names.
+    // The promise can be ignored. casbin's default role manager adds the link before returning the promise, and the
+    // promise cannot reject when two names are given.
     for (const [member = '', role = ''] of roles.policy) void roles.rm.addLink(member, role);
     return new Policy(enforcer);
   }
@@ -97,7 +98,8 @@ export class Policy {
       await enforcer.buildRoleLinks();
       const policy = new Policy(enforcer);
       policy.validateByEvaluating();
-      // The permissions of a subject and its roles are combined as a union, which would override a deny rule.
+      // The permissions of a subject and its roles are combined as a union, so an allow rule for a role would override
+      // a deny rule for the subject.
       if (policy.isSimpleAllowList || policy.tokenRoles.size === 0) return policy;
       throw new Error(`${ROLE_PREFIX} needs a model that only allows, and matches subjects with == or g()`);
     } catch (error) {
@@ -106,8 +108,8 @@ export class Policy {
   }
 
   /**
-   * Evaluates every line once, because an unknown function in the matcher or a bad pattern in a line only fails when it
-   * is used.
+   * Evaluates every line once, because an unknown function in the matcher or a bad pattern in a line causes an error
+   * only during evaluation.
    */
   private validateByEvaluating(): void {
     this.enforce('', EVERYTHING, 'read', []);
@@ -126,8 +128,8 @@ export class Policy {
   }
 
   /**
-   * Returns the lines that can apply to a subject and an action, because matching thousands of lines takes
-   * milliseconds. Returns all lines if the matcher does not have a recognised form.
+   * Returns only the lines that can apply to a subject and an action. This saves time, because matching thousands of
+   * lines takes milliseconds. Returns all lines if the matcher does not have a recognised form.
    */
   linesFor(subject: string, action: Action): readonly string[][] {
     const { conditions } = this;
@@ -155,7 +157,7 @@ export class Policy {
   }
 
   /**
-   * Whether the model only has allow rules and matches by subject, so that a subject without a matching line has no
+   * Whether the model has only allow rules and matches by subject. If so, a subject without a matching line has no
    * permission.
    */
   get isSimpleAllowList(): boolean {
@@ -168,7 +170,7 @@ export class Policy {
     return this.matchesObject !== undefined;
   }
 
-  /** Whether a permission on `*` implies the permission on every object. It does not if the model has deny rules. */
+  /** Whether a permission on `*` implies the permission on every object. This is false if the model has deny rules. */
   get wildcardCoversAll(): boolean {
     return this.onlyAllows;
   }
@@ -215,16 +217,16 @@ export class SubjectPolicy {
   }
 
   /**
-   * Returns false if the subject may not perform this action on any object. With a matcher of an unrecognised form,
-   * only specific objects can be checked, so the result is true.
+   * Returns false if there is no object on which the subject may perform this action. If the matcher has an
+   * unrecognised form, only specific objects can be checked, so the result is always true.
    */
   allowsAny(action: Action): boolean {
     return !this.policy.isSimpleAllowList || this.actionRules(action).lines.length > 0;
   }
 
   /**
-   * Whether the action is allowed on every object with this prefix. It tests the prefix followed by U+0000, which no
-   * name contains, so only a line that covers the whole prefix can match.
+   * Whether the action is allowed on every object with this prefix. The check uses the prefix followed by U+0000 as the
+   * object. No name contains U+0000, so only a line that covers the whole prefix can match.
    */
   allowsPrefix(action: Action, prefix: string): boolean {
     return this.allowsAll(action) || (this.policy.matchesByPrefix && this.allows(action, `${prefix}\0`));

@@ -1,6 +1,7 @@
 /**
- * Decides whether a payment may open an account for a caller without the `open` permission. Account names are unique across
- * ledgers, so such a payment would otherwise take a name that the policy gives to another tenant (docs/security.md).
+ * Decides whether a payment may open an account for a caller without the `open` permission. Account names are unique
+ * across ledgers, so without this check a payment could take a name that the policy gives to another tenant
+ * (docs/security.md).
  */
 
 /** A policy line about accounts: `KIND/LEDGER/NAME`, where the name may end in `*`. */
@@ -16,7 +17,9 @@ interface NameLine {
 const ACCOUNT_OBJECT_PATTERN = /^(account|debit|credit)\/([^*/]+)\/([^*]+)(\*?)$/;
 
 export class ReservedNames {
-  /** The lines that let a subject open, read or debit accounts, keyed by their name or name prefix. */
+  /**
+   * The lines that let a subject open, read or debit accounts, keyed by the account name or name prefix in the line.
+   */
   private readonly owned = new Map<string, NameLine[]>();
 
   /** @param lines policy lines, each with subject, object and action */
@@ -37,7 +40,8 @@ export class ReservedNames {
    * @param mayDebit whether the caller may debit the new account
    */
   mayOpen(ledger: string, name: string, callerLines: readonly (readonly string[])[], mayDebit: boolean): boolean {
-    // Only a line that matches the name more specifically than the caller's own lines reserves it for another tenant.
+    // The name is reserved for another tenant only if that tenant's line matches the name more specifically than the
+    // caller's own lines do.
     const lengths = callerLines
       .map(nameLine)
       .map((line) => (line?.ledger === ledger && matches(line, name) ? line.start.length : 0));
@@ -46,7 +50,8 @@ export class ReservedNames {
       claims.push(...(this.owned.get(name.slice(0, length)) ?? []).filter((line) => matches(line, name)));
     }
     if (claims.length === 0) return true;
-    // The owner could never use the name if it were opened in a ledger in which the owner has no permissions.
+    // The name's owner could never use the name if the account were opened in a ledger where that owner has no
+    // permissions.
     if (!claims.some((line) => line.ledger === ledger)) return false;
     return mayDebit || !claims.some((line) => line.action === 'open');
   }

@@ -27,7 +27,7 @@ export interface LedgerState {
   catchUp(): Promise<void>;
 }
 
-/** An account that a request names, and what the request does with it. */
+/** An account that a request names, and what the request does with the account. */
 export interface AccountUse {
   readonly operation: AccountOperation;
   readonly account: AccountRef;
@@ -36,8 +36,8 @@ export interface AccountUse {
 export interface Writes {
   readonly commands: readonly Command[];
   /**
-   * Accounts named by items that are refused for an account-specific reason. They are authorized too, because the
-   * refusal would reveal that the account exists.
+   * The accounts of items that are refused for a reason specific to the account. These accounts are authorized too,
+   * because the refusal would reveal that the account exists.
    */
   readonly lookedUp: readonly AccountUse[];
 }
@@ -74,7 +74,7 @@ export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerRe
 }
 
 /**
- * Reads the accounts and transfers that authorization depends on, so that a node can fetch all the missing ones at
+ * Reads the accounts and transfers that authorization depends on, so that a node can fetch all the missing data at
  * once.
  * @param skipsTransfers true if the caller may make any transfer
  */
@@ -137,7 +137,7 @@ interface Parties {
 }
 
 interface AuthorizerOptions {
-  /** Whether the reader is up to date, so that an account that it does not know really does not exist. */
+  /** Whether the reader is up to date. If so, an account that the reader cannot find really does not exist. */
   readonly isUpToDate: boolean;
   readonly requiresRead: boolean;
 }
@@ -150,7 +150,8 @@ const RESERVED_NAME_MESSAGE = 'The payment would open this account, and the poli
 class WriteAuthorizer {
   private readonly grants: Grants;
   /**
-   * The accounts of the earlier transfers in this call, by transfer id. Later commands of the call may refer to them.
+   * The accounts of the earlier transfers in this call, by transfer id. Later commands of the call may refer to these
+   * transfers.
    */
   private readonly partiesById = new Map<string, Parties>();
 
@@ -182,7 +183,7 @@ class WriteAuthorizer {
     this.forEachUndecidedAccount(rows, (operation, handle) => this.account(operation, { handle }, ''));
   }
 
-  /** Visits the accounts of the rows for which the caller is not yet known to have permission. */
+  /** Visits each account in `rows` for which the caller is not yet known to have permission. */
   forEachUndecidedAccount(rows: Buffer, visit: (operation: 'debit' | 'credit', handle: number) => unknown): void {
     const { grants } = this;
     if (grants.allowsAll('transfer')) return;
@@ -217,7 +218,7 @@ class WriteAuthorizer {
 
   /**
    * Authorizes a split by checking every account that the state machine can choose. The state machine refuses a target
-   * whose accounts differ from the authorized ones.
+   * whose accounts differ from the accounts that were authorized.
    */
   private split({ request }: SplitCommand): void {
     if (request === undefined) return;
@@ -238,8 +239,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * Authorizes a change of labels, which is allowed if the caller may make the transfer. A refusal names no account,
-   * because the request named none.
+   * Authorizes a change of a transfer's labels. The change is allowed if the caller may make that transfer. A refusal
+   * names no account, because the request named no account.
    */
   private labelTransfer({ id }: LabelTransferCommand): void {
     if (this.grants.allowsAll('transfer')) return;
@@ -258,11 +259,11 @@ class WriteAuthorizer {
   }
 
   /**
-   * Authorizes a post, void or reversal. If such a command omits its accounts, the state machine takes them from the
-   * transfer that has the referenced id when the command is applied. That transfer need not be the earlier item of this
-   * call, because the id may already be in use, even if this node cannot see that yet. The command is therefore
-   * returned with the accounts that were authorized, and the state machine refuses it if the transfer has different
-   * ones.
+   * Authorizes a post, void or reversal. If such a command omits its accounts, the state machine takes the accounts
+   * from the transfer that has the referenced id when the command is applied. That transfer may not be the earlier item
+   * of this call: another transfer may already have the id, even if this node cannot see that transfer yet. The
+   * authorized accounts are therefore added to the returned command. The state machine refuses the command if the
+   * referenced transfer has different accounts.
    */
   private refer(command: ReferringCommand): ReferringCommand {
     const { action, to, debit, credit, ledger } = command;
@@ -275,8 +276,8 @@ class WriteAuthorizer {
     if (claimed && !debit) this.account('debit', from, parties.ledger);
     if (claimed && !credit) this.account('credit', into, parties.ledger);
     this.remember(command, parties);
-    // A stored transfer never changes, so its accounts need not be pinned. Only an account named in the command could
-    // select a different transfer, in another partition.
+    // A stored transfer never changes, so its accounts need not be added to the command. The exception is a command
+    // that names an account, because that account could select a different transfer in another partition.
     return claimed || debit || credit ? { ...command, ...parties } : command;
   }
 
@@ -300,8 +301,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * Records a transfer's accounts for later commands of the call. If several transfers have the same id, the first one
-   * wins.
+   * Records a transfer's accounts for later commands of the call. If several transfers have the same id, the first
+   * transfer is kept.
    */
   private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
     const key = formatId(id);
@@ -335,7 +336,7 @@ class WriteAuthorizer {
 
   /**
    * Whether an operation is allowed on an account that does not exist yet. The account may be opened before the write
-   * is applied, and the state machine then requires it to be in the ledger that the write names.
+   * is applied, and the state machine then requires the account to be in the ledger that the write names.
    */
   private allowsMissing(operation: AccountOperation, ref: AccountRef, ledger: string): boolean {
     const action = actionOf(operation);
@@ -348,8 +349,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * Builds a refusal. Unless the caller may read the account, it only repeats what the request said, so that it does
-   * not reveal whether the account exists.
+   * Builds a refusal. Unless the caller may read the account, the refusal only repeats what the request said, so that
+   * the caller cannot learn whether the account exists.
    */
   private refusal(
     operation: AccountOperation,
@@ -372,8 +373,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * Authorizes the implicit opening of an account. A transfer opens an account that it refers to by name if its ledger
-   * has `auto_open`.
+   * Authorizes the implicit opening of an account. In a ledger with `auto_open`, a transfer opens any missing account
+   * that it refers to by name.
    */
   private authorizeAutoOpen(ref: AccountRef, ledger: string): void {
     if (!('name' in ref) || ledger === '') return;

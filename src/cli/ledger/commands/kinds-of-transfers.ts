@@ -134,7 +134,7 @@ async function lookup(session: Session, id: string, options: ConsistencyOptions)
 }
 
 function printTransfer(session: Session, found: TransferView & { readonly position: ReadPosition }): void {
-  // The transfer has its own `offset` field, so the position of the response is nested under `asOf`.
+  // The transfer has its own `offset` field, so the log position at which it was read is nested under `asOf`.
   const { position, ...transfer } = found;
   const { hold = null, metadata } = transfer;
   const { token } = position;

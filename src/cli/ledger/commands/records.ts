@@ -160,8 +160,8 @@ async function partitionsOf(
 }
 
 /**
- * Reads as a member of a named consumer. Without --follow, stops at the end offsets that the partitions had at the
- * start.
+ * Reads as a member of a named consumer. Without --follow, stops at the offsets where the partitions ended when the
+ * command started.
  */
 async function consumeInGroup(session: Session, group: string, options: ConsumeFlags): Promise<void> {
   const { terminal } = session;
@@ -187,7 +187,10 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
   });
 }
 
-/** Returns the options for reading one log. Without --follow, the read ends where the log ends now, and shows progress. */
+/**
+ * Returns the options for reading one log. Without --follow, the read stops at the current end of the log, and progress
+ * is shown.
+ */
 async function consumeOptions(
   session: Session,
   options: ConsumeFlags,
@@ -199,7 +202,8 @@ async function consumeOptions(
     return { ...commonOptions, from: options.from ?? (await logRange()).firstOffset, until: Infinity };
   const { firstOffset, nextOffset } = await logRange();
   const { from = firstOffset } = options;
-  // A filter may match no records for a long time, so the progress counts the records that were read.
+  // The progress counts the records that were read, not the records that matched, because a filter may match nothing
+  // for a long time.
   const onProgress = (next: number): void =>
     filter ? session.progress.showText(`${next - from} records read`) : session.reportPrinted(next - from, 'records');
   return { ...commonOptions, from, until: nextOffset, onProgress };

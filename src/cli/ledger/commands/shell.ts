@@ -30,7 +30,10 @@ class Shell {
   private readonly reader: StatementReader;
   private readonly interpreter: Interpreter;
   private command: AbortController | undefined;
-  /** Consistency token that covers all writes and reads of earlier commands, so that SQL queries see their effects. */
+  /**
+   * A consistency token that covers all writes and reads of earlier commands, so that an SQL query sees everything
+   * those commands wrote or read.
+   */
   private token = '';
   private isClosed = false;
 
@@ -93,8 +96,8 @@ class Shell {
     });
     lines.on('line', (line) => history?.append(line));
     lines.once('close', () => (this.isClosed = true));
-    // Ctrl-C aborts the running command, or discards the current input if none is running. It stops a script
-    // completely.
+    // Ctrl-C aborts the running command, or discards the current input if no command is running. If the shell is
+    // running a script, Ctrl-C stops the whole script.
     lines.on('SIGINT', () => {
       if (this.command) return this.command.abort();
       if (this.reader.discard()) this.interpreter.abort();

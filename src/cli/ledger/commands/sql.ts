@@ -45,8 +45,8 @@ async function sql(session: Session, argument: string, options: SqlArguments): P
     server: node ?? '',
     signal: terminal.signal,
   };
-  // Users end statements with a semicolon, as database shells require, but the node expects a single statement without
-  // one.
+  // Users end statements with a semicolon, as database shells require, but the node expects a single statement with no
+  // semicolon.
   const result = await session.whileWaiting('reading', (client) =>
     client.sql(statement.trim().replace(/;$/, ''), queryOptions),
   );

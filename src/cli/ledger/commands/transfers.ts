@@ -74,7 +74,7 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
 
 /**
  * Adds the options that all kinds of transfers share.
- * @param attributes the times that the command accepts
+ * @param attributes the time options that the command accepts
  */
 export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBUTES.slice()): Command {
   command

@@ -27,8 +27,8 @@ export function addWatchCommand(program: Command, session: () => Session): void 
 }
 
 /**
- * Prints the balances whenever they change. The consistency options apply only to the first response, since later ones
- * are always newer.
+ * Prints the balances whenever they change. The consistency options apply only to the first response, because each
+ * later response is newer than the first.
  */
 async function watch(session: Session, names: readonly string[], flags: WatchFlags): Promise<void> {
   const { output, terminal } = session;

@@ -5,7 +5,7 @@ import { type ValidationErrors } from '../../../readers/validation-errors';
 const NAMES_PER_CALL = 1000;
 const MAX_LEDGERS = 1000;
 const LEDGER_CODE_PATTERN = /^[\w.-]{1,32}$/;
-/** Transfers per dry run, well within its limits of 8,190 items and 1 MiB. */
+/** Maximum number of transfers per dry run. This is well within a dry run's limits of 8,190 items and 1 MiB. */
 const MAX_DRY_RUN_TRANSFERS = 1000;
 const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
   'debit_account_not_found',
@@ -55,7 +55,10 @@ export async function checkAccounts(
   errors.throwIfAny();
 }
 
-/** Returns the ledgers that don't exist, and records an error for each at the first line that mentions it. */
+/**
+ * Returns the ledgers that don't exist. For each such ledger, records an error at the first line that mentions the
+ * ledger.
+ */
 async function absentLedgers(
   client: LedgerClient,
   rows: readonly NamedRow[],
@@ -69,7 +72,8 @@ async function absentLedgers(
   const codes = [...first.keys()].filter((code) => LEDGER_CODE_PATTERN.test(code));
   if (codes.length === 0) return new Set();
   const candidates = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
-  // Probe each ledger with a dry run that opens an account in it, which fails if the ledger does not exist.
+  // Check whether each ledger exists by opening an account in it in a dry run. Opening the account fails if the ledger
+  // does not exist.
   const accounts = candidates.map((ledger) => ({ name: uuidV7(), ledger }));
   const outcome = await client.dryRun({ accounts });
   const absentCodes = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));

@@ -17,7 +17,7 @@ interface CheckContext {
   readonly folder: string;
 }
 
-/** Scans the file, and adds the checks that need the cluster. Throws a UsageError if its format is ambiguous. */
+/** Scans the file, and adds the checks that need the cluster. Throws a UsageError if the file's format is ambiguous. */
 export async function checkFile(first: FilePasses, context: CheckContext): Promise<CheckedFile> {
   const { session, options, profile, folder } = context;
   const scanned = await scanFile(first, {

@@ -5,7 +5,7 @@ import { type ImportReport } from './statement/statement-report';
 
 /** A file that has passed the first scan and whose rows are ready to be read. */
 export interface CheckedFile {
-  /** Reads the rows of the file. `prepare` may change how they are read. */
+  /** Reads the rows of the file. `prepare` may change how the rows are read. */
   readonly passes: FilePasses;
   /** Number of rows that produce no transfer. */
   readonly skipped: number;

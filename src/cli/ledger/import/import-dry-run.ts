@@ -1,5 +1,6 @@
 /**
- * `import --dry-run`: reads and counts rows like a real import, but sends them to a dry run instead of applying them.
+ * `import --dry-run`: reads and counts rows like a real import, but sends the rows to a dry run instead of applying
+ * them.
  */
 import { type BalanceView, type LedgerClient } from '../../../client';
 import { balanceJson } from '../commands/accounts';
@@ -14,7 +15,7 @@ import { type RowResult } from './row-sender';
 import { RowDryRunner } from './row-dry-runner';
 import { printReport } from './statement/statement-report';
 
-/** Maximum number of refused rows listed in the output. The file given with `--refused` gets all of them. */
+/** Maximum number of refused rows listed in the output. The file given with `--refused` receives every refused row. */
 const MAX_LISTED_ROWS = 8190;
 /** Maximum number of rows shown in table output, to keep it readable. */
 const MAX_TABLE_ROWS = 100;
@@ -80,7 +81,7 @@ interface RefusedLine {
   readonly message: string;
 }
 
-/** Keeps the first refused rows in memory, and writes all of them to the file if there is one. */
+/** Keeps the first few refused rows in memory. If a file is given, writes every refused row to it. */
 class RefusedLines {
   readonly first: RefusedLine[] = [];
 

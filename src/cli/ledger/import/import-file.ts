@@ -75,7 +75,10 @@ async function importFile(
   });
 }
 
-/** Warns that other sheets are not imported and that hidden rows are, since users could expect otherwise. */
+/**
+ * Describes the sheet that is imported. Warns that other sheets are left out and that hidden rows are included, because
+ * users might expect otherwise.
+ */
 function describeSheet(
   { terminal }: Session,
   { name, otherSheets, hiddenRows }: WrittenSheet,
@@ -180,7 +183,7 @@ function siblingPath(file: string, suffix: string, option: string): string {
   return `${file}.${suffix}`;
 }
 
-/** Returns the state file of the import. Progress on stdin is saved only if `--state` is given. */
+/** Returns the state file of the import. An import from stdin saves its progress only if `--state` is given. */
 function stateOf(file: string, { state, resume }: ImportOptions): ImportState | undefined {
   if (state !== undefined) return new ImportState(state);
   if (file === '-' && !resume) return undefined;

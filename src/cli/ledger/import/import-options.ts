@@ -25,7 +25,7 @@ export interface ImportOptions {
   readonly json: boolean;
 }
 
-/** Adds the options that say how a file is read. `ledger reconcile` shares them. */
+/** Adds the options that say how a file is read. `ledger reconcile` has the same options. */
 export function addReadingOptions(command: Command): Command {
   const builtIn = [...BUILT_IN_PROFILES.keys()].join(', ');
   return addStatementFlags(addProfileFlags(command))

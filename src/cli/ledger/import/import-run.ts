@@ -37,7 +37,7 @@ export interface ImportRunOptions {
 
 const START_POSITION: InputPosition = { bytes: 0, line: 1, sha256: '' };
 
-/** One run of an import: reads, sends and records progress, one chunk at a time. */
+/** One run of an import. For each chunk in turn, it reads the rows, sends them and saves the progress. */
 export class ImportRun {
   private readonly reader: RowReader;
   private readonly results = new Map<string, number>();

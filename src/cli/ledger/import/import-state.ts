@@ -15,13 +15,13 @@ export interface ImportProgress {
   readonly results: Readonly<Record<string, number>>;
   /** Number of rows whose result was replayed from an earlier request. */
   readonly repeats: number;
-  /** Length of the file of refused rows at that position. */
+  /** Length in bytes that the file of refused rows had when the import reached `place`. */
   readonly refusedBytes: number;
 }
 
 /**
- * The state file of an import, stored next to the input. Losing it only costs time, because ids make resending a row
- * idempotent.
+ * The state file of an import, stored next to the input. Losing this file only costs time, because each row has an id
+ * and can safely be sent again.
  */
 export class ImportState {
   constructor(readonly path: string) {}

@@ -6,7 +6,10 @@ import { type ImportRow } from '../../../readers/import-row';
 import { RowReader, type ReaderOptions } from '../../../readers/row-reader';
 import { recordsOf } from '../../../readers/sources/record-source';
 
-/** Limits of one chunk. The server accepts 8,190 items per batch, and this much input text fits in one message. */
+/**
+ * Limits of one chunk. The server accepts 8,190 items per batch. The limit on input text is chosen so that a chunk fits
+ * in one message.
+ */
 const MAX_ROWS = 8190;
 const MAX_BYTES = 512 * 1024;
 
@@ -39,7 +42,7 @@ export class ChunkBuilder {
   private units: RowUnit[] = [];
   private rows = 0;
   private rowBytes = 0;
-  /** The unit that the next row may join. Its transaction is undefined while it has only unreadable rows. */
+  /** The unit that the next row may join. `transaction` is undefined while the unit has only unreadable rows. */
   private openUnit: { transaction: string | undefined; rows: ImportRow[] } | undefined;
   /** Input that follows the last complete unit and has not been hashed yet. */
   private unhashed: Buffer[] = [];
@@ -50,7 +53,7 @@ export class ChunkBuilder {
 
   /**
    * Adds a record. `row` is undefined if the record produces no row.
-   * @returns the previous chunk, if it is full and this record starts a new one
+   * @returns the previous chunk, if that chunk is full and this record starts a new chunk
    */
   add(record: InputRecord, row: ImportRow | undefined): Chunk | undefined {
     let fullChunk: Chunk | undefined;
@@ -71,12 +74,12 @@ export class ChunkBuilder {
 
   /**
    * Returns whether the row belongs to the open unit. An unreadable row might be part of the adjacent transaction, so
-   * it is added to that unit. This prevents the transaction from being applied without the row.
+   * the row is added to that transaction's unit. This prevents the transaction from being applied without the row.
    */
   private joinsOpenUnit({ transaction }: ImportRow): boolean {
     const { openUnit } = this;
     if (!openUnit || openUnit.transaction === '' || transaction === '') return false;
-    // No transaction has this many rows, so stop collecting unreadable ones. The whole input may be unreadable.
+    // No transaction has this many rows, so stop adding unreadable rows to the unit. The whole input may be unreadable.
     if (openUnit.transaction === undefined && openUnit.rows.length >= MAX_ROWS) return false;
     return openUnit.transaction === undefined || transaction === undefined || openUnit.transaction === transaction;
   }

@@ -1,4 +1,4 @@
-/** Finds out which ids the ledger already knows, without using any of them up. */
+/** Finds out which ids the ledger already knows. The check does not use up any id. */
 import { type LedgerClient, LedgerError, type TransferView, whyUnsendable } from '../../../client';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { type NamedTransfer } from '../../../readers/import-row';
@@ -19,7 +19,9 @@ export function transferBytes({ id, debitAccount = '', creditAccount = '', metad
   return id.length + debitAccount.length + creditAccount.length + (metadata?.length ?? 0) + 60;
 }
 
-/** Returns the state of each id that the ledger already knows. Uses dry runs, each of which checks many ids. */
+/**
+ * Returns the state of each id that the ledger already knows. The ids are checked with dry runs, many ids at a time.
+ */
 export async function knownIds(
   client: LedgerClient,
   all: readonly NamedTransfer[],

@@ -4,8 +4,8 @@ import { type AmountOwner } from '../../../readers/formats/amount-format';
 import { lookUp } from './known-ids';
 
 /**
- * Returns whether all these rows belong to ledgers with at least three decimal places, where `1.500` means one and a
- * half.
+ * Returns whether all these rows belong to ledgers with at least three decimal places. In such a ledger, `1.500` means
+ * one and a half.
  */
 export async function haveThreeDecimals(client: LedgerClient, owners: readonly AmountOwner[]): Promise<boolean> {
   const names = [...new Set(owners.flatMap(({ account }) => account ?? []))];

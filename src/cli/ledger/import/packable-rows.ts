@@ -17,8 +17,8 @@ export class PackableRows {
   constructor(private readonly client: Pick<LedgerClient, 'accountHandles'>) {}
 
   /**
-   * Returns all transfers as packed rows, or undefined if any of them cannot be packed. In that case all are sent as
-   * messages, which preserves their order.
+   * Returns all transfers as packed rows, or undefined if any transfer cannot be packed. In that case every transfer is
+   * sent as a message, so that the transfers stay in order.
    */
   async pack(transfers: readonly (TransferInput & { readonly id: string })[]): Promise<PackableTransfer[] | undefined> {
     if (!transfers.every(fitsPackedRow)) return undefined;
@@ -45,7 +45,7 @@ export class PackableRows {
     }
     const names = [...missingNames];
     for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
-      // A recently opened account may not be visible yet. Its transfers are then sent as messages.
+      // A recently opened account may not be visible yet. Transfers with such an account are sent as messages.
       const found = await this.client.accountHandles(names.slice(i, i + NAMES_PER_CALL), { consistency: 'at-least' });
       for (const account of found) this.handles.set(account.name, account);
     }
@@ -77,8 +77,8 @@ function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, labels, keepRest } = transfer;
   const unsupportedField = pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest;
   if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
-  // Looking up an oversized name would fail the whole import. If the transfer is sent as a message, only its own row is
-  // refused.
+  // Looking up an oversized account name would fail the whole import. Such a transfer is sent as a message instead, so
+  // that only that transfer's row is refused.
   const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(
     (name = '') => name.length <= NAME_MAX_BYTES,
   );

@@ -30,7 +30,8 @@ export class PartitionOrder {
       const { id, debitAccount = '', creditAccount = '', pendingId, reverses, balancing, kind } = transfer;
       const amount = parseExact(transfer.amount ?? '') ?? ZERO;
       const needsFunds = received.has(debitAccount) && (balancing === true || funds.get(debitAccount)?.lt(amount));
-      // The accounts of a post, void or reversal are unknown here, so the row after one must wait for it.
+      // The accounts of a post, void or reversal are unknown here, so the next row must wait until such a transfer has
+      // been applied.
       const previous = rows[i - 1]?.transfer;
       const followsReference =
         i > start && (previous?.pendingId ?? previous?.reverses) !== undefined && !pendingId && !reverses;

@@ -47,7 +47,7 @@ export class RefusedRows {
     );
   }
 
-  /** Continues the file at the length it had when the state was saved. */
+  /** Continues the file when an import is resumed. `bytes` is the length that the file had when the state was saved. */
   resume(bytes: number): void {
     if (bytes === 0 && !existsSync(this.path)) return;
     this.fd = openSync(this.path, existsSync(this.path) ? 'r+' : 'w');

@@ -31,14 +31,15 @@ interface Part {
   bytes: number;
   /**
    * Ids of the transactions in this part. A real import sends each transaction in its own call, so an id must not
-   * appear twice in one request.
+   * appear twice in one dry-run request.
    */
   readonly transactions: Set<string>;
 }
 
 /**
  * The dry-run counterpart of RowSender, with the same results. Input that fits in one request runs against a node's
- * live state. Larger input runs against a copy of the state, where each part sees the effects of the earlier parts.
+ * live state. Larger input is sent in parts and runs against a copy of the state, so that each part sees the effects of
+ * the earlier parts.
  */
 export class RowDryRunner implements RowSink {
   private stream: DryRunStream | undefined;
@@ -100,8 +101,8 @@ export class RowDryRunner implements RowSink {
 }
 
 /**
- * Returns the results for a unit that an import would not send: invalid rows, and the other rows of their transaction.
- * Returns undefined if the unit can be sent.
+ * Returns the results for a unit that an import would not send, because the unit has an invalid row. The other rows of
+ * the same transaction are refused too. Returns undefined if the unit can be sent.
  */
 function localRefusals({ transaction, rows }: RowUnit): RowResult[] | undefined {
   if (rows.some(({ parseError }) => parseError !== undefined)) {

@@ -23,7 +23,7 @@ export interface RowResult {
 
 /** Maximum estimated size of a call. The server accepts 1 MiB, and the client sends at most 768 KiB at once. */
 const MAX_BYTES = 640 * 1024;
-/** Estimated size of a row in addition to its text: field names and a derived id. */
+/** Estimated number of bytes that a row needs in addition to its text, for field names and a derived id. */
 const ROW_OVERHEAD_BYTES = 80;
 
 /** Receives the rows of an import, and either applies them or dry-runs them. */
@@ -132,7 +132,8 @@ export function resultsByRow(rows: readonly ImportRow[], outcomes: readonly Omit
 
 /** Estimates the size of a row in a call from its text. */
 export function rowBytes(row: ImportRow): number {
-  // The accounts of a statement come from options, so the text of its rows understates the size of their transfers.
+  // For a bank statement, the account names come from options and not from the row. The row's text would therefore
+  // understate the size of its transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
   return row.record.raw.length + ROW_OVERHEAD_BYTES;
 }

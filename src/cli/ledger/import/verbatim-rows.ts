@@ -1,7 +1,7 @@
 /**
- * The import trims whitespace and a spreadsheet's leading quote from ids, but earlier releases sent ids exactly as
- * written. If the ledger already knows the untrimmed spelling, this sink keeps that spelling, so that the row is not
- * paid again.
+ * The import removes whitespace and a spreadsheet's leading quote from ids, but earlier releases sent ids exactly as
+ * written. If the ledger already knows an id as it was written, this sink sends the id unchanged, so that the row is
+ * not paid again.
  */
 import { type LedgerClient } from '../../../client';
 import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';

@@ -1,6 +1,9 @@
 import { type RelayedMessage } from './relayed-message';
 
-/** Limit for a batch and for a whole request. It is below Kafka's default `message.max.bytes` of 1 MiB. */
+/**
+ * Maximum size of a batch, and also of a whole request. The limit is below Kafka's default `message.max.bytes` of 1
+ * MiB.
+ */
 const MAX_REQUEST_BYTES = 900 << 10;
 /** Minimum and maximum size of the variable-length integers with which Kafka frames each record. */
 const MIN_FRAME_BYTES = 15;
@@ -18,17 +21,17 @@ export interface Batch {
  * Learns the maximum batch size from the broker's responses, because a producer may lack the permission to read that
  * limit.
  *
- * Kafka checks each batch of a request separately, and when one is rejected, the client does not report which others
- * were stored. A batch larger than any accepted so far is therefore sent alone, so that splitting it after a rejection
- * duplicates no records.
+ * Kafka checks each batch of a request separately. When one batch is rejected, the client does not report which other
+ * batches were stored. A batch that is larger than every batch accepted so far is therefore sent alone. If that batch
+ * is rejected, it can be split and resent without duplicating records.
  */
 export class BatchSizes {
   private maxBytes = MAX_REQUEST_BYTES;
   private acceptedBytes = 0;
 
   /**
-   * Builds the next request from the front of the partition queues, without modifying them. Returns an empty list if
-   * all queues are empty.
+   * Builds the next request from the first messages in each partition's queue. The queues are not modified. Returns an
+   * empty list if all queues are empty.
    */
   nextRequest(queues: ReadonlyMap<number, readonly RelayedMessage[]>): readonly Batch[] {
     const batches: Batch[] = [];
@@ -52,7 +55,8 @@ export class BatchSizes {
   }
 
   /**
-   * Records that a request was rejected as too large. Returns false if it held a single record, which cannot be split.
+   * Records that a request was rejected as too large. Returns false if the request held only one record and so cannot
+   * be split.
    */
   shrink(batches: readonly Batch[]): boolean {
     // The limit of the topic may have been lowered.

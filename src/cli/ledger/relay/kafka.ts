@@ -155,8 +155,8 @@ class KafkaBroker implements Broker {
 }
 
 /**
- * Converts a batch without setting timestamps, so messages get the time of sending. Kafka's retention uses that
- * timestamp, so an old record's own time could get it deleted immediately.
+ * Converts a batch to Kafka messages. No timestamp is set, so each message gets the time at which it is sent. Kafka's
+ * retention uses the timestamp, so Kafka could immediately delete a message that carried an old record's time.
  */
 function kafkaMessages({ partition, messages }: Batch): Message[] {
   return messages.map(({ key, value, headers }) => ({

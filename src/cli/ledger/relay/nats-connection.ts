@@ -28,7 +28,8 @@ async function logIn(settings: BrokerSettings): Promise<NatsConnection> {
   const options = optionsOf(settings);
   if (user === undefined) return connect(options);
   if (password !== undefined) return connect({ ...options, user, pass: password });
-  // NATS treats `nats://word@host` as a token, so try that first. The word may also be a user without a password.
+  // NATS treats the word in `nats://word@host` as a token, so try that first. The word may also be the name of a user
+  // who has no password.
   try {
     return await connect({ ...options, token: user });
   } catch (error) {

@@ -1,7 +1,7 @@
 /**
  * Relays from earlier releases set `Nats-Msg-Id` to just the record id. If such a relay was killed, its last records
- * are delivered again, and JetStream would not deduplicate them under the current message id format. The relay
- * therefore looks them up itself.
+ * are delivered again. JetStream would not recognize them as duplicates, because message ids now have a different
+ * format. The current relay therefore looks up those records itself.
  */
 import { type StoredMsg, type StreamAPI } from '@nats-io/jetstream';
 import { errors } from '@nats-io/transport-node';
@@ -17,8 +17,8 @@ const MAX_AGE_MS = 120_000;
 const CONCURRENT_READS = 32;
 
 /**
- * Returns the ids of the last records on a subject if the newest one was sent by an earlier release. Returns an empty
- * set otherwise, or if the user may not read the stream.
+ * Returns the ids of the last records on a subject, if an earlier release sent the newest record. Otherwise returns an
+ * empty set. The set is also empty if the user may not read the stream.
  */
 export async function storedLegacyIds(streams: StreamAPI, stream: string, subject: string): Promise<Set<string>> {
   const ids = new Set<string>();

@@ -22,8 +22,8 @@ const PERMANENT_ERRORS: ReadonlyMap<number, string> = new Map([
   [10109, 'Use a subject of a stream that is not sealed.'],
 ]);
 /**
- * JetStream uses this code both for a full stream, which is temporary, and for a message that is too large to ever be
- * stored.
+ * JetStream uses this code for two errors: a full stream (a temporary error), and a message that is too large to ever
+ * be stored.
  */
 const STORE_FAILED_CODE = 10077;
 
@@ -35,7 +35,7 @@ export interface NatsDestination {
 
 /**
  * Connects to NATS JetStream. Rejects if no server can be reached, or if no JetStream stream is bound to the subject.
- * The latter is checked only if the user has permission to look up streams.
+ * The binding is checked only if the user has permission to look up streams.
  */
 export async function openNats(settings: BrokerSettings, destination: NatsDestination): Promise<Broker> {
   const connection = await connectToNats(settings);
@@ -77,13 +77,13 @@ function noStreamMessage(subject: string, detail: string): string {
 class NatsBroker implements Broker {
   private readonly jetStream: JetStreamClient;
   /**
-   * The ids of the last records that an earlier release sent. They are loaded just before the first batch, when the
-   * relay that previously owned the partitions has stopped.
+   * The ids of the last records that an earlier release sent. The ids are loaded just before the first batch, because
+   * by then the relay that previously owned the partitions has stopped.
    */
   private legacyIds: Set<string> | undefined;
   /**
-   * Messages that the broker has acknowledged. A retry skips them, because it may happen after the stream's duplicate
-   * window has passed.
+   * Messages that the broker has acknowledged. A retry skips these messages, because the retry may happen after the
+   * stream's duplicate window has passed.
    */
   private readonly stored = new WeakSet<RelayedMessage>();
 
@@ -124,8 +124,8 @@ class NatsBroker implements Broker {
       const headers = newHeaders();
       for (const [name, text] of Object.entries(message.headers)) headers.set(name, text);
       if (message.key.length > 0) headers.set('ledger-key', message.key.toString('base64'));
-      // JetStream deduplicates ids across a whole stream, which several relays may share, so the id includes the
-      // subject and the consumer.
+      // JetStream deduplicates ids across a whole stream, and several relays may share a stream. The id therefore
+      // includes the subject and the consumer.
       const msgID = `${subject} ${group} ${message.id}`;
       await this.jetStream.publish(subject, message.value, { msgID, headers }).catch((error: unknown) => {
         throw this.explain(error, message);

@@ -70,8 +70,8 @@ export class Interpreter {
     const [first, ...others] = words;
     if (first === undefined) return 'done';
     const name = first.toLowerCase();
-    // `BEGIN;transfer …` is missing a space, but must still open a transaction, or the following lines would run
-    // outside of one.
+    // `BEGIN;transfer …` has no space after the semicolon, but must still open a transaction. Otherwise the following
+    // lines would run outside a transaction.
     const control = CONTROL_COMMANDS.get(name) ?? (name.startsWith('begin;') ? 'begin' : undefined);
     // Inside a transaction, `start bob 5` is a transfer from the account `start`.
     const isTransfer =

@@ -3,7 +3,7 @@
 const SQL_START_PATTERN = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
 /**
  * Matches one SQL token. Strings, quoted names, dollar quotes and comments are single tokens, so semicolons in them are
- * ignored. The `open` group matches one that is not closed.
+ * ignored. The `open` group matches such a token if it is not closed.
  */
 const TOKEN_PATTERN =
   /(?<!\w)e'(?:[^'\\]|\\[^])*'|'[^']*'|"[^"]*"|\$([a-z_]\w*|)\$[^]*?\$\1\$|--.*|\/\*[^]*?\*\/|(?<open>['"]|\$(?:[a-z_]\w*)?\$|\/\*)|\w+|\S/gi;

@@ -5,13 +5,13 @@ import { UsageError } from '../terminal';
 import { beginsSql, continuesSql, splitSql } from './sql-text';
 
 /**
- * How long to wait for another line after SQL without a semicolon. The line continues the statement if it starts with a
- * clause.
+ * How long to wait for another line after SQL that has no semicolon. The next line continues the statement if that line
+ * starts with an SQL clause.
  */
 const LOOKAHEAD_MS = 100;
 /**
- * Maximum number of lines in a statement. Without a limit, an unclosed quote would swallow the whole input, which would
- * be rescanned for each line.
+ * Maximum number of lines in a statement. Without a limit, an unclosed quote would turn all remaining input into one
+ * statement, and that statement would be scanned again for each new line.
  */
 const MAX_STATEMENT_LINES = 1_000;
 const COMMENT_PATTERN = /^(?:#|--(?:\s|-|$))/;
@@ -51,7 +51,7 @@ export class StatementReader {
 
   /**
    * Discards an unfinished statement.
-   * @returns whether there was one
+   * @returns whether there was an unfinished statement
    */
   discard(): boolean {
     const { text } = this;

@@ -14,7 +14,10 @@ export interface BankRow {
   readonly date?: string;
   /** The bank's id for the payment. */
   readonly reference?: string | undefined;
-  /** References that the payer gave. They are not imported, but `ledger reconcile` uses them to match payments. */
+  /**
+   * References that the payer gave. The references are not imported, but `ledger reconcile` uses them to match
+   * payments.
+   */
   readonly payerReferences?: string | undefined;
   /** Name of the counterparty. `counterAccount` is its account number. */
   readonly name?: string | undefined;
@@ -43,7 +46,7 @@ export class BankFileError extends Error {
 }
 
 /**
- * Maximum length kept of any field. No parsed field needs more, and a payment's description is later truncated to fit a
- * transfer's metadata.
+ * Every field is cut to this length. No parsed field needs more, and a payment's description is later truncated anyway
+ * to fit a transfer's metadata.
  */
 export const MAX_TEXT_LENGTH = 4096;

@@ -44,8 +44,8 @@ export function bankFormatOf(head: string): BankFormat | undefined {
   const text = head.replace(/^[\s\p{Cc}\ufeff]+/u, '');
   if (/^OFXHEADER\s*:/i.test(text) || (text.startsWith('<') && /<\??OFX[\s>]/i.test(text))) return 'OFX';
   if (text.startsWith('<') && /camt\.05[234]|BkToCstmr/.test(text)) return 'CAMT.053';
-  // A few envelope lines may precede the `:20:` tag. Only the first lines are searched, because later on such a line
-  // could be part of a CSV cell.
+  // A few envelope lines may precede the `:20:` tag. Only the first lines are searched, because further down, a line
+  // with that tag could be part of a CSV cell.
   const isMt940 = /^(?::(?:2[058]C?|6[0-5][FM]?|86|940|NS):|\{1:F)/.test(text);
   return isMt940 || /^(?:[^,;\t"\n]*\n){1,10}:20:/.test(text) ? 'MT940' : undefined;
 }

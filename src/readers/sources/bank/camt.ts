@@ -6,7 +6,9 @@ import { visitXml, type XmlVisitor } from '../workbook/xml';
 import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
 const MAX_DEPTH = 64;
-/** Maximum number of distinct element paths in one entry or balance. The schema defines fewer. */
+/**
+ * Maximum number of distinct element paths in one entry or balance. The camt.053 schema defines fewer paths than this.
+ */
 const MAX_PATHS = 5000;
 const MAX_BALANCES = 1000;
 const CHILD_ELEMENTS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
@@ -195,7 +197,7 @@ class Statement {
       account: this.account,
       currency: this.currencyOf(entry, 'the entry'),
       amount,
-      // A date without a time may have a zone offset. Remove it, because it is meaningless without a time.
+      // A date without a time may have a zone offset. Remove the offset, because it is meaningless without a time.
       date: (date ?? '').replace(/^(\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d)$/, '$1'),
       reference: entry.get('AcctSvcrRef')?.replace(/^(?:NOTPROVIDED|NONREF)$/, ''),
       payerReferences: [detailOf('Refs/EndToEndId'), detailOf('RmtInf/Strd/CdtrRefInf/Ref'), entry.get('NtryRef')].join(

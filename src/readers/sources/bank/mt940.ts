@@ -5,8 +5,8 @@ import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
 const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
 /**
- * Matches the tags that may be false positives. If a description wraps in the middle of a time such as 13:20:11, the
- * next line starts with something that looks like a tag.
+ * Matches the tags that may really be part of a time. If a description wraps in the middle of a time such as 13:20:11,
+ * the next line starts with something that looks like a tag.
  */
 const TIME_LIKE_TAG = /^(?:13|2[0158])$/;
 /** Matches a balance: credit/debit mark, date, currency and amount. */
@@ -37,7 +37,7 @@ class Mt940Reader {
   readonly rows: BankRow[] = [];
   private field: Field | undefined;
   private account = '';
-  /** Opening balance of the current statement. Cleared when its closing balance is read. */
+  /** Opening balance of the current statement. Cleared when the statement's closing balance is read. */
   private opening: BankRow | undefined;
   private entry: { readonly field: Field; details: string } | undefined;
   private hasStatement = false;
@@ -118,7 +118,7 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
       `${JSON.stringify(firstLine(text))} is not an entry such as 2501310131D12,50NTRFNONREF`,
     );
   }
-  // The booking date has no year, and may fall in a different year than the value date around New Year.
+  // The booking date has no year. Around New Year, the booking date and the value date may be in different years.
   const yearShift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
   const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + yearShift;
   const date = dateOf(bookingYear, bookingMonth, bookingDay);
@@ -141,8 +141,8 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
 }
 
 /**
- * Returns a date. Banks that count 30 days in every month may write 30 February, which is clamped to the last day of
- * the month.
+ * Returns a date. Banks that count 30 days in every month may write 30 February. Such a date is changed to the last day
+ * of the month.
  */
 function dateOf(year: number, month: string, day: string): string {
   const last = new Date(Date.UTC(year, 2, 0)).getUTCDate();

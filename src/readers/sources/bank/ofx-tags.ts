@@ -7,7 +7,7 @@ import { BankFileError } from './bank-row';
 
 const MAX_TAG_LENGTH = 1024 * 1024;
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' };
-/** Matches a comment, a CDATA section or a tag. A `<` that starts none of them is treated as text. */
+/** Matches a comment, a CDATA section or a tag. Any other `<` is treated as text. */
 const TOKEN_PATTERN = /<!--.*?(?:-->|$)|<!\[CDATA\[(.*?)(?:\]\]>|$)|<(\/?[A-Za-z][\w.:-]*)(?:\s[^<>]*)?\/?>/gs;
 
 export interface OfxTag {

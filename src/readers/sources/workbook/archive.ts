@@ -1,7 +1,7 @@
 import { type Readable } from 'node:stream';
 import { type Entry, openPromise, type ZipFile } from 'yauzl';
 
-/** Maximum unpacked size of a workbook. One with a million rows and ten columns unpacks to about 400 MiB. */
+/** Maximum unpacked size of a workbook. A workbook with a million rows and ten columns unpacks to about 400 MiB. */
 export const MAX_UNPACKED_BYTES = 512 * 1024 * 1024;
 const MAX_ENTRIES = 10_000;
 

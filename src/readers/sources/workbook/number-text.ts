@@ -2,7 +2,8 @@
 import { Decimal } from 'decimal.js';
 
 /**
- * The meaning of a number according to its cell format. `digits` pads it with zeros to that many digits, as in 00042.
+ * The meaning of a number according to its cell format. `digits` pads the number with zeros to that many digits, as in
+ * 00042.
  */
 export type NumberForm = 'number' | 'date' | 'time' | { readonly digits: number };
 
@@ -61,8 +62,8 @@ function digitsOf(value: string, exact: Decimal): string {
 }
 
 /**
- * Formats a serial date as ISO 8601 without a zone, since sheets have none. Returns undefined if it is outside the
- * range of spreadsheet dates.
+ * Formats a spreadsheet's serial date as ISO 8601. The result has no time zone, because spreadsheets do not store one.
+ * Returns undefined if `value` is outside the range of spreadsheet dates.
  */
 function dateText(value: number, form: 'date' | 'time', dateSystem: keyof typeof UNIX_EPOCH_DAY): string | undefined {
   if (value < 0 || value >= LAST_DAY + 1) return undefined;

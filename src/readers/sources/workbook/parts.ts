@@ -15,8 +15,8 @@ export interface WorkbookParts {
   readonly sheets: readonly SheetEntry[];
   readonly dateSystem: 1900 | 1904;
   /**
-   * Whether formulas are only calculated when the workbook is opened or on request, so that their stored results may be
-   * placeholders.
+   * Whether formulas are calculated only when the workbook is opened or on request. If so, the stored formula results
+   * may be placeholders.
    */
   readonly needsCalculation: boolean;
   readonly texts: readonly string[];
@@ -43,7 +43,10 @@ interface Relation {
   readonly file: string;
 }
 
-/** Returns the relationships of a file in the archive, keyed by id. Pass '' for those of the archive itself. */
+/**
+ * Returns the relationships of a file in the archive, keyed by id. Pass '' as `file` to get the relationships of the
+ * archive itself.
+ */
 async function relationsOf(archive: Archive, file: string): Promise<ReadonlyMap<string, Relation>> {
   const { dir, base } = posix.parse(file);
   const relations = new Map<string, Relation>();

@@ -63,7 +63,7 @@ async function* linesOf(
   let width = 0;
   let length = 0;
   const csvOf = (cells: readonly string[]): string => {
-    // Sheets omit empty cells at the end of a row, so pad each row to the widest one so far.
+    // Sheets omit empty cells at the end of a row, so pad each row to the width of the widest row so far.
     width = Math.max(width, cells.length, 1);
     return `${cells.map((cell) => csvCell(cell)).join(',')}${','.repeat(width - Math.max(cells.length, 1))}\n`;
   };

@@ -19,7 +19,7 @@ export class SheetRows implements XmlVisitor {
   private hasFormula = false;
   private readonly inline = new CellText();
   private isHidden = false;
-  /** Count of non-empty hidden rows, and the number of the first one. */
+  /** The number of hidden rows that are not empty, and the row number of the first such row. */
   readonly hidden = { count: 0, first: 0 };
 
   constructor(private readonly parts: WorkbookParts) {}
@@ -58,7 +58,7 @@ export class SheetRows implements XmlVisitor {
     this.hidden.first ||= this.rowNumber;
   }
 
-  /** Starts a row. A row or cell without an explicit position follows the previous one. */
+  /** Starts a row. A row without an explicit position follows the previous row. The same applies to cells. */
   private openRow({ r: reference, hidden }: Readonly<Record<string, string>>): void {
     this.isHidden = isTrue(hidden);
     const number = reference === undefined ? this.rowNumber + 1 : Number(reference);

@@ -1,5 +1,6 @@
 /**
- * Finds the rows of a statement that an earlier release imported with ids derived from a namespace and the line number.
+ * Finds the rows of a statement that an earlier release has already imported. That release derived each id from a
+ * namespace and the line number.
  */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
@@ -13,15 +14,16 @@ import { type EarlierMatcher } from '../../../../readers/statement/statement-rea
 
 const LINES_PER_STEP = 1000;
 /**
- * The earlier file may have been longer than this one. It is assumed to end after this many lines without a transfer.
+ * The file that was imported earlier may have been longer than this file. The earlier file is assumed to have ended
+ * once this many consecutive lines have no transfer.
  */
 const MAX_GAP = 200;
 const MAX_TIME_DIFFERENCE_MICROS = 36 * 3_600_000_000;
 
-/** States of the transfer that a line of the earlier file created. */
+/** The possible states of a transfer that was created from a line of the earlier file. */
 const UNCLAIMED = 1;
 const CLAIMED = 2;
-/** The row that is now on that line resembles the earlier transfer, but is parsed differently. */
+/** The row on the same line of the current file resembles the earlier transfer, but is parsed differently. */
 const CONFLICT = 3;
 
 export class EarlierImport {
@@ -35,7 +37,8 @@ export class EarlierImport {
   ) {}
 
   /**
-   * Loads the transfers of the earlier import. Returns undefined if no line-based id of the namespace is in use.
+   * Loads the transfers of the earlier import. Returns undefined if the ledger has no id that was derived from this
+   * namespace and a line number.
    * @param sample any transfer of the statement, used as a template to probe many ids in one dry run
    */
   static async find(

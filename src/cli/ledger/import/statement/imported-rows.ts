@@ -89,13 +89,13 @@ function hasSameAmountAndTime(view: TransferView, { amount = '0', effectiveTime 
 
 /**
  * Returns whether the existing transfer with this id belongs to another account's statement.
- * @param view the existing transfer, or undefined if the caller may not read it, which implies that it belongs to
- * another account
+ * @param view the existing transfer, or undefined if the caller may not read it. An unreadable transfer must belong to
+ *   another account.
  */
 function isForeign(view: TransferView | undefined, transfer: NamedTransfer, ownAccount: string): boolean {
   if (!view) return true;
   if ([view.debitAccount, view.creditAccount].includes(normaliseName(ownAccount) ?? ownAccount)) return false;
-  // An identical row under a different account name means that the same file is being imported again, and must not be
+  // If the row is identical except for the account name, the same file is being imported again. The row must not be
   // paid twice.
   return !hasSameAmountAndTime(view, transfer) || !view.metadata.equals(transfer.metadata ?? Buffer.alloc(0));
 }

@@ -10,7 +10,8 @@ import { openingId } from '../../../../readers/statement/statement-ids';
 import { balancesOf } from './statement-report';
 
 /**
- * Returns the rows that transfer the opening balances. Throws a UsageError if it is unclear whether to transfer one.
+ * Returns the rows that transfer the opening balances. Throws a UsageError if it is unclear whether an opening balance
+ * should be transferred.
  * @param source the value of `--opening-balance`
  */
 export async function openingRows(
@@ -53,7 +54,7 @@ export async function openingRows(
   });
 }
 
-/** Returns whether the statement was already imported into an empty account, but without its opening balance. */
+/** Returns whether the statement was already imported into an empty account without the statement's opening balance. */
 function wasImportedWithoutOpening(balance: BalanceView, { moneyIn, moneyOut, opening }: AccountFigures): boolean {
   const { creditsPosted, debitsPosted, posted } = balance;
   return moneyIn.equals(creditsPosted) && moneyOut.equals(debitsPosted) && opening?.equals(posted) === false;

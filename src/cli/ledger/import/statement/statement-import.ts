@@ -1,4 +1,4 @@
-/** The steps of a statement import between the first pass over the file and sending its rows. */
+/** The steps of a statement import that come after the first pass over the file and before the rows are sent. */
 import { type LedgerClient, LedgerError } from '../../../../client';
 import { type Session } from '../../session';
 import { type FilePasses, interruptedError } from '../../../../readers/file-passes';
@@ -65,7 +65,8 @@ export class CheckedStatement implements CheckedFile {
     const earlierImport = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
     if (!earlierImport) return;
     this.passes = this.passes.with(this.passes.file, earlierImport);
-    // The first pass matches the rows, and the second finds the unmatched ones.
+    // The rows are read twice: first to match them to the earlier import, and then to find the rows that were not
+    // matched.
     for (const isMatched of [false, true]) {
       for await (const rows of this.passes.rows()) if (isMatched) await earlierImport.markConflicts(rows);
     }
@@ -74,7 +75,8 @@ export class CheckedStatement implements CheckedFile {
   }
 
   /**
-   * Dry-runs all rows before any is applied, because one refused row would leave the account with the wrong balance.
+   * Checks all rows in a dry run before any row is applied, because one refused row would leave the account with the
+   * wrong balance.
    */
   private async dryRunAllRows(client: LedgerClient): Promise<void> {
     const { options, session } = this.context;

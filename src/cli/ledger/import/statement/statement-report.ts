@@ -1,6 +1,6 @@
 /**
- * Reports how much a statement moved, how it was checked, and whether the account's balance matches the closing
- * balance.
+ * Reports how much money a statement moved, how the statement was checked, and whether the account's balance matches
+ * the closing balance.
  */
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
