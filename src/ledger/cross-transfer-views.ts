@@ -15,12 +15,13 @@ import { TransferExtras } from './tables/transfer-extras';
 import { type ProposalFields, unpackProposal } from './tables/proposal-table';
 
 /**
- * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
- * to settle.
+ * A cross-partition transfer as seen by the payer's partition. The transfer is either undecided or waiting for the
+ * payee's side to settle.
  */
 export interface CrossTransferState {
   /**
-   * Offset of the record that started the transfer. Together with the payer's partition, it identifies the transfer.
+   * Offset of the record that started the transfer. This offset and the payer's partition together identify the
+   * transfer.
    */
   readonly start: number;
   /** Time of the start record, in microseconds since the Unix epoch. */
@@ -40,8 +41,8 @@ export interface CrossTransferState {
   /** The transaction that the transfer belongs to. All of its transfers are posted or cancelled together. */
   readonly group: TransactionRange | undefined;
   /**
-   * The start offset of the pending transfer that this one refers to. For a proposed reversal, it is the start offset
-   * of the reversed transfer.
+   * The start offset of the pending transfer that this transfer refers to. For a proposed reversal, this field is the
+   * start offset of the reversed transfer.
    */
   readonly holdStart: number;
   /**
@@ -53,7 +54,7 @@ export interface CrossTransferState {
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
-  /** For a proposal: the fields of its record that the later steps need. */
+  /** Set only for a proposal. Contains the fields of the proposal's record that later steps need. */
   readonly proposal: ProposalFields | undefined;
 }
 
@@ -64,7 +65,7 @@ export interface CrossTransferView extends CrossTransferState {
 
 /** A cross-partition transfer as seen by the payee's partition. */
 export interface IncomingTransferView {
-  /** The payer's partition, and the offset in it of the record that started the transfer. */
+  /** The payer's partition, and the offset of the transfer's start record in that partition. */
   readonly from: number;
   readonly start: number;
   readonly status: IncomingStatus;
@@ -114,7 +115,7 @@ export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTrans
 
 /**
  * Returns the start offsets of the unfinished earlier changes to a transfer's hold. A change finishes only after all
- * earlier ones are settled, so the search ends at the first finished change.
+ * earlier changes are settled, so the search ends at the first finished change.
  */
 function earlierChangesOf(
   { crossTransfers, holds, transfers }: Tables,

@@ -32,8 +32,8 @@ export interface AsOf {
 }
 
 /**
- * Position of the last transfer on a page, after which the next page continues. `time` is 0 if the list is in posting
- * order.
+ * Position of the last transfer on a page. The next page continues after this position. `time` is 0 if the list is in
+ * posting order.
  */
 export interface ListCursor {
   readonly time: number;
@@ -61,9 +61,12 @@ export interface PastTransfersQuery {
   readonly maxAmount?: string;
   /** Determines the order of the list and the meaning of `fromTime` and `toTime`. */
   readonly by: TimeBasis;
-  /** Reverses the order. Balances are the same as in the other order. */
+  /** Lists the newest transfers first. The balance shown for each transfer is the same in both orders. */
   readonly newestFirst?: boolean;
-  /** `from` is inclusive, `to` exclusive. Offsets can only be used in the order of posting. */
+  /**
+   * The start of a range is inclusive, and the end is exclusive. Offsets can be used only if the list is in posting
+   * order.
+   */
   readonly fromOffset?: number;
   readonly toOffset?: number;
   readonly fromTime?: number;
@@ -73,7 +76,7 @@ export interface PastTransfersQuery {
   readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };
 }
 
-/** Sums the postings of many accounts, grouped by name and by the entry of a chart. */
+/** Sums the postings of many accounts, grouped by account name and by matching chart entry. */
 export interface SumsQuery {
   readonly kind: 'sums';
   readonly ledger: string;
@@ -81,7 +84,7 @@ export interface SumsQuery {
   readonly pattern?: string;
   readonly prefix?: string;
   readonly name?: string;
-  /** Selects the `limit` accounts that follow this name. */
+  /** Selects the first `limit` accounts whose names sort after this name. */
   readonly afterName?: string;
   /** Leaves out the accounts that were not open yet at the end of the range. */
   readonly onlyOpen?: boolean;
@@ -93,7 +96,7 @@ export interface SumsQuery {
   /** `from` is inclusive and `to` exclusive. */
   readonly from?: number;
   readonly to?: number;
-  /** Ends the range with this record, instead of at `to`. */
+  /** If set, the range ends with the record at this offset, instead of at `to`. */
   readonly lastOffset?: number;
   /**
    * The number of leading name segments by which accounts are grouped. Undefined returns one row per account, and 0
@@ -139,7 +142,7 @@ export interface ActivityResult {
     readonly amount: string;
   }[];
   readonly holds: { readonly count: number; readonly amount: string };
-  /** False if the range has more records than the query reads. */
+  /** False if the range contains more records than one query may read. */
   readonly isComplete: boolean;
 }
 
@@ -183,9 +186,9 @@ export interface StatementEntry {
   readonly side: 'debit' | 'credit';
   /** Change of the posted balance. */
   readonly change: string;
-  /** Change of the pending total on that side. */
+  /** Change of the account's pending debits or pending credits, depending on the account's side of the transfer. */
   readonly pendingChange: string;
-  /** The posted balance after the transfer. Undefined if filters leave out entries in between. */
+  /** The posted balance after the transfer. Undefined if filters omit some of the account's transfers. */
   readonly balance?: string;
 }
 
@@ -197,7 +200,7 @@ export interface PastHold {
   readonly resolvedBy?: string;
 }
 
-/** The fields of a stored transfer that have another form in the projection, or that the projection lacks. */
+/** The fields of a stored transfer that the projection either lacks or stores in another form. */
 type StoredOnlyFields =
   'ledger' | 'moved' | 'result' | 'userData' | 'metadata' | 'refersTo' | 'group' | 'hold' | 'crossTransfer' | 'labels';
 

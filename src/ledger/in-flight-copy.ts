@@ -2,11 +2,11 @@ import { type HeldAmount, type InFlightReader } from './in-flight-reader';
 import { type IncomingCrossTransfer, type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { type Tables } from './tables/tables';
 
-/** The cross-partition transfers in flight of one partition, as plain data that can be sent to another node. */
+/** One partition's in-flight cross-partition transfers, as plain data that can be sent to another node. */
 export interface InFlightCopy {
   readonly open: readonly OpenCrossTransfer[];
   readonly incoming: readonly IncomingCrossTransfer[];
-  /** For each partition, the offset before which its transfers have finished. */
+  /** Pairs of a partition and an offset. All transfers that the partition started before that offset have finished. */
   readonly finished: readonly (readonly [partition: number, before: number])[];
   /** The holds that open transfers refer to, by number. */
   readonly holds: ReadonlyMap<number, HeldAmount>;

@@ -23,7 +23,7 @@ export function isCrossTransactionId({ notes }: Tables, { words }: IdFields): bo
 
 /**
  * Read access to what one partition knows about ids and about cross-partition transfers in flight. src/partitions uses
- * it to present several partitions as one ledger.
+ * this class to present several partitions as one ledger.
  */
 export class InFlightReader {
   constructor(private readonly tables: Tables) {}
@@ -33,7 +33,10 @@ export class InFlightReader {
     return this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
   }
 
-  /** For each other partition, an offset such that this state depends only on that partition's earlier records. */
+  /**
+   * Maps each other partition to an offset. This partition's state depends only on the other partition's records before
+   * that offset.
+   */
   get dependencies(): ReadonlyMap<number, number> {
     return this.tables.crossTransfers.dependencies;
   }

@@ -66,7 +66,9 @@ export interface AccountView {
   readonly openedAt: number;
   /** Offset of the record that opened the account: an OpenAccount or, with auto_open, a transfer. */
   readonly offset: number;
-  /** When the account was opened in the system that it was imported from, in microseconds since the Unix epoch. */
+  /**
+   * For an imported account: when the account was opened in the previous system, in microseconds since the Unix epoch.
+   */
   readonly importedTime: number | undefined;
   /** Absent if the account has no labels. */
   readonly labels?: Labels | undefined;
@@ -155,10 +157,10 @@ export interface HoldView {
   readonly status: 'pending' | 'posted' | 'voided' | 'expired';
   /**
    * Expiry time in microseconds since the Unix epoch; undefined if the hold never expires. From this time on the hold
-   * cannot be posted, even while its status is still pending.
+   * cannot be posted, even if its status is still pending.
    */
   readonly expiresAt: number | undefined;
-  /** Canonical ids of the transfer that created the hold and of the one that posted or voided it. */
+  /** Canonical ids of the transfer that created the hold and of the transfer that posted or voided the hold. */
   readonly transferId: string;
   readonly resolvedBy: string | undefined;
   /** Ids of the transfers that changed the hold and left it open, in log order. Set only in the view of a transfer. */
@@ -172,7 +174,7 @@ export interface LedgerCounts {
   readonly transfers: number;
   /** Number of retried commands that received their original outcome. */
   readonly replayed: number;
-  /** Number of transfers by ResultCode, not counting retries, for the codes below RESULT_CODE_COUNT. */
+  /** Number of transfers with each ResultCode below RESULT_CODE_COUNT. Retries are not counted. */
   readonly transfersByResult: readonly number[];
 }
 
@@ -184,11 +186,14 @@ export interface CatalogReader {
   group(number: number): CatalogPartition | undefined;
   /** All groups except group 0: the partitions of all streams, and ledger partitions 1 and up. */
   groups(): readonly CatalogPartition[];
-  /** Number that the next stream partition's group will get. A lower number is either in use or permanently retired. */
+  /**
+   * The group number for the next stream partition that is created. Every lower number is either in use or permanently
+   * retired.
+   */
   readonly nextGroup: number;
   /**
-   * Returns a named consumer's positions in a stream ('' for the default stream), or undefined if it never read from
-   * it.
+   * Returns a named consumer's positions in a stream ('' for the default stream), or undefined if the consumer has
+   * never read from that stream.
    */
   consumer(name: string, stream: string): ConsumerPositions | undefined;
   /** All consumers of the stream. */
@@ -213,7 +218,10 @@ export interface ProducerReader {
   };
 }
 
-/** The interface of InFlightReader, which is also implemented for the partitions on other nodes; see group/queries/query-reader.ts. */
+/**
+ * The public interface of InFlightReader. Partitions on other nodes implement this interface too; see
+ * group/queries/query-reader.ts.
+ */
 export type InFlightView = Pick<InFlightReader, keyof InFlightReader>;
 
 export interface LedgerReader {
@@ -237,22 +245,22 @@ export interface LedgerReader {
    */
   accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[];
   balance(handle: number): BalanceView | undefined;
-  /** Finds a transfer that succeeded, or that was refused with a result that uses up its id. */
+  /** Finds a stored transfer. A transfer is stored if it succeeded, or if its refusal used up the id. */
   transferById(id: TransferId): TransferView | undefined;
-  /** Finds a transaction that succeeded, or that was refused with a result that uses up its id. */
+  /** Finds a stored transaction. A transaction is stored if it succeeded, or if its refusal used up the id. */
   transactionById(id: TransferId): TransactionView | undefined;
   /** The version of the rules that is active. */
   rulesVersion(): number;
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
   incomingTransfer(from: number, start: number, id: string): TransferView | undefined;
   hold(number: number): HoldView | undefined;
-  /** When the next hold expires, in microseconds since the Unix epoch; undefined if none will. */
+  /** When the next hold expires, in microseconds since the Unix epoch; undefined if no hold is due to expire. */
   nextExpiry(): number | undefined;
   /** Number of holds that have expired at `time` (µs) but have not been released yet; at most `limit`. */
   countExpiredHolds(time: number, limit: number): number;
   /** How long ids are remembered, in milliseconds; 0 means forever. */
   dedupAgeMs(): number;
-  /** Whether accounts are placed by the keys in their names. Only partition 0 stores this. */
+  /** Whether each account is assigned to a partition by the key in its name. Only partition 0 stores this setting. */
   hasPlacementKeys(): boolean;
   /**
    * Returns the replication setting, or undefined if every node has always had every partition. Only partition 0 stores
@@ -615,7 +623,10 @@ export class StateReader implements LedgerReader {
     return this.idsOfChain(entry < 0 ? -1 : reversals.newest(entry));
   }
 
-  /** Follows the links from the newest reversal or change of a hold back to the first. Returns the ids in log order. */
+  /**
+   * Returns the ids of a chain of reversals or of changes to a hold, in log order. The chain is followed backwards from
+   * `newest`.
+   */
   private idsOfChain(newest: number): string[] {
     const ids: string[] = [];
     for (

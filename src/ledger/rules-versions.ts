@@ -36,8 +36,8 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
 ];
 
 /**
- * Thrown if a log or snapshot needs rules that this program does not know. Ignoring them would lead to a different
- * state.
+ * Thrown if a log or snapshot needs rules that this program does not know. Continuing without those rules would lead to
+ * a different state.
  */
 export class RulesVersionError extends Error {
   override readonly name = 'RulesVersionError';

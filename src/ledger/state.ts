@@ -44,7 +44,7 @@ import { readSeenOffsets } from './commands/seen-offsets';
 
 /** Size of the length prefix of each record in a chunk of width 0. */
 const LENGTH_BYTES = 4;
-/** Size of one slice of the state, which takes about a third of a millisecond to hash. */
+/** Size of one slice of the state. Hashing a slice takes about a third of a millisecond. */
 const SLICE_BYTES = 256 << 10;
 const MICROS_PER_MS = 1000;
 
@@ -82,7 +82,10 @@ export class LedgerState {
   private readonly range = new CommandRange();
   private readonly wire = new WireReader();
   private readonly fields = new TransferFields();
-  /** The rules are created lazily, because a node may host a thousand stream partitions, which never need them. */
+  /**
+   * The rules are created lazily, because a node may host a thousand stream partitions, and a stream partition never
+   * needs these rules.
+   */
   private moneyRules: MoneyRules | undefined;
   private idCollector: IdCollector | undefined;
   private hasher: StateHasher | undefined;
@@ -121,8 +124,8 @@ export class LedgerState {
   }
 
   /**
-   * The number of transfers by result, for metrics. Unlike the reader's counts, it includes the result codes that are
-   * counted only in memory, so it can differ between nodes.
+   * The number of transfers by result, for metrics. Unlike the reader's counts, these counts include the result codes
+   * that are counted only in memory, so they can differ between nodes.
    */
   get transfersByResult(): ArrayLike<number> {
     return this.tables.transfersByResult;
@@ -136,7 +139,7 @@ export class LedgerState {
   /**
    * Applies one batch and returns a 64-byte outcome row for each record, in order (zeros for a producer's record). A
    * record that cannot be decoded is refused as MALFORMED_RECORD, so no payload can make this fail. Throws only
-   * InvariantViolation: the batches are out of order, or this program has a bug.
+   * InvariantViolation, which means that the batches are out of order or that this program has a bug.
    */
   apply(batch: LedgerBatch, payload: Buffer): Buffer {
     const { tables } = this;
@@ -152,9 +155,9 @@ export class LedgerState {
   }
 
   /**
-   * Computes the outcomes that `apply` would return for these records at `time`, or right after the last batch if that
-   * is later. While `inspect` runs, the reader shows the state as if the records had been applied. All changes are
-   * undone when it returns.
+   * Computes the outcomes that `apply` would return for these records at `time`. If the last batch is later than
+   * `time`, a time right after the last batch is used. While `inspect` runs, the reader shows the state as if the
+   * records had been applied. All changes are undone when `inspect` returns.
    *
    * Supports only transfers and commands that open accounts. Packed rows are not supported, because `PackedRules` does
    * not write undo information. Ids that are not in memory are read from the archive.
@@ -164,8 +167,8 @@ export class LedgerState {
   }
 
   /**
-   * Like `dryRun`, but `work` can apply several payloads, each of which may depend on earlier outcomes in other
-   * partitions. `apply` returns the outcomes of a payload.
+   * Like `dryRun`, but `work` can apply several payloads. Each payload may depend on earlier outcomes in other
+   * partitions. The `apply` function that `work` receives returns the outcomes of a payload.
    * @param firstOffset the offset of the first record
    */
   dryRunSteps<T>(
@@ -226,7 +229,10 @@ export class LedgerState {
     return periodMovements(this.tables);
   }
 
-  /** Returns a snapshot of the current state. Batches that are applied while it is being read don't change it. */
+  /**
+   * Returns a snapshot of the current state. The snapshot does not change, even if more batches are applied while it is
+   * being read.
+   */
   snapshot(): Iterable<Buffer> {
     return writeSnapshot(this.tables);
   }
@@ -244,8 +250,8 @@ export class LedgerState {
   }
 
   /**
-   * Returns the chunks of a payload. Returns none if the payload is malformed, because record boundaries are then
-   * unknown.
+   * Returns the chunks of a payload. Returns an empty list if the payload is malformed, because record boundaries are
+   * then unknown.
    */
   private chunksOf(payload: Buffer): readonly Chunk[] {
     const chunks = chunksIfValid(payload);
@@ -337,7 +343,7 @@ export class LedgerState {
 
   /**
    * Applies a transaction and returns its number of records. If the records do not form a valid transaction, only the
-   * first is refused here, and the caller continues with the next.
+   * first record is refused here, and the caller continues with the next record.
    */
   private applyTransaction(bytes: Buffer, at: number, remaining: number): number {
     const applied = this.rules.transactions.apply(bytes, at, remaining, this.context);
@@ -422,8 +428,8 @@ export class LedgerState {
   }
 
   /**
-   * Applies a cluster setting. Settings cannot change once a ledger exists, because ids and accounts may depend on
-   * them.
+   * Applies a cluster setting. Settings cannot change once a ledger exists, because ids and accounts may depend on the
+   * settings.
    */
   private applySetting(command: Extract<Command, { kind: 'use_placement_keys' | 'set_dedup_age' }>): void {
     const { context, tables } = this;

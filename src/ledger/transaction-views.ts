@@ -8,14 +8,17 @@ import { noteKey, NoteKind } from './tables/note-table';
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
 
-/** A transaction that succeeded or whose refusal is permanent, as far as one partition knows it. */
+/** One partition's view of a transaction that succeeded or was permanently refused. */
 export interface StoredTransaction<Transfer> {
   /** The id in canonical form. */
   readonly id: string;
   readonly result: ResultCode;
-  /** The labels that all of its transfers were sent with. */
+  /** The labels that every transfer of the transaction was sent with. */
   readonly labels: Labels;
-  /** Number of transfers, including those whose payers are in other partitions and which `members` omits. */
+  /**
+   * Number of transfers in the whole transaction. This includes transfers whose payers are in other partitions,
+   * although `members` omits those transfers.
+   */
   readonly size: number;
   /** The transfers in order. For a refused transaction, this has at most the transfer that failed. */
   readonly members: readonly { readonly index: number; readonly transfer: Transfer }[];
@@ -86,7 +89,7 @@ function membersOf(
   }
   const row = transactions.find(key.source, key.id);
   const size = row < 0 ? 0 : transactions.size(row);
-  // The members of a cross-partition transaction from before rules version 4 were not recorded.
+  // Before rules version 4, the transfers of a cross-partition transaction were not recorded as its members.
   if (size === 0 || transfers.readExtras(transactions.firstRow(row), new TransferExtras()).group !== row + 1) {
     return { size: 0, members: [] };
   }

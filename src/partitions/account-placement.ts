@@ -1,7 +1,7 @@
 /**
  * Maps accounts to the partitions of a ledger, and converts between local and global handles. A global handle is the
  * account's local handle, with the partition number in bits 32 to 37. So global handles are safe integers and unique in
- * the cluster, and in partition 0 they equal the local ones.
+ * the cluster, and in partition 0 they equal the local handles.
  */
 import { partitionOfKey, partitionOfRange } from './key-partition';
 
@@ -16,7 +16,9 @@ export interface Placement {
   readonly partitions: number;
   /** Whether only the placement key of a name is hashed. */
   readonly hasKeys: boolean;
-  /** Whether partition 0 is kept free of accounts. Unlike the other partitions, it is replicated on every node. */
+  /**
+   * Whether partition 0 is kept free of accounts. Unlike the other partitions, partition 0 is replicated on every node.
+   */
   readonly skipsFirst?: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Divides the commands of a call into rounds, which are written one after another. A unit is a single command or a
  * whole transaction, and the units of one round go to their partitions concurrently. A unit starts a new round if it
- * depends on an earlier unit that another partition decides, or that takes several steps.
+ * depends on an earlier unit, and that earlier unit either is decided by another partition or takes several steps.
  */
 import { type Command } from '../ledger/commands/commands';
 import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
@@ -22,8 +22,8 @@ export interface RoutedUnit extends Unit {
 }
 
 /**
- * Placeholder for the deciding partition of a unit that takes more than one write to decide. A later unit that uses or
- * refers to one of that unit's ids must wait for the next round.
+ * Used in place of a partition number for a unit that takes more than one write to decide. If a later unit uses or
+ * refers to an id of such a unit, the later unit must wait for the next round.
  */
 const NOT_FINAL = -1;
 
@@ -51,7 +51,8 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
     if (units.length === 1) return [{ first, commands, routes, ids }];
     const keys = ids.map(({ id, isTransaction }) => idKey(id, isTransaction));
     const decider = deciderOf(routes);
-    // Only a local route leaves it to the partition to look up the referenced transfer.
+    // On a local route, the partition looks up the referenced transfer itself. On any other route the router does the
+    // lookup, so the referenced transfer must be written in an earlier round.
     if (decider === NOT_FINAL && commands.some((one) => one.kind === 'refer' && deciders.has(idKey(one.to, false))))
       break;
     if (keys.some((key) => deciders.has(key) && (decider === NOT_FINAL || deciders.get(key) !== decider))) break;
@@ -71,8 +72,8 @@ function deciderOf([first]: readonly Routed[]): number {
 }
 
 /**
- * Returns the ids that a unit uses, each with the partition that needs it. The id of a transaction belongs to the
- * partition of its first command.
+ * Returns the ids that a unit uses, each with the partition that needs the id. A transaction's id belongs to the
+ * partition of the transaction's first command.
  */
 function idsOf(routes: readonly Routed[]): readonly WantedId[] {
   const ids: WantedId[] = [];

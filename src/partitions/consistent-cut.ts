@@ -32,7 +32,7 @@ export interface PartitionLog extends PartitionEnd {
 }
 
 /**
- * Returns where to cut each partition's log. It keeps as many entries as possible without keeping a record whose
+ * Returns where to cut each partition's log. The cut keeps as many entries as possible without keeping a record whose
  * dependencies are cut off.
  */
 export function consistentCut(logs: readonly PartitionLog[]): readonly PartitionEnd[] {

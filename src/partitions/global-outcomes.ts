@@ -32,7 +32,7 @@ export function withGlobalHandles(
   return ofLocalTransfer(partition, row);
 }
 
-/** Like `withGlobalHandles`, for all outcomes of a part of a call that had direct routes. */
+/** Like `withGlobalHandles`, but converts all outcomes of one `DirectPart`. */
 export function outcomesOfDirectPart(part: DirectPart, rows: Buffer, reader: LedgerReader): readonly OutcomeRow[] {
   const { partition, callIndexes, crossTransfers } = part;
   const outcomes = callIndexes.map((_, i) => ofLocalTransfer(partition, decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES)));

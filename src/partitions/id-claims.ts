@@ -1,12 +1,14 @@
 /**
  * Makes ids unique across the partitions of a ledger. At any time, exactly one partition has the right to use an id. At
- * first that is the id's home (see id-placement.ts), so a transfer whose payer is in the home needs no extra step.
+ * first this is the id's home partition (see id-placement.ts), so a transfer whose payer is in the home partition needs
+ * no extra step.
  *
  * Any other partition claims the id before the transfer is written. A claim is a system record in the partition that
- * has the id. If the id is unused there, that partition stores who receives it, and from then on postpones transfers
- * with this id. A refusal can leave an id unused, so it may move again, and the stored claims form a chain from the
- * home to the current owner. Each move has a generation number, so that a partition can distinguish an id that returns
- * to it from a delayed message. Claims are idempotent and need no cleanup, so a node can fail at any step.
+ * has the id. If the id is unused there, that partition records which partition receives the id, and from then on
+ * postpones transfers with this id. A refusal can leave an id unused, so the id may move again. The stored claims form
+ * a chain from the home to the current owner. Each move has a generation number, so that a partition can tell whether
+ * an id is really coming back or a message was merely delayed. Claims are idempotent and need no cleanup, so a node can
+ * fail at any step.
  */
 import { type ClaimIdCommand } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
@@ -63,9 +65,9 @@ export class IdClaims {
   constructor(private readonly partitions: PartitionSet) {}
 
   /**
-   * Resolves to whether all partitions support claims. It also brings this node's replicas up to date, because only
-   * they reveal the ids that were used without a claim (under older rules or by `repartition`). That happens before
-   * every write until claims are supported, and is not needed afterwards.
+   * Resolves to whether all partitions support claims. This method also brings this node's replicas up to date. Only
+   * the replicas show the ids that were used without a claim (under older rules or by `repartition`). The replicas are
+   * updated before every write until claims are supported. After that, no update is needed.
    */
   async prepare(remainingMs: () => number): Promise<boolean> {
     const { partitions } = this;
@@ -153,7 +155,8 @@ function notClaimed(partition: number): NodeError {
 }
 
 function denialOf(result: ResultCode, { from, isTransaction }: ClaimIdCommand): Denial {
-  // A retry would have the same first payer and so the same partition. This must be a different transaction.
+  // A retry would have the same first payer, and would therefore go to the same partition. So this must be a different
+  // transaction.
   if (result === ResultCode.EXISTS && isTransaction)
     return { kind: 'refused', result: ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS };
   if (result === ResultCode.EXISTS) return { kind: 'used', partition: from };

@@ -6,7 +6,8 @@ export const HOME_BYTE = 15;
 
 /**
  * Returns the home of an id: the partition that owns the id until another partition claims it. For a UUID, the home is
- * its last byte modulo the number of partitions, so that a client can choose an id whose home is the payer's partition.
+ * the UUID's last byte modulo the number of partitions, so that a client can choose an id whose home is the payer's
+ * partition.
  */
 export function homeOfId(id: TransferId, count: number): number {
   return id.kind === 'uuid' ? (id.bytes[HOME_BYTE] as number) % count : partitionOfKey(id.text, count);

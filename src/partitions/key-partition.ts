@@ -1,7 +1,7 @@
 /**
- * Maps a key to a partition: computes the 32-bit FNV-1a hash of the key's bytes, reads it as a signed number, and takes
- * the absolute value of its remainder by the partition count. This matches the hash partitioner of the Kafka client
- * Sarama, so programs in other languages can compute it too.
+ * Maps a key to a partition: computes the 32-bit FNV-1a hash of the key's bytes, reads the hash as a signed number,
+ * divides it by the partition count, and takes the absolute value of the remainder. This matches the hash partitioner
+ * of the Kafka client Sarama, so programs in other languages can compute the same partition.
  */
 
 const OFFSET_BASIS = 0x811c9dc5;
@@ -21,7 +21,7 @@ export function partitionOfKey(key: string | Uint8Array, count: number): number 
   if (typeof key !== 'string') return partitionOfRange(key, 0, key.length, count);
   if (NOT_ASCII.test(key)) return partitionOfKey(Buffer.from(key, 'utf8'), count);
   let hash = OFFSET_BASIS;
-  // Every routed transfer hashes its names several times, so avoid encoding them.
+  // Every routed transfer hashes its account names several times, so avoid encoding the names as UTF-8.
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), PRIME);
   return Math.abs((hash | 0) % count);
 }

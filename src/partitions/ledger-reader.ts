@@ -21,8 +21,8 @@ export interface PartitionStates {
   /** Returns this node's applied state of a partition, or an empty state if the partition is not open here. */
   reader(partition: number): LedgerReader;
   /**
-   * Called when an account's partition is needed while partition 0 is still empty, so that the placement rule is
-   * unknown. On a node this throws, because the node may just be lagging.
+   * Called if an account's partition is needed while partition 0 is still empty. The placement rule is unknown at that
+   * point. On a node, this callback throws, because the node may just be lagging.
    */
   onUnknownPlacement?(): void;
   /** Whether the router uses claims, rather than lookups, to find the ids that this partition has used. */
@@ -40,7 +40,7 @@ export class PartitionedReader implements LedgerReader {
 
   constructor(private readonly source: PartitionStates) {}
 
-  /** Returns the partition of an account, whether it exists or not. */
+  /** Returns the partition of an account, whether or not the account exists. */
   partitionOf(name: string): number {
     return this.count === 1 ? 0 : partitionOfAccount(name, this.placement);
   }
@@ -50,8 +50,8 @@ export class PartitionedReader implements LedgerReader {
   }
 
   /**
-   * Reads the rule that maps accounts to partitions. It is set by the entry that creates the first ledger, and never
-   * changes afterwards.
+   * Reads the rule that maps accounts to partitions. The rule is set by the entry that creates the first ledger, and
+   * never changes afterwards.
    */
   private readPlacement(): Placement {
     const placement = {
@@ -76,7 +76,7 @@ export class PartitionedReader implements LedgerReader {
     return this.at(0).inFlightCopy(handles);
   }
 
-  /** Whether the partition has used the id, as far as this node knows without a claim. */
+  /** Whether this node can tell, without making a claim, that the partition has used the id. */
   isKnownAsUsed(partition: number, id: TransferId, isTransaction: boolean): boolean {
     return this.source.reliesOnClaims?.(partition) !== true && this.inFlightIn(partition).isUsed(id, isTransaction);
   }
@@ -291,8 +291,8 @@ export class PartitionedReader implements LedgerReader {
   }
 
   /**
-   * Converts a transfer's handles to global ones. A payee in another partition gets its own handle, not that of the
-   * local in-transit account.
+   * Converts a transfer's handles to global ones. A payee in another partition gets the payee's own handle instead of
+   * the handle of the local in-transit account.
    */
   private toGlobalTransfer(partition: number, view: TransferView): TransferView {
     const handleOf = (local: number, name: string): number => {

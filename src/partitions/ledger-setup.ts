@@ -56,7 +56,7 @@ export async function copyLedgers(
     const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
     const { index, outcomes } = await to.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, deadlineMs);
     const { result } = decodeOutcomeRow(outcomes, 0);
-    // That partition's clock may be behind, or its leader may not have switched to the new rules yet.
+    // The target partition's clock may be behind, or its leader may not have switched to the new rules yet.
     if (result !== ResultCode.OK) {
       const message = `Not every partition has taken the change yet (${resultName(result)}). Repeat the call.`;
       throw new NodeError('OUTCOME_UNKNOWN', message);
@@ -68,7 +68,7 @@ export async function copyLedgers(
 
 /**
  * Returns the commands that copy missing charts and closed periods to a partition. Periods are copied in order, so a
- * partition's periods are always a prefix of those in partition 0.
+ * partition's periods are always a prefix of the periods in partition 0.
  */
 function missingAccountingCommands(partitionZero: LedgerReader, partition: LedgerReader): AccountingCommand[] {
   return partitionZero.ledgers().flatMap(({ code: ledger }): AccountingCommand[] => {
@@ -86,7 +86,8 @@ function missingAccountingCommands(partitionZero: LedgerReader, partition: Ledge
 
 /**
  * Creates the ledgers of partition 0 in another partition. Ledgers are never deleted and are always copied in the order
- * of partition 0. So they get the same numbers in all partitions, no matter which node copies them or how often.
+ * of partition 0. So each ledger gets the same number in all partitions, no matter which node copies the ledger or how
+ * often.
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 async function createLedgers(

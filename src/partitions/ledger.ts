@@ -26,7 +26,10 @@ export interface WriteOptions {
   readonly subject: string;
   readonly deadlineMs: number;
   readonly trace?: WriteTrace | undefined;
-  /** Called with the size of each encoded chunk before anything is written. It throws to refuse the write. */
+  /**
+   * Called with the size of each encoded chunk before anything is written. The callback can refuse the write by
+   * throwing.
+   */
   readonly checkSize?: ((bytes: number) => void) | undefined;
 }
 
@@ -59,51 +62,54 @@ export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset
 
 /**
  * Reads and writes the whole ledger. `read`, `reader`, `barrier` and `position` cover all partitions. The offset of a
- * position refers to partition 0. Only `read` shows the balances of several partitions as one state; `reader` shows
- * each replica as it is.
+ * position refers to partition 0. Only `read` shows the balances of several partitions as one state; `reader` shows the
+ * current state of each replica separately.
  *
- * This node may lack some partitions. `reader` then throws for their accounts and transfers, except inside the callback
- * of `read` or `lookUp`. Such a callback is called repeatedly, at first with missing data, and only its last result
- * counts. So it must have no side effects.
+ * This node may lack some partitions. `reader` then throws for the accounts and transfers in those partitions, except
+ * inside the callback of `read` or `lookUp`. Such a callback is called repeatedly, at first with missing data, and only
+ * its last result counts. So the callback must have no side effects.
  */
 export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' | 'position'> {
   readonly partitionCount: number;
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;
 
-  /** Returns the number of the partition that an account is in, or would be in. Throws a NodeError while that is unknown. */
+  /**
+   * Returns the number of the partition that an account is in, or would be in if it existed. Throws a NodeError while
+   * the placement rule is not known yet.
+   */
   partitionOf(account: string): number;
   /** Returns the log and state of one partition. Throws a NodeError if it does not exist or is not available yet. */
   partition(number: number): GroupPort;
   /**
-   * Returns a port for reading the given accounts. It waits only for their partitions, and reports positions only in
-   * those. Each watch needs its own port.
+   * Returns a port for reading the given accounts. The port waits only for the partitions of those accounts, and
+   * reports positions only in those partitions. Each watch needs its own port.
    * @param names normalized account names, at least one
    */
   ofAccounts(names: readonly string[]): WatchPort;
-  /** Returns a port for reading one partition. It also accepts consistency tokens that cover other partitions. */
+  /** Returns a port for reading one partition. The port also accepts consistency tokens that cover other partitions. */
   readsOf(partition: number): ReadPort;
 
   /** Returns the state of one partition, with local handles. The restrictions of `reader` apply here too. */
   readerOf(partition: number): LedgerReader;
   /**
-   * Calls `read` with `reader`, and fetches any data that it needs from partitions on other nodes. That data may be
+   * Calls `read` with `reader`, and fetches any data that `read` needs from partitions on other nodes. That data may be
    * outdated: even after a barrier, only the name, handle and ledger of a remote account are reliable.
    */
   lookUp<T>(deadlineMs: number, read: (reader: LedgerReader) => T): Promise<T>;
   /**
-   * Fetches, in one go, all the data that `touch` reads. Call it inside the callback of `read` or `lookUp`. This saves
-   * round trips, and the rest of the callback runs only when that data is available. Does nothing if this node holds
-   * all partitions.
+   * Fetches, in one go, all the data that `touch` reads. Call `prefetch` inside the callback of `read` or `lookUp`.
+   * This saves round trips, and the rest of the callback runs only when that data is available. Does nothing if this
+   * node holds all partitions.
    */
   prefetch(touch: (reader: LedgerReader) => void): void;
 
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
   /**
-   * Like `submit`, for commands that are already encoded. With several partitions, they must be transfers whose accounts
-   * have no reserved names.
-   * @param records parts of a chunk's body, with `count` records in all
+   * Like `submit`, for commands that are already encoded. If the ledger has several partitions, the commands must be
+   * transfers, and no account may have a reserved name.
+   * @param records parts of a chunk's body, which together contain `count` records
    */
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults>;
   /** Like `submit`, for packed rows whose format has already been validated. */
@@ -112,12 +118,12 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /**
    * Temporarily applies transfers and new accounts to this node's state, within one turn of the event loop. While
    * `inspect` runs, `reader` shows the resulting state. Afterwards the commands are rolled back. If this node lacks
-   * partitions, it must be called inside the callback of `read`.
+   * partitions, `dryRun` must be called inside the callback of `read`.
    */
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T;
   /**
    * Starts a dry run on a copy of the state, for more commands than `dryRun` accepts. Rejects with RESOURCE_EXHAUSTED
-   * if one is already in progress.
+   * if such a dry run is already in progress.
    */
   beginDryRun(request: DryRunStart): Promise<DryRun>;
 

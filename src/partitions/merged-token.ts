@@ -2,8 +2,8 @@ import { type GroupPosition } from '../group/node-port';
 import { decodePositions, encodePositions } from '../group/consistency-token';
 
 /**
- * Merges two consistency tokens into one that covers both. Returns undefined if they are invalid or come from different
- * clusters.
+ * Merges two consistency tokens into a single token that covers both. Returns undefined if the tokens are invalid or
+ * come from different clusters.
  */
 export function mergedToken(one: string, other: string): string | undefined {
   const cluster = clusterPrefixOf(one);

@@ -26,7 +26,7 @@ interface RowsPart {
 }
 
 interface SplitRows {
-  /** For each partition, the indexes of the rows whose accounts are both in it. */
+  /** For each partition, the indexes of the rows that have both accounts in that partition. */
   readonly localRows: readonly (readonly number[])[];
   /** Indexes of the rows whose accounts are in two different partitions. */
   readonly crossPartitionRows: readonly number[];
@@ -56,7 +56,8 @@ export function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: n
     rows.copy(selectedRows, at, rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES);
     if (partition === 0) return;
     for (const upper of [DEBIT_PARTITION, CREDIT_PARTITION]) {
-      // Make this partition's handles local. A foreign handle gets a nonzero upper half, so it matches no account here.
+      // Make this partition's handles local. A handle from another partition gets a nonzero upper half, so that handle
+      // matches no account here.
       selectedRows.writeUInt32LE(selectedRows.readUInt32LE(at + upper) === partition ? 0 : partition, at + upper);
     }
   });
@@ -128,7 +129,7 @@ export function writeOutcome(batch: Buffer, rowIndex: number, row: OutcomeRow | 
   batch.writeUInt8(row.scale, at + 56);
 }
 
-/** Gives a refusal that never reached a log the form of a row. */
+/** Returns an outcome as a row. A refusal that never reached a log has no row, so a row is built for that refusal. */
 export function asRow(outcome: OutcomeRow | ResultInfo): OutcomeRow {
   if ('result' in outcome) return outcome;
   const row = Buffer.alloc(OUTCOME_ROW_BYTES);

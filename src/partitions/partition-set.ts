@@ -24,7 +24,7 @@ export interface PartitionSource extends PartitionStates {
   hasLedgers?(partition: number): boolean;
 }
 
-/** The partitions of a ledger, with the positions and consistency tokens that span them. */
+/** The partitions of a ledger. Also handles the positions and consistency tokens that cover several partitions. */
 export class PartitionSet {
   /** A view of all partitions in which account handles are global. */
   readonly combinedReader: PartitionedReader;
@@ -35,8 +35,8 @@ export class PartitionSet {
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
   attempts: QueryAttempts | undefined;
   /**
-   * True during a lookup if this ledger has always claimed ids before using them. The router then learns from the
-   * claims whether a remote partition has used an id, instead of querying that partition.
+   * True during a lookup if this ledger has always claimed ids before using them. The router then does not query a
+   * remote partition about an id, because the claims show whether that partition has used the id.
    */
   private reliesOnClaims = false;
 
@@ -59,7 +59,9 @@ export class PartitionSet {
     return this.source.holdsAll !== false;
   }
 
-  /** Whether this ledger is known to have claimed every id before using it outside its home partition. */
+  /**
+   * Whether it is known that this ledger has always claimed an id before using the id outside the id's home partition.
+   */
   get hasOnlyClaimedIds(): boolean {
     return this.source.reader(0).replication()?.isFromStart === true;
   }
@@ -138,7 +140,10 @@ export class PartitionSet {
     return encodePositions(this.source.clusterId, newestOf(positions));
   }
 
-  /** Waits until these partitions are recent enough. A token imposes no wait on a partition that it does not cover. */
+  /**
+   * Waits until these partitions are recent enough. If a consistency token does not cover a partition, there is no wait
+   * for that partition.
+   */
   async barrier(partitions: readonly number[], consistency: Consistency, deadlineMs: number): Promise<void> {
     if (this.count === 1) return this.port(0).barrier(consistency, deadlineMs);
     const ports = partitions.map((partition) => this.port(partition));

@@ -1,4 +1,7 @@
-/** Routes splits (see src/ledger/splits/split.ts), and checks that conditions can be evaluated where a write is decided. */
+/**
+ * Routes splits (see src/ledger/splits/split.ts), and checks that the partition that decides a write can evaluate the
+ * write's conditions.
+ */
 import { type Command, type StartCrossTransferCommand } from '../ledger/commands/commands';
 import { type Condition } from '../ledger/commands/conditions';
 import { type ResultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
@@ -17,7 +20,7 @@ const CONDITION_IN_OTHER_PARTITION = inOtherPartition(
   "The account of a condition must be in the same partition of the ledger as every payer. If money crosses partitions, a condition cannot test a payee's balance.",
 );
 
-/** A split with the partitions of its legs, and the partition that decides it. */
+/** A split, together with the partitions of its legs and the partition that decides the split. */
 export interface RoutedSplit {
   readonly partition: number;
   readonly request: SplitRequest;
@@ -47,7 +50,7 @@ export function routeSplit(request: SplitRequest, reader: PartitionedReader): Ro
 }
 
 /**
- * Returns the refusal for a transfer or a transaction whose conditions no single partition can evaluate.
+ * Returns a refusal if no single partition can evaluate the conditions of a transfer or transaction.
  * @param routes the transfer, or all transfers of the transaction
  */
 export function conditionRefusal(
@@ -89,7 +92,7 @@ function canEvaluate(
   );
 }
 
-/** Returns the accounts whose balances show the transfer only once it is decided. */
+/** Returns the accounts whose balances do not reflect the transfer until the transfer is decided. */
 function lateAccountsOf({ transfer, multiPayer, isLocal, payeeRefusal }: StartCrossTransferCommand): string[] {
   if (isLocal === true && payeeRefusal !== undefined) return [];
   return (multiPayer && changesHold(transfer) ? [transfer.debit, transfer.credit] : [transfer.credit]).map(nameOf);

@@ -5,11 +5,17 @@ import { type ChartDefinition } from './chart';
 export interface SetChartCommand extends ChartDefinition {
   readonly kind: 'set_chart';
   readonly ledger: string;
-  /** 0 for a new chart. A copy has the revision that partition 0 assigned, so that a late copy cannot undo a newer one. */
+  /**
+   * 0 for a new chart. A copy of the chart carries the revision that partition 0 assigned, so that a copy that arrives
+   * late cannot replace a newer chart.
+   */
   readonly revision: number;
 }
 
-/** Refuses new transfers with an effective time before `before`. It is copied to the other partitions like a chart. */
+/**
+ * Refuses new transfers with an effective time before `before`. Like `SetChartCommand`, this command is copied to the
+ * other partitions.
+ */
 export interface ClosePeriodCommand {
   readonly kind: 'close_period';
   readonly ledger: string;
@@ -19,12 +25,15 @@ export interface ClosePeriodCommand {
   readonly salt: Buffer;
 }
 
-/** A commitment to all closing balances of a period; see src/proof/period-seal.ts. */
+/** A cryptographic commitment to all closing balances of a period; see src/proof/period-seal.ts. */
 export interface Seal {
   readonly root: Buffer;
-  /** The number of leaves. */
+  /** The number of accounts in the seal. Each account is one leaf of the Merkle tree. */
   readonly accounts: number;
-  /** Credits minus debits in minor units: first of the accounts without a type, then in the order of ACCOUNT_TYPES. */
+  /**
+   * Credits minus debits for each account type, in minor units. The first total is for the accounts without a type. The
+   * other totals follow in the order of ACCOUNT_TYPES.
+   */
   readonly totals: readonly bigint[];
 }
 

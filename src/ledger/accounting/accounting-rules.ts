@@ -42,8 +42,8 @@ export class AccountingRules {
     const { chart } = accounting.of(ledger.code);
     const isCopy = command.revision !== 0;
     if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
-    // Rows of the limit table are never freed, so new entries reuse the rows of the ledger's defaults and of its
-    // previous chart if the limits are equal.
+    // Rows of the limit table are never freed, so reuse them where possible. A new entry reuses a row with equal limits
+    // from the ledger's defaults or from the previous chart.
     const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);
     const distinctLimits = new Map([...rows].map((row) => [`${limits.minimum(row)} ${limits.maximum(row)}`, row]));
     const limitRows = command.entries.map(({ defaultMinBalance: min, defaultMaxBalance: max }) => {

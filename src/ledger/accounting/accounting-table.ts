@@ -21,7 +21,7 @@ export interface ClosedPeriod {
   /** Offset of the record that closed the period in this partition. */
   readonly offset: number;
   readonly salt: Buffer;
-  /** The chart at the time of the close. The seal and the reports of the period keep using it. */
+  /** The chart at the time when the period was closed. The period's seal and reports always use this chart. */
   readonly chart: StoredChart | undefined;
   readonly seal: Seal | undefined;
 }
@@ -44,7 +44,10 @@ export interface OpeningPolicy {
 
 const NO_BOOKS: Books = { chart: undefined, periods: [] };
 
-/** The books of all ledgers. They are immutable values, so a snapshot or a reader can keep them. */
+/**
+ * Stores the books (chart and closed periods) of all ledgers. Each `Books` value is immutable, so a snapshot or a
+ * reader can keep a reference to it.
+ */
 export class AccountingTable {
   /** Counts the changes, so that a hash of the table can be cached. It is not part of the state. */
   changes = 0;

@@ -1,4 +1,7 @@
-/** The chart of accounts of a ledger. It gives names a type, and decides how new accounts are opened. */
+/**
+ * The chart of accounts of a ledger. The chart assigns a type to each account name, and decides how new accounts are
+ * opened.
+ */
 import { MAX_MINOR } from '../commands/amounts';
 import { isNamePattern, PatternList } from './name-pattern';
 
@@ -48,7 +51,9 @@ export class Chart implements ChartDefinition {
 
 type DefaultLimits = Pick<ChartEntry, 'defaultMinBalance' | 'defaultMaxBalance'>;
 
-/** Returns the ledger with the default limits that the chart gives to a new account of this name. */
+/**
+ * Returns `ledger` with its default limits replaced by the limits that the chart gives to a new account named `name`.
+ */
 export function withChartDefaults<Ledger extends DefaultLimits>(
   ledger: Ledger,
   chart: Chart | undefined,

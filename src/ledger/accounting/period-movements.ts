@@ -4,10 +4,15 @@ import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 
-/** For each closed period, oldest first: the change of the balance of each account that had a posting in it. */
+/**
+ * One map per closed period, oldest first. Each map has the balance change of every account that had a posting in that
+ * period.
+ */
 export type PeriodMovements = readonly ReadonlyMap<string, bigint>[];
 
-/** Reads every stored transfer once. Returns the movements by the code of each ledger that has closed periods. */
+/**
+ * Returns the movements of each ledger that has closed periods, keyed by ledger code. Reads every stored transfer once.
+ */
 export function periodMovements(tables: Tables): Map<string, PeriodMovements> {
   const { accounting, accounts, ledgers, transfers } = tables;
   const books = ledgers.all().map(({ code }) => {

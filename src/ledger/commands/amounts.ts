@@ -26,8 +26,8 @@ const PLAIN_DECIMAL = /^\d+(?:\.\d+)?$/;
 const NORMALISED_DECIMAL = /^(?:[1-9]\d*|(?:0|[1-9]\d*)\.\d*[1-9])$/;
 const SIGNED_DECIMAL = /^(-?)(\d+(?:\.\d+)?)$/;
 /**
- * Matches the amounts that the REST endpoint accepts: decimals with an optional sign and exponent, whose point may be
- * at either end. Hexadecimal numbers and "Infinity" do not match.
+ * Matches the amounts that the REST endpoint accepts: decimals with an optional sign and exponent. The decimal point
+ * may come first or last, as in `.5` and `5.`. Hexadecimal numbers and "Infinity" do not match.
  */
 const WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 /** Maximum length of an amount's text. Longer text is refused without being parsed, to limit the work per request. */
@@ -87,7 +87,10 @@ export function minorFromText(
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
 
-/** Returns the error that `minorFromText` would return for a normalised amount, usually without converting it. */
+/**
+ * Returns the error that `minorFromText` would return for a normalised amount. This usually does not require converting
+ * the amount.
+ */
 export function amountErrorAt(text: string, scale: number, rounding: Rounding): AmountError | undefined {
   const point = text.indexOf('.');
   if ((point < 0 || text.length - point - 1 <= scale) && text.length + scale <= MAX_DIGITS) return undefined;
@@ -96,8 +99,8 @@ export function amountErrorAt(text: string, scale: number, rounding: Rounding): 
 }
 
 /**
- * Reads an amount of the REST endpoint, the only one that accepts exponents. Errors are checked in the order of that
- * endpoint: `amount_invalid`, `amount_lt_min` (less than the smallest unit, before rounding), `amount_too_large`,
+ * Parses an amount sent to the REST endpoint, which is the only endpoint that accepts exponents. Errors are checked in
+ * this order: `amount_invalid`, `amount_lt_min` (less than the smallest unit, before rounding), `amount_too_large`,
  * `amount_precision`. The returned text has the ledger's scale, as in the response.
  */
 export function minorFromRest(

@@ -7,8 +7,8 @@ export const ATTRIBUTE_INDEX = Object.fromEntries(TRANSFER_ATTRIBUTES.map(({ key
 >;
 
 /**
- * The attributes of a decoded or stored transfer, by their position in TRANSFER_ATTRIBUTES. Instances are reused, and
- * cost almost nothing for the many transfers that have no attributes.
+ * The attribute values of a decoded or stored transfer, indexed by position in TRANSFER_ATTRIBUTES. Instances are
+ * reused. Most transfers have no attributes, and handling those transfers costs almost nothing.
  */
 export class AttributeValues {
   private readonly values = new Float64Array(TRANSFER_ATTRIBUTES.length);

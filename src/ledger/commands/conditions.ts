@@ -27,15 +27,18 @@ export function isConditionValue(text: string): boolean {
   return SIGNED_DECIMAL.test(text);
 }
 
-/** Returns a negative number, zero or a positive number if `minor` is less than, equal to or above the decimal. */
+/**
+ * Compares `minor` with `decimal`. Returns a negative number if `minor` is smaller, zero if the two are equal, and a
+ * positive number if `minor` is larger.
+ */
 export function compareWithDecimal(minor: bigint, scale: number, decimal: string): bigint {
   const [integerPart = '', fraction = ''] = decimal.split('.');
   return minor * 10n ** BigInt(fraction.length) - BigInt(integerPart + fraction) * 10n ** BigInt(scale);
 }
 
 /**
- * Returns the conditions of a transaction that one of its transfers has to check: the first transfer checks the
- * versions, and the last one checks the balances.
+ * Selects the conditions that the transfer at `index` of a transaction has to check. The first transfer checks the
+ * version conditions, and the last transfer checks the balance conditions.
  */
 export function conditionsOfMember(conditions: readonly Condition[], index: number, size: number): Condition[] {
   return conditions.filter(({ test }) => index === (test === 'version' ? 0 : size - 1));

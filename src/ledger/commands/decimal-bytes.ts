@@ -1,6 +1,7 @@
 /**
  * Reads plain decimals (`digits[.digits]`) from a record's bytes into 128-bit minor units. The state machine uses this
- * because it allocates nothing. It gives the same results as `normaliseAmount` and `minorFromText`.
+ * module because the module allocates no memory. The results are the same as those of `normaliseAmount` and
+ * `minorFromText`.
  */
 import { MAX_DIGITS } from './amounts';
 import { ResultCode } from './result-codes';
@@ -49,7 +50,10 @@ export class DecimalBytes {
     return this.fractionEnd - this.fractionStart;
   }
 
-  /** The start of the text without its insignificant zeros, which is the form that `normaliseAmount` returns. */
+  /**
+   * The position at which the normalised text starts. Normalised text has no insignificant zeros; see
+   * `normaliseAmount`.
+   */
   get normalisedStart(): number {
     return Math.min(this.integerStart, this.integerEnd - 1);
   }
@@ -77,7 +81,8 @@ export class DecimalBytes {
   }
 
   /**
-   * Writes the minor units at `scale`. `halfUp` rounds half a unit away from zero, so the first dropped digit decides.
+   * Writes the value to `target` in minor units at `scale`. If `halfUp` is set, half a unit is rounded away from zero,
+   * so only the first dropped digit affects the rounding.
    */
   readMinor(scale: number, halfUp: boolean, target: Uint32Array, at: number): ResultCode {
     const dropped = this.fractionDigits - scale;

@@ -5,13 +5,14 @@ import { formatId, type TransferId, UUID_TEXT_LENGTH, writeUuidText } from './id
 const UUID_BYTES = 16;
 const TIME_BYTES = 6;
 const DIGIT_ZERO = 0x30;
-/** The text of a UUID, a line feed and one digit. */
+/** A reusable buffer for the most common hash input: the text of a UUID, a line feed and one digit. */
 const shortInput = Buffer.alloc(UUID_TEXT_LENGTH + 2, '\n');
 
 /**
- * Returns a function that derives the id of a transfer from the SHA-256 of its transaction's id, a line feed and `part`,
- * which is usually its index. If the transaction's id contains a timestamp, the result is a version 7 UUID with the same
- * timestamp, which clusters with --dedup-age need. Otherwise it is a version 8 UUID (RFC 9562, 5.7 and 5.8).
+ * Returns a function that derives the ids of a transaction's transfers. Each id comes from the SHA-256 of the
+ * transaction's id, a line feed and `part`. `part` is usually the transfer's index. If the transaction's id contains a
+ * timestamp, the derived id is a version 7 UUID with the same timestamp, because clusters with --dedup-age need ids
+ * with timestamps. Otherwise the derived id is a version 8 UUID (RFC 9562, 5.7 and 5.8).
  */
 export function idDeriver(transaction: TransferId): (part: number | string) => TransferId {
   const timeMs = timeOfIdMs(transaction);
@@ -40,7 +41,7 @@ export function writeDerivedId(
   bytes[8] = (digest.charCodeAt(8) & 0x3f) | 0x80;
 }
 
-/** Returns the text to hash. The most common one is written as bytes, which avoids building a string. */
+/** Returns the input to hash. The most common form of input is written as bytes, which avoids building a string. */
 function inputOf(transaction: TransferId, part: number | string): Buffer | string {
   if (transaction.kind !== 'uuid' || typeof part !== 'number' || part > 9) return `${formatId(transaction)}\n${part}`;
   writeUuidText(transaction.bytes, shortInput);

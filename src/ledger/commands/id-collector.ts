@@ -15,7 +15,7 @@ const ID_WORDS = 4;
  * the origin key of a reversed cross-partition transfer.
  */
 const MAX_IDS_PER_RECORD = 5;
-/** The commands other than transfers whose rules look up ids. */
+/** The commands, apart from transfers, that need an id lookup when they are applied. */
 const OTHER_COMMANDS: ReadonlySet<number> = new Set([
   LogRecordField.SPLIT,
   LogRecordField.LABEL_TRANSFER,
@@ -87,7 +87,7 @@ export class IdCollector {
     return step;
   }
 
-  /** @param remaining the number of records left in the chunk, for which capacity must remain */
+  /** @param remaining the number of records left in the chunk. The result must keep enough room for their ids. */
   private addOtherCommand(body: Buffer, remaining: number): void {
     const { range } = this;
     const command = decodeNonTransfer(range.field, body, range.start, range.end);

@@ -1,6 +1,7 @@
 /**
  * Extracts the creation time from an id. If ids are remembered for a limited time (`--dedup-age`), every id must
- * contain its creation time, so that an id that may have been forgotten is refused instead of being used a second time.
+ * contain its creation time. The ledger can then refuse an id that is old enough to have been forgotten, instead of
+ * accepting that id a second time.
  *
  * - UUIDv7 (RFC 9562, 5.7): the first 48 bits are milliseconds.
  * - ULID: 26 characters in Crockford's base 32, of which the first ten are milliseconds.

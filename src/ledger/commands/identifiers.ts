@@ -13,7 +13,10 @@ const PADDED_NAME_MAX_LENGTH = 4096;
  */
 const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
 
-/** A transfer's id: the 16 bytes of a UUID in the order of its text, or a text that is not a UUID. */
+/**
+ * A transfer's id: either the 16 bytes of a UUID, in the order in which they appear in its text form, or a text that is
+ * not a UUID.
+ */
 export type TransferId =
   { readonly kind: 'uuid'; readonly bytes: Buffer } | { readonly kind: 'text'; readonly text: string };
 
@@ -32,7 +35,7 @@ const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
   HEX_DIGITS.indexOf(String.fromCharCode(code).toLowerCase()),
 );
 const LONE_SURROGATE = /\p{Surrogate}/u;
-/** Matches ASCII text without spaces or control characters, which normalising does not change. */
+/** Matches ASCII text without spaces or control characters. Normalisation leaves such text unchanged. */
 const VISIBLE_ASCII = /^[!-~]+$/;
 const LEDGER_CODE = /^[A-Za-z0-9_.-]{1,32}$/;
 const STREAM_NAME = /^[A-Za-z0-9_.-]{1,128}$/;
@@ -94,7 +97,7 @@ export function formatUuid(bytes: Uint8Array): string {
   return String.fromCharCode(...uuidCodes);
 }
 
-/** Like `formatUuid` for the 16 bytes from `start`, but writes the text to `target` as ASCII. */
+/** Like `formatUuid`, but reads the 16 bytes at `start` and writes the text to `target` as ASCII. */
 export function writeUuidText(bytes: Uint8Array, target: Uint8Array, start = 0): void {
   for (let i = 0, at = 0; i < 16; i++, at += 2) {
     if (isAfterHyphen(i)) target[at++] = HYPHEN;
@@ -132,7 +135,7 @@ export function formatId(id: TransferId): string {
   return id.kind === 'uuid' ? formatUuid(id.bytes) : id.text;
 }
 
-/** Returns the name of an account, or `#` and its handle. */
+/** Returns the account's name. If the account is given by handle, returns `#` followed by the handle. */
 export function formatAccountRef(account: { readonly name: string } | { readonly handle: number }): string {
   return 'name' in account ? account.name : `#${account.handle}`;
 }
@@ -168,11 +171,12 @@ export function isStreamName(text: string): boolean {
 }
 
 /**
- * Whether a text can be stored in UTF-8 and in every database: not empty, no U+0000, no unpaired surrogates, not too
- * long.
+ * Whether a text can be stored in UTF-8 and in every database. The text must not be empty or longer than `maxBytes`,
+ * and must contain neither U+0000 nor unpaired surrogates.
  */
 function isStorableText(text: string, maxBytes: number): boolean {
-  // UTF-8 never has fewer bytes than UTF-16 has units, so this first test rejects long texts cheaply.
+  // A text has at least as many UTF-8 bytes as UTF-16 code units, so checking `length` first rejects long texts
+  // cheaply.
   if (text.length === 0 || text.length > maxBytes || text.includes('\0') || LONE_SURROGATE.test(text)) return false;
   return Buffer.byteLength(text, 'utf8') <= maxBytes;
 }

@@ -4,7 +4,10 @@ import type { Command } from './commands';
 import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
 
-/** Stands for a value that cannot be decoded, because undefined is a valid value of optional fields. */
+/**
+ * Marks a value that cannot be decoded. `undefined` cannot serve as the marker, because it is a valid value of optional
+ * fields.
+ */
 export const MALFORMED = Symbol('malformed');
 type Decoded<T> = T | typeof MALFORMED;
 
@@ -107,7 +110,7 @@ export function messages<T>(number: number, codec: MessageCodec<T>): MessageFiel
   return { number, type: 'b', write, read };
 }
 
-/** A field whose value is stored as a value of another type. */
+/** A field whose value is converted to another type for storage, and converted back when it is decoded. */
 export function converted<Stored, T>(
   field: MessageField<Stored>,
   toStored: (value: T) => Stored,

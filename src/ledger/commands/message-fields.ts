@@ -6,12 +6,15 @@ const EMPTY: Buffer = Buffer.alloc(0);
 
 /** `read` never calls itself, so all instances can share one reader. */
 const reader = new WireReader();
-/** Each field takes three entries: its number, and either its start and length or the two words of its value. */
+/**
+ * Each field takes three entries. The first is the field's number. The other two are the start and length of a bytes
+ * field, or the two words of a numeric value.
+ */
 const ENTRIES_PER_FIELD = 3;
 
 /**
- * A generic decoder for the fields of a protobuf message. It only notes where the fields are, so the bytes must not
- * change while it is in use.
+ * A generic decoder for the fields of a protobuf message. The decoder only records where the fields are, so the bytes
+ * must not change while the decoder is in use.
  */
 export class MessageFields {
   private source = EMPTY;

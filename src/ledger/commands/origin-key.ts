@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 
 /**
  * Computes the lookup key of an incoming cross-partition transfer and writes it to `target`. Ids are unique only within
- * the payer's partition, so the payee's partition stores the id as text and indexes the row by a hash of the transfer's
- * origin. No id chosen by a caller maps to the same key.
+ * the payer's partition. The payee's partition therefore stores the id as text, and indexes the row by a hash of the
+ * transfer's origin (`from` and `start`). No id chosen by a caller maps to the same key.
  * @param from the payer's partition
  * @param start offset of the `start_crossing` record in that partition
  */

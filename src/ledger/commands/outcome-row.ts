@@ -41,28 +41,31 @@ export const OutcomeFlag = {
   /** The transfer opened the debit account (auto_open). */
   OPENED_DEBIT: 2,
   OPENED_CREDIT: 4,
-  /** With REPLAYED: the original command was refused. */
+  /** Set together with REPLAYED if the original command was refused. */
   REFUSED_BEFORE: 8,
   /** The amount was put on hold. */
   HOLDS: 0x10,
   /** The amount was posted from a hold, and the whole hold was released. */
   POSTS: 0x20,
-  /** With POSTS: the hold was larger than the amount. */
+  /** Set together with POSTS if the hold was larger than the posted amount. */
   POSTS_PART: 0x40,
   /** A hold of this amount was released without moving any money. */
   RELEASES: 0x80,
   /**
-   * Used only on disk, in the row of a chunk's first transfer: that row represents all transfers of the chunk. See
-   * group/storage/plain-outcomes.ts.
+   * Means that this row represents all transfers of its chunk. The flag is used only on disk, in the row of the chunk's
+   * first transfer. See group/storage/plain-outcomes.ts.
    */
   FOR_CHUNK: 0x100,
   /** The record changed a hold that stays open. */
   KEEPS_HOLD: 0x200,
-  /** The transfer inherited labels from the one that it refers to. */
+  /** The transfer inherited labels from the transfer that it refers to. */
   INHERITS_LABELS: 0x400,
-  /** The record belongs to a split and became one of its legs; see splits/split.ts. */
+  /** The record belongs to a split and became one of the split's legs; see splits/split.ts. */
   LEG: 0x800,
-  /** With LEG: the record had no effect, and the amount field contains the amount that the leg asked for. */
+  /**
+   * Set together with LEG if the record had no effect. The amount field then contains the amount that the leg
+   * requested.
+   */
   AMOUNT_IS_REQUESTED: 0x1000,
   /** Set in every row that was written. */
   ROW_IS_SET: 0x8000,
@@ -96,7 +99,7 @@ export interface OutcomeRow {
   readonly effect: HoldEffect;
   /** Number of the hold that was created, posted or released; 0 if there is none. */
   readonly hold: number;
-  /** Set if the hold stays open, so that `amount` is only the change to it. */
+  /** Set if the hold stays open. `amount` is then only the change to the hold. */
   readonly keepsHold?: true | undefined;
   readonly inheritsLabels?: true | undefined;
   /** Number of the condition that failed, counted from 1. */
@@ -116,7 +119,7 @@ export interface LegMark {
 
 const SELECTOR_AT = 14;
 const LEGS_AND_CONDITION_AT = 22;
-/** Position of the condition's number in the 16 bits that it shares with the number of legs. */
+/** The bit position of the condition's number. That number shares a 16-bit field with the number of legs. */
 export const CONDITION_SHIFT = 10;
 const LEGS_MASK = (1 << CONDITION_SHIFT) - 1;
 
@@ -142,7 +145,7 @@ export function replaceOutcome(row: Buffer, later: Buffer): void {
   row.writeUInt16LE(mark.size, LEGS_AND_CONDITION_AT);
 }
 
-/** Whether the ledger has written the row at `at`. Missing rows and those of producers' records are zeros. */
+/** Whether the ledger has written the row at `at`. Missing rows and the rows of producers' records are all zeros. */
 export function isOutcomeRowSet(rows: Buffer, at = 0): boolean {
   return (rows.readUInt16LE(at + 2) & OutcomeFlag.ROW_IS_SET) !== 0;
 }

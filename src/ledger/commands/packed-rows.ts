@@ -36,7 +36,9 @@ export interface PackedTransfer {
   readonly flags: number;
 }
 
-/** A validation error and the first row that has it. `row` is undefined if the error concerns the whole batch. */
+/**
+ * A validation error and the first row that has the error. `row` is undefined if the error concerns the whole batch.
+ */
 export interface PackedRowError {
   readonly row: number | undefined;
   readonly error: ValidationErrorName;
@@ -127,7 +129,8 @@ function validateRow(words: Uint32Array, at: number): ValidationErrorName | unde
 }
 
 /**
- * Finds the first row whose id contains no creation time, which is an error if ids are remembered for a limited time.
+ * Finds the first row whose id contains no creation time. Such an id is an error if ids are remembered for a limited
+ * time.
  */
 export function findRowWithoutTimestamp(rows: Buffer): PackedRowError | undefined {
   for (let at = 0, row = 0; at < rows.length; at += PACKED_ROW_BYTES, row++) {

@@ -15,11 +15,14 @@ import { WireReader, WireType, WireWriter } from './wire';
 export type LedgerCodeLookup = (number: number) => string | undefined;
 
 /**
- * Looks up a hold by its number, e.g. with `LedgerReader.hold`. These fields never change, so any later state works.
+ * Looks up a hold by its number, e.g. with `LedgerReader.hold`. The returned fields never change, so the lookup may use
+ * any later state of the ledger.
  */
 export type HoldLookup = (number: number) => { readonly amount: bigint; readonly transferId: string } | undefined;
 
-/** Looks up an account's name by its handle. Names never change, so any later state works. */
+/**
+ * Looks up an account's name by its handle. Names never change, so the lookup may use any later state of the ledger.
+ */
 export type AccountNameLookup = (handle: number) => string | undefined;
 
 /** Field numbers of ledger.v1.Outcome. */
@@ -123,7 +126,7 @@ function encodeHold(out: WireWriter, row: OutcomeRow, holds: HoldLookup | undefi
     row.hold === 0 || holds === undefined || hold !== undefined,
     'The state must contain every hold that an outcome refers to.',
   );
-  // The row contains the amount of the hold, unless only part of it was posted.
+  // The row's amount equals the amount of the hold, unless only part of the hold was posted.
   const amount = row.effect === 'posted_part' ? hold?.amount : row.amount;
   if (!row.replayed && amount !== undefined) {
     out.bytes(row.effect === 'held' ? Field.AMOUNT_HELD : Field.AMOUNT_RELEASED, u128ToBytes(amount));

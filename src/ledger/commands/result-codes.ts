@@ -11,7 +11,8 @@ export type ResultGrpcCode =
 
 export interface ResultInfo {
   /**
-   * The name of the `ResultCode` in lower case, as both gRPC and HTTP report it. `ErrorInfo.reason` is in upper case.
+   * The name of the `ResultCode` in lower case, as both gRPC and HTTP report it. `ErrorInfo.reason` has the same name
+   * in upper case.
    */
   readonly name: string;
   /** A one-sentence description of the result; empty for `ok`. */
@@ -77,7 +78,7 @@ const VALIDATION_MESSAGES = {
   send_invalid: 'A send needs 1 to 32 different sources and 1 to 250 destinations, whose shares sum to 100%.',
   keep_rest_invalid: 'Only a post or a void of a hold can keep the rest, and it needs an amount.',
   id_ambiguous: 'Payers in several partitions of the ledger have used this id. Specify the accounts of the transfer.',
-  // The REST endpoint for transfers reports some of the errors above under these names, with its own messages.
+  // The REST endpoint for transfers uses the following names and messages for some of the errors above.
   request_id_invalid: 'transfer request ID must be valid UUID',
   from_required: 'transfer sender account is required',
   to_required: 'transfer recipient account is required',
@@ -157,8 +158,8 @@ export enum ResultCode {
 }
 
 /**
- * The state counts transfers per result for all codes below this number. The number is part of the state hash, so it
- * must not change. Higher codes are counted in memory only.
+ * The replicated state counts the transfers for each result code below this number. This number is part of the state
+ * hash, so it must not change. Transfers with higher codes are counted in memory only.
  */
 export const RESULT_CODE_COUNT = 50;
 

@@ -1,6 +1,6 @@
 /**
- * Each step of a cross-partition transfer records how far its sender had read each partition's log. A backup uses this
- * to cut the logs so that it never includes a step without the steps that preceded it; see
+ * Each step of a cross-partition transfer records how far its sender had read each partition's log. A backup uses these
+ * offsets to choose where each log ends, so that the backup never includes a step without the preceding steps; see
  * partitions/consistent-cut.ts.
  */
 import { LogRecordField } from './command-codec';

@@ -8,7 +8,10 @@ import { type TransferId } from './identifiers';
 
 export interface Source {
   readonly account: string;
-  /** A normalised decimal; undefined if the source may give all that it has available. */
+  /**
+   * The most that this source may give, as a normalised decimal. If undefined, the source may give its whole available
+   * balance.
+   */
   readonly max: string | undefined;
 }
 
@@ -31,8 +34,8 @@ export interface Send {
 }
 
 /**
- * A transfer to post, void or reverse. The accounts are those of the new transfer, and the caller has been authorized
- * to use them.
+ * A transfer to post, void or reverse. The account fields name the payer and payee of the new transfer. The caller has
+ * already been authorized to use these accounts.
  */
 export interface Target {
   readonly id: TransferId;
@@ -46,8 +49,8 @@ export interface FollowUp {
   readonly action: 'post' | 'void' | 'reverse';
   readonly transaction: TransferId;
   /**
-   * The transfers to post, void or reverse. They are in log order, so that the earlier ones keep their positions if a
-   * retry finds more.
+   * The transfers to post, void or reverse, in log order. If a retry finds more targets, this order keeps the earlier
+   * targets at the same positions.
    */
   readonly targets: readonly Target[];
   readonly keepRest: boolean;
@@ -66,9 +69,12 @@ export interface SplitRequest {
   readonly effectiveTime: number | undefined;
   readonly labels: Labels | undefined;
   readonly conditions: readonly Condition[];
-  /** Set if the legs are cross-partition transfers: the payers' partition, and that of each destination or target. */
+  /**
+   * Set if the legs are cross-partition transfers. `from` is the payers' partition, and `to` has the partition of each
+   * destination or target.
+   */
   readonly partitions?: { readonly from: number; readonly to: readonly number[] } | undefined;
-  /** Whether the request is postponed while cross-partition transfers in flight may change its legs. */
+  /** Whether to postpone the request as long as cross-partition transfers in flight could change the request's legs. */
   readonly mayWait?: boolean | undefined;
   /** Whether a send that is refused as a whole is shown in the history. See splits/refused-send.ts. */
   readonly listsRefusal?: boolean | undefined;

@@ -1,8 +1,9 @@
 /** Plausibility check for times given as a number of microseconds since the Unix epoch. */
 
 /**
- * 1970-03-01 in microseconds. Smaller numbers are almost certainly in another unit: until 2131, the current time is
- * below this value when written in seconds, in milliseconds, as date digits (20240531) or as a spreadsheet day (45443).
+ * 1970-03-01 in microseconds. A smaller number is almost certainly a time in another unit: seconds, milliseconds, date
+ * digits (20240531) or spreadsheet days (45443). In all of these units, the current time stays below this value until
+ * 2131.
  */
 export const EARLIEST_TIME = 5_097_600_000_000;
 

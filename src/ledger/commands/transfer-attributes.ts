@@ -30,11 +30,14 @@ export const TRANSFER_ATTRIBUTES = [
 interface AttributeDefinition {
   /** The name in TypeScript objects. */
   readonly key: string;
-  /** The name in protos, JSON, CSV and SQL. With hyphens, it is also the option of the `ledger` command. */
+  /**
+   * The name in protos, JSON, CSV and SQL. The `ledger` command's option has the same name, with hyphens instead of
+   * underscores.
+   */
   readonly name: string;
   /** The field number in `ledger.v1.TransferCommand`. */
   readonly commandField: number;
-  /** The result if an id is used again with another value. */
+  /** The result code if a transfer's id is used again with a different value for this attribute. */
   readonly conflict: ResultCode;
   /** The row's title in `ledger lookup`. */
   readonly label: string;
@@ -63,7 +66,9 @@ export function attributesByName<V>(valueOf: (attribute: TransferAttribute) => V
   return values;
 }
 
-/** Sets the attributes whose value is neither undefined nor 0 on `target`, and returns `target`. */
+/**
+ * Copies each attribute value from `valueOf` to `target`, skipping values that are undefined or 0. Returns `target`.
+ */
 export function withAttributes<T extends object>(
   target: T,
   valueOf: (attribute: TransferAttribute, index: number) => number | undefined,

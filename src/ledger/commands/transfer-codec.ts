@@ -70,7 +70,7 @@ const SAFE_INTEGER_HIGH_WORD_LIMIT = 1 << 21;
  *   and minor units.
  *
  * Unknown fields are refused instead of skipped, because they may have a meaning in a newer version. A node that
- * ignored them would end up with a different state than a node that knows them.
+ * ignored such a field would end up with a different state than a node that understands the field.
  */
 export function decodeTransfer(
   reader: WireReader,

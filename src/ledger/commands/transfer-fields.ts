@@ -40,7 +40,10 @@ export class AccountFields {
   nameLength = 0;
   handleLow = 0;
   handleHigh = 0;
-  /** The handle of the named account if it has been looked up already, otherwise 0. It is not part of the command. */
+  /**
+   * The handle of the named account if the name has already been looked up, otherwise 0. This field is not part of the
+   * command.
+   */
   handleOfName = 0;
 
   clear(): void {
@@ -69,7 +72,7 @@ export class IdFields {
   kind: number = IdKind.NONE;
   /** Four words: the bytes of a UUID, or the hash of a text id (see `textIdWords`). */
   readonly words = new Uint32Array(4);
-  /** A range of `source` if the kind is TEXT. */
+  /** The byte range of the id's text in `source`. Used only if the kind is TEXT. */
   textStart = 0;
   textLength = 0;
 
@@ -116,7 +119,10 @@ export class TransferFields {
   readonly pending = new IdFields();
   /** Id of the transfer that is reversed. */
   readonly reverses = new IdFields();
-  /** Id of the transaction, the transfer's index in it, and its size. The size is 0 outside a transaction. */
+  /**
+   * Id of the transaction, the transfer's index in the transaction, and the transaction's size. The size is 0 outside a
+   * transaction.
+   */
   readonly group = new IdFields();
   groupIndex = 0;
   groupSize = 0;
@@ -165,7 +171,10 @@ export class TransferFields {
     this.flags = words[at + 15] as number;
   }
 
-  /** Whether this transfer posts, voids or reverses another one, from which it may inherit its accounts and amount. */
+  /**
+   * Whether this transfer posts, voids or reverses another transfer. If so, this transfer may inherit the accounts and
+   * the amount of the other transfer.
+   */
   get hasReference(): boolean {
     return (this.flags & RESOLVING_FLAGS) !== 0 || this.reverses.isGiven;
   }
@@ -204,7 +213,8 @@ export class TransferFields {
     if (length > TEXT_ID_MAX_BYTES) return false;
     const bytes = this.source.subarray(start, start + length);
     if (!isUtf8(bytes) || bytes.includes(0)) return false;
-    // UUIDs are always stored as bytes. Accepting one as text would make it a second, different id.
+    // UUIDs are always stored as bytes. If a UUID were also accepted as text, the same UUID would count as two
+    // different ids.
     if (length >= 32 && parseUuid(this.text(start, length)) !== undefined) return false;
     textIdWords(bytes, id.words);
     return true;
@@ -217,7 +227,9 @@ export class TransferFields {
 
 const EMPTY = new Uint8Array(0);
 
-/** Prefix of hashed text ids, so that they differ from anything else that is hashed. */
+/**
+ * A prefix that is added to a text id before hashing, so that the input differs from every other kind of hashed input.
+ */
 const TEXT_ID_DOMAIN = Buffer.from('ledger-node/transfer-text-id/v1\0');
 
 /** Computes the 128-bit lookup key of a text id, which is the first half of its SHA-256 hash. */

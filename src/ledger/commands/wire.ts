@@ -1,7 +1,6 @@
 /**
  * Reads and writes the wire format of protocol buffers (https://protobuf.dev/programming-guides/encoding). The state
- * machine decodes hundreds of thousands of commands a second, from bytes that it cannot trust, so it does this without
- * a library.
+ * machine decodes hundreds of thousands of commands a second from untrusted bytes, so this module uses no library.
  */
 import { joinWords } from './words';
 
@@ -94,7 +93,7 @@ export class WireReader {
   }
 }
 
-/** Lengths below this take one byte. */
+/** A length below this value is encoded in one byte. */
 const ONE_BYTE_LENGTHS = 0x80;
 /** Up to this length, a loop copies bytes faster than a call into C++. */
 const SHORT_BYTES = 48;
@@ -189,14 +188,14 @@ export class WireWriter {
     this.raw(value);
   }
 
-  /** Like `bytes`, for a part of `source`. */
+  /** Like the method `bytes`, but writes only a part of `source`. */
   range(field: number, source: Uint8Array, start: number, length: number): void {
     if (length === 0) return;
     this.beginBytes(field, length);
     this.rawRange(source, start, length);
   }
 
-  /** Starts a field whose `length` bytes the caller writes next. */
+  /** Starts a bytes field. The caller must then write exactly `length` bytes. */
   beginBytes(field: number, length: number): void {
     this.tag(field, WireType.BYTES);
     this.varint(length);

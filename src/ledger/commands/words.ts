@@ -1,6 +1,6 @@
 /**
  * Integers that are too large for a double, as 32-bit words in a `Uint32Array`, least significant word first. The
- * functions take an array and the index of the first word. Only those that return a bigint allocate memory.
+ * functions take an array and the index of the first word. Only the functions that return a bigint allocate memory.
  *
  * Words are read as non-negative doubles, so the sum of two words and a carry is exact.
  */

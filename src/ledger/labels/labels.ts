@@ -24,8 +24,8 @@ const INHERITED_TAG = INHERITED_FIELD * 8 + WireType.BYTES;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /**
- * A transfer's labels: those that its request set, and those inherited from the transfer that it refers to. No key is
- * in both sets.
+ * A transfer's labels. `own` has the labels that the request set, and `inherited` has the labels taken from the
+ * referenced transfer. No key is in both sets.
  */
 export interface StoredLabels {
   readonly own: Labels;
@@ -121,7 +121,10 @@ export function allLabels(bytes: Uint8Array | undefined): Labels {
   return labels === undefined ? NO_LABELS : { ...labels.inherited, ...labels.own };
 }
 
-/** Returns the encoded labels that the request set, without the inherited ones. A retry is compared with this part. */
+/**
+ * Returns the encoded labels that the request set, without the inherited labels. The labels of a retry are compared
+ * with these labels only.
+ */
 export function ownPart(bytes: Uint8Array): Uint8Array {
   if (bytes.length === 0) return bytes;
   const reader = new WireReader();

@@ -1,6 +1,6 @@
 /**
- * Finds and changes the current labels of accounts and transfers. A transfer's row keeps the labels that it was sent
- * with, because rows never change and retries are compared with them. Later changes are stored in the note table.
+ * Finds and changes the current labels of accounts and transfers. A transfer's row keeps the original labels, because
+ * rows never change and retries are compared with the original labels. Later changes are stored in the note table.
  */
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
@@ -33,8 +33,8 @@ export function changedLabels(current: Labels, change: LabelChange): Labels | un
 }
 
 /**
- * Stores the new labels of an account or transfer. Nothing is stored if they are unchanged, so that retries take no
- * memory.
+ * Stores the new labels of an account or transfer. Nothing is stored if the labels are unchanged, so that retries take
+ * no memory.
  */
 export function storeLabels({ notes }: Tables, kind: NoteKind, number: number, before: Labels, after: Labels): void {
   const bytes = encodeLabels(after);

@@ -18,9 +18,9 @@ export interface CatalogPartition {
   /** Sorted ids of the nodes that host the partition. Empty until the partition has been placed. */
   readonly members: readonly string[];
   /**
-   * Whether `members` is the initial placement, so that each member may bootstrap the group. After a later placement, a
-   * member without the group's data must wait for the leader. Otherwise, new members could start a second, conflicting
-   * log.
+   * Whether `members` is the group's initial placement. If so, each member may bootstrap the group. After a later
+   * placement, a member without the group's data must wait for the leader. Otherwise, new members could start a second,
+   * conflicting log.
    */
   readonly isBootstrap: boolean;
 }
@@ -41,18 +41,21 @@ export interface StreamEntry {
 }
 
 /**
- * The streams, and the nodes that host their partitions. Only group 0 has a catalog. Every node watches it to open and
- * close its own groups.
+ * The streams, and the nodes that host their partitions. Only group 0 has a catalog. Every node watches the catalog to
+ * open and close its own groups.
  */
 export class CatalogTable {
-  /** Number that the next stream partition's group will get. */
+  /** The group number for the next stream partition that is created. */
   nextGroup = FIRST_STREAM_GROUP;
   /** Increases with every change. It is not replicated state, and only serves to invalidate derived data. */
   revision = 0;
   private readonly byName = new Map<string, StreamEntry>();
   private readonly byGroup = new Map<number, CatalogPartition>();
 
-  /** Whether the catalog has always been empty. After a stream is deleted, `nextGroup` must still be preserved. */
+  /**
+   * Whether the catalog has always been empty. A catalog whose streams were all deleted does not count as empty,
+   * because its `nextGroup` must be preserved.
+   */
   get isEmpty(): boolean {
     return this.nextGroup === FIRST_STREAM_GROUP && this.byGroup.size === 0;
   }
@@ -105,7 +108,7 @@ export class CatalogTable {
     this.revision++;
   }
 
-  /** Adds a group, or replaces the one with its number. */
+  /** Adds a group, or replaces the existing group that has the same number. */
   setGroup(group: CatalogPartition): void {
     this.byGroup.set(group.group, group);
     this.revision++;

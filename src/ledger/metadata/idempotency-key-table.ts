@@ -88,7 +88,9 @@ export class IdempotencyKeyTable {
     return this.pages.map(({ digests, used }) => digests.subarray(0, digestAt(used)));
   }
 
-  /** Restores the output of `captureDigests` for the page at `index`. Returns false if it does not fit the page. */
+  /**
+   * Restores the output of `captureDigests` for the page at `index`. Returns false if `digests` does not fit the page.
+   */
   restoreDigests(index: number, digests: Buffer): boolean {
     const page = this.pages[index];
     if (page === undefined || digests.length !== digestAt(page.used)) return false;
@@ -147,8 +149,8 @@ export class IdempotencyKeyTable {
 }
 
 /**
- * Returns the position of the digest for the entry at `at`. Entries have at least HEADER_BYTES, so positions are
- * unique.
+ * Returns the position of the digest for the entry at `at`. Each entry takes at least HEADER_BYTES, so no two entries
+ * get the same position.
  */
 function digestAt(at: number): number {
   return Math.floor(at / HEADER_BYTES) * DIGEST_BYTES;

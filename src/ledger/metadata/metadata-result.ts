@@ -2,7 +2,8 @@ import { ResultCode } from '../commands/result-codes';
 
 /**
  * The results of the commands for streams, consumers, webhooks and access keys. An outcome row stores a result as a
- * number that nodes compare with each other, so these results keep the numbers that rules version 3 gave them.
+ * number, and nodes compare their outcome rows. These results must therefore keep the numbers that they had in rules
+ * version 3.
  */
 export const MetadataResult = {
   OK: ResultCode.OK,
@@ -16,5 +17,5 @@ export const MetadataResult = {
   STALE_EPOCH: ResultCode.EXISTS,
 } as const;
 
-/** The result of a command, or `replayed` if it repeats one that succeeded. */
+/** The result of a command, or `replayed` if the command repeats an earlier successful command. */
 export type MetadataDecision = ResultCode | 'replayed';

@@ -7,8 +7,8 @@ import { type MetadataDecision, MetadataResult } from './metadata-result';
 /** Maximum number of stored positions (one per consumer and partition), across all streams. */
 export const MAX_POSITIONS = 100_000;
 /**
- * Maximum number of partitions of the ledger, and thus of the default stream. The state does not store the actual
- * number.
+ * Maximum number of ledger partitions. The default stream has the same maximum. The state does not store the actual
+ * number of partitions.
  */
 export const MAX_LEDGER_PARTITIONS = 64;
 const MAX_EPOCH = 0xffff_ffff;

@@ -3,7 +3,10 @@ export interface ConsumerPositions {
   readonly consumer: string;
   /** Empty for the default stream. */
   readonly stream: string;
-  /** Ownership epoch of each partition, increased whenever another member takes over. 0 if it was never assigned. */
+  /**
+   * Ownership epoch of each partition. The epoch increases whenever another member takes over the partition, and is 0
+   * if the partition was never assigned.
+   */
   readonly epochs: Uint32Array;
   /** For each partition, the offset before which all records have been processed. */
   readonly offsets: Float64Array;
@@ -28,8 +31,8 @@ export class PositionTable {
   }
 
   /**
-   * Returns the positions of a consumer, which is first added or extended to at least `partitions` partitions. In the
-   * added partitions, it starts at the first record.
+   * Returns the positions of a consumer. First adds the consumer if it is new, and extends its positions to at least
+   * `partitions` partitions. Each added position points to the partition's first record.
    */
   extend(consumer: string, stream: string, partitions: number): ConsumerPositions {
     const existing = this.find(consumer, stream);
@@ -54,8 +57,8 @@ export class PositionTable {
     this.partitions -= this.find(consumer, stream)?.epochs.length ?? 0;
     const consumers = this.byStream.get(stream);
     consumers?.delete(consumer);
-    // Remove the empty stream entry, as restoring a snapshot would, because the state hash depends on the order of the
-    // entries.
+    // Remove the empty stream entry, because the state hash depends on the order of the entries. A state restored from
+    // a snapshot would not have this entry either.
     if (consumers?.size === 0) this.byStream.delete(stream);
   }
 

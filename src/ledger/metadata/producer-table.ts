@@ -1,7 +1,7 @@
 import { type ProducerSequence } from '../../log/produced-record';
 import { IdempotencyKeyTable } from './idempotency-key-table';
 
-/** Number of recent runs of records whose offsets are stored for each producer. */
+/** How many recent runs (see ProducerRun) are stored with their offsets for each producer. */
 export const MAX_RUNS_PER_PRODUCER = 5;
 /** How long idle producers and idempotency keys are retained: one day, in microseconds of log time. */
 export const PRODUCER_RETENTION_MICROS = 86_400_000_000;
@@ -65,7 +65,9 @@ export class ProducerTable {
     this.evictIdle(time - PRODUCER_RETENTION_MICROS);
   }
 
-  /** Stores a producer's state and moves it to the end of the map, as the most recently active. */
+  /**
+   * Stores a producer's state and moves the producer to the end of the map, which marks it as the most recently active.
+   */
   restore(id: bigint, state: ProducerState): void {
     this.byId.delete(id);
     this.byId.set(id, state);

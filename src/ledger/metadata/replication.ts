@@ -7,7 +7,9 @@ import { noteKey, NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
 
-/** The number of replicas per partition. More would make writes slower without tolerating many more failures. */
+/**
+ * The number of replicas per partition. More replicas would make writes slower without tolerating many more failures.
+ */
 export const REPLICAS = 3;
 export const ON_ALL_NODES = 0;
 

@@ -58,7 +58,8 @@ export function createWebhook(command: CreateWebhookCommand, tables: Tables, tim
   });
   const position = positions.extend(consumerOfWebhook(name), '', 1 + others.length);
   position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
-  // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
+  // The epoch must be higher than the epoch of any earlier webhook with this name, because that webhook may still be
+  // delivering.
   const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
   position.epochs.forEach((previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)));
   return MetadataResult.OK;
@@ -73,7 +74,7 @@ export function deleteWebhook({ name }: DeleteWebhookCommand, { webhooks, positi
 
 /**
  * Replaces a webhook's secret. All unexpired old secrets are kept, because the receiver may never have been given the
- * most recent one.
+ * most recent old secret.
  */
 export function rotateWebhookSecret(
   { name, secret, overlapMs }: RotateWebhookSecretCommand,

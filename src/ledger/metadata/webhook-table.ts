@@ -19,7 +19,7 @@ export interface Webhook {
   readonly since: number;
 }
 
-/** A secret that still signs requests, so that the receiver has time to switch to the new one. */
+/** A previous secret that is still used to sign requests, so that the receiver has time to switch to the new secret. */
 export interface OldSecret {
   readonly secret: Buffer;
   /** Log time, in microseconds since the Unix epoch. */

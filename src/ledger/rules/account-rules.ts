@@ -160,7 +160,10 @@ export class AccountRules {
     return meetsMinimum && (max === undefined || posted + accounts.creditsPending(handle) <= max);
   }
 
-  /** Opens an account with the default limits for its name, for the first transfer that uses it (auto_open). */
+  /**
+   * Opens an account automatically for the first transfer that uses it (auto_open). The account gets the default limits
+   * for its name.
+   */
   openByTransfer(bytes: Uint8Array, start: number, length: number, ledger: LedgerEntry, context: ApplyContext): number {
     const name = Buffer.from(bytes.subarray(start, start + length)).toString('utf8');
     const { limits } = this.tables.accounting.openingPolicy(ledger, name);
@@ -192,8 +195,8 @@ export class AccountRules {
   }
 
   /**
-   * Writes the outcome of opening an account that already exists. The fields are compared in a fixed order (ledger,
-   * limits, user data, metadata, imported time, labels), and the first difference determines the result.
+   * Writes the outcome of an attempt to open an account that already exists. The fields are compared in a fixed order
+   * (ledger, limits, user data, metadata, imported time, labels), and the first difference determines the result.
    */
   private writeExistingAccountOutcome(
     handle: number,
@@ -234,8 +237,8 @@ export class AccountRules {
   }
 
   /**
-   * Returns the limits that a command requests, or a result code if they do not fit the ledger's scale. Limits are
-   * never rounded.
+   * Returns the limits that a command requests, or a result code if the limits do not fit the ledger's scale. Limits
+   * are never rounded.
    * @param currentLimits row of the limit table that applies if the command does not specify a limit
    */
   private readLimits(

@@ -9,7 +9,7 @@ export class ApplyContext {
   time = 0;
   timeLow = 0;
   timeHigh = 0;
-  /** Offset of the current record; -1 in a system batch, whose records have none. */
+  /** Offset of the current record. It is -1 in a system batch, because system records have no offsets. */
   offset = -1;
   /** The outcome rows as words, one row for each record. */
   rows: Uint32Array = new Uint32Array(0);
@@ -68,8 +68,8 @@ export class ApplyContext {
   }
 
   /**
-   * Sets the hold number. Call this after `write`, because the number shares words with other fields; see
-   * outcome-row.ts.
+   * Sets the hold number. Call this after `write`, because the hold number is stored in the same 32-bit words as other
+   * fields; see outcome-row.ts.
    */
   setHold(hold: number): void {
     const { at, rows } = this;
@@ -82,7 +82,7 @@ export class ApplyContext {
     this.rows[this.at + 5] = number << (16 + CONDITION_SHIFT);
   }
 
-  /** Marks the row of an earlier record, `recordsAgo` records back, as one of the `size` legs of a split. */
+  /** Marks the outcome row that is `recordsAgo` records back as a leg of a split. The split has `size` legs. */
   markLeg(recordsAgo: number, selector: number, size: number, amount: bigint): void {
     const { rows } = this;
     const at = this.at - recordsAgo * OUTCOME_ROW_WORDS;

@@ -36,12 +36,13 @@ export class ClaimRules {
     const { reader, tables } = this;
     const { isTransaction, from, to } = command;
     const { source, id } = idFieldsOf(command.id);
-    // Check the age first. Nodes forget old rows at different times, so the result must not depend on those rows.
+    // Check the id's age first. Nodes forget old rows at different times, so the result must not depend on whether an
+    // old row still exists.
     const ageResult = this.rules.checkAge(source, id, time);
     if (ageResult !== ResultCode.OK) return ageResult;
     const existingClaim = findClaim(tables.transfers, id, isTransaction);
     if (existingClaim?.isElsewhere === true && existingClaim.generation > command.generation) return existingClaim;
-    // This partition owns the id. It may have given the id away earlier and be receiving it back now.
+    // This partition owns the id. The partition may have given the id away earlier, and may now be getting the id back.
     const generation = Math.max(command.generation, existingClaim?.generation ?? 0);
     if (to === from) {
       const claim = { generation, owner: to, isElsewhere: false };

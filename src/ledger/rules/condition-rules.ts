@@ -5,7 +5,7 @@ import { toBigInt128 } from '../commands/words';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
-/** The changes that a transfer would make to the account of a condition, in minor units. */
+/** The changes that a transfer would make to the account that a condition names, in minor units. */
 interface Change {
   readonly posted: bigint;
   readonly debitsPending: bigint;
@@ -13,7 +13,7 @@ interface Change {
 
 const NO_CHANGE: Change = { posted: 0n, debitsPending: 0n };
 
-/** The account of a condition. `handle` is 0 if the transfer is about to open it. */
+/** The account that a condition names. `handle` is 0 if the transfer is about to open the account. */
 interface ConditionAccount {
   readonly handle: number;
   readonly scale: number;
@@ -27,9 +27,10 @@ export class ConditionRules {
   constructor(private readonly tables: Tables) {}
 
   /**
-   * Checks the conditions of a transfer, and puts the number of the first one that fails into the plan.
-   * @param result what the other rules have decided. A stale version takes precedence over the refusals that balances
-   * cause, because it explains them. Balances are checked only for a transfer that would succeed.
+   * Checks the conditions of a transfer, and stores the number of the first failed condition in the plan.
+   * @param result the result of the other rules. A failed version condition takes precedence over a refusal caused by a
+   * balance, because the stale version explains that refusal. Balance conditions are checked only if the transfer would
+   * otherwise succeed.
    */
   check(fields: TransferFields, plan: TransferPlan, result: ResultCode): ResultCode {
     const isAboutBalances = result === ResultCode.INSUFFICIENT_FUNDS || result === ResultCode.EXCEEDS_MAX_BALANCE;
@@ -45,7 +46,7 @@ export class ConditionRules {
     return ResultCode.CONDITION_FAILED;
   }
 
-  /** Returns the first condition that the current state does not meet. Versions come first. */
+  /** Returns the first condition that the current state does not meet. Version conditions are checked first. */
   firstUnmet(conditions: readonly Condition[]): Condition | undefined {
     const unmet = conditions.filter((condition) => !this.holds(condition, this.existing(condition.account), undefined));
     return unmet.find(({ test }) => test === 'version') ?? unmet[0];
@@ -53,7 +54,7 @@ export class ConditionRules {
 
   /**
    * Whether an account meets the condition.
-   * @param transaction the id of the transfer's transaction, if that spans partitions
+   * @param transaction the id of the transfer's transaction, if the transaction spans partitions
    */
   private holds(
     { test, value }: Condition,
@@ -79,7 +80,7 @@ export class ConditionRules {
 
   /**
    * Sums the amounts that undecided cross-partition transfers are about to debit from an account. Without this sum, two
-   * transfers could each meet a lower bound that they violate together.
+   * transfers could each pass a minimum-balance condition, although together they take the balance below the minimum.
    * @param onlyTransaction restricts the sum to the transfers of this transaction
    */
   private debitsInFlight(handle: number, onlyTransaction?: string): bigint {

@@ -18,7 +18,7 @@ interface ResolvedReferences {
 
 /**
  * Implements rule 2 (duplicate ids) for an id that belongs to an undecided cross-partition transfer. Once the transfer
- * is decided and has a row, RepeatRules handles its id. Both classes compare the fields in the same order.
+ * is decided and has a row, RepeatRules handles the id instead. Both classes compare the fields in the same order.
  */
 export class CrossTransferRepeats {
   private readonly original = new TransferFields();
@@ -101,7 +101,10 @@ export class CrossTransferRepeats {
   }
 }
 
-/** Compares text ids by their bytes, because `words` is computed only when an id is validated. */
+/**
+ * Whether two ids are equal. Text ids are compared by their bytes, because `words` is computed only when an id is
+ * validated.
+ */
 function isSameId(id: IdFields, source: Uint8Array, other: IdFields, otherSource: Uint8Array): boolean {
   if (id.kind !== other.kind) return false;
   if (id.kind !== IdKind.TEXT) return id.words.every((word, i) => word === other.words[i]);

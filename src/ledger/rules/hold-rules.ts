@@ -59,7 +59,10 @@ export class HoldRules {
     return this.checkStatus(hold, time);
   }
 
-  /** Sets `moved` to the difference between the plan's amount and what is on hold, and `detail` to its direction. */
+  /**
+   * Sets `moved` to the difference between the plan's amount and the amount on hold. Sets `detail` to say whether the
+   * hold grows or shrinks.
+   */
   planAdjustment(plan: TransferPlan): void {
     const { heldAmount } = this;
     this.tables.holds.copyAmount(plan.hold, heldAmount);
@@ -98,8 +101,8 @@ export class HoldRules {
   }
 
   /**
-   * Gives the hold the plan's amount, and a new timeout unless that is 0. The caller updates the pending totals, and
-   * queues the expiry once the change can no longer be rolled back.
+   * Sets the hold's amount to the plan's amount. Also sets a new timeout, unless `timeout` is 0. The caller updates the
+   * pending totals, and queues the expiry once the change can no longer be rolled back.
    */
   recordAdjustment(row: number, timeout: number, plan: TransferPlan, time: number): void {
     // Only the payer's partition expires a cross-partition hold.
@@ -114,8 +117,8 @@ export class HoldRules {
   }
 
   /**
-   * Checks that a hold is still pending. It counts as expired once the batch time reaches its expiry time, even if the
-   * record that releases it has not been applied yet.
+   * Checks that a hold is still pending. A hold counts as expired once the batch time reaches the expiry time, even if
+   * the record that releases the hold has not been applied yet.
    */
   checkStatus(hold: number, time: number): ResultCode {
     const { holds } = this.tables;
@@ -135,8 +138,8 @@ export class HoldRules {
   }
 
   /**
-   * Creates the hold of the pending transfer in `row`. The caller queues its expiry, because a transaction does that
-   * only after all of its transfers have succeeded.
+   * Creates the hold of the pending transfer in `row`. The caller must queue the hold's expiry, because in a
+   * transaction expiries are queued only after all transfers have succeeded.
    */
   create(row: number, fields: TransferFields, plan: TransferPlan, time: number): void {
     const { timeout } = fields;
@@ -145,7 +148,10 @@ export class HoldRules {
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
   }
 
-  /** Creates the hold entry for a pending cross-partition transfer, whose amount is already in the pending totals. */
+  /**
+   * Creates the hold entry for a pending cross-partition transfer. The transfer's amount is already in the pending
+   * totals.
+   */
   createFromReservation(row: number, timeout: number, plan: TransferPlan, time: number): void {
     const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MS;
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
@@ -182,7 +188,8 @@ export class HoldRules {
 
   /**
    * Applies one expire_hold record: releases the hold that expired first. Each hold has a record of its own, so that
-   * consumers of the log see every expiry. The record does not name the hold; the state determines it.
+   * consumers of the log see every expiry. The record does not name the hold; the state determines which hold is
+   * released.
    * @returns the number of the hold; 0 if none has expired
    */
   expire(context: ApplyContext): number {

@@ -4,8 +4,8 @@ import { type ApplyContext } from './apply-context';
 
 /**
  * Manages the in-transit accounts. A cross-partition transfer credits an in-transit account in the payer's partition
- * and debits the matching account in the payee's, so the balances in each partition sum to zero. The two accounts
- * cancel out when no transfer is in progress.
+ * and debits the matching account in the payee's partition, so the balances in each partition sum to zero. The two
+ * accounts cancel out when no transfer is in progress.
  */
 export class InTransitAccounts {
   /**
@@ -16,8 +16,8 @@ export class InTransitAccounts {
   constructor(private readonly tables: Tables) {}
 
   /**
-   * Returns the handle of the in-transit account between this partition and another one. The account is opened on first
-   * use, without limits. Returns 0 if a user has already opened an account with the same name.
+   * Returns the handle of the in-transit account between this partition and another partition. The account is opened on
+   * first use, without limits. Returns 0 if a user has already opened an account with the same name.
    */
   findOrOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;

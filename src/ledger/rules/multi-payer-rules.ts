@@ -27,9 +27,10 @@ import { type TransferRules } from './transfer-rules';
 import { isCrossTransactionId } from '../in-flight-reader';
 
 /**
- * Rules for transactions whose payers are in several partitions (src/partitions/cross-transfer.ts describes the
+ * Rules for transactions whose payers are in several partitions (src/partitions/cross/cross-transfer.ts describes the
  * protocol). The first payer's partition is the coordinator, which stores the proposals and makes the decision. Each
- * payer's partition starts its transfers as usual, but processes each proposal only once and stores the transaction.
+ * payer's partition starts its own transfers as usual. In addition, it processes each proposal only once, and it stores
+ * the transaction.
  */
 export class MultiPayerRules {
   private readonly amount = new Uint32Array(4);
@@ -62,8 +63,8 @@ export class MultiPayerRules {
       const isSameAttempt = existing !== undefined && unpackProposal(existing).isRetry === (command.isRetry === true);
       if (isSameAttempt && existing.multiPayer?.digest.equals(digest) === true)
         this.rules.writeInProgress(existing, context);
-      // A different transaction with this id is in progress. Wait for it instead of refusing, because it may still fail
-      // and this one may be a valid retry.
+      // A different transaction with this id is in progress. Wait instead of refusing, because the other transaction
+      // may still fail, and this transaction may be a valid retry.
       else if (isOrdered === true) context.writeResult(this.rules.waiting.postponeAll());
       else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
       return true;
@@ -102,7 +103,9 @@ export class MultiPayerRules {
     context.setOffsetAndTime(offset, time);
   }
 
-  /** Writes the original response to a proposal that was already processed. Returns false if the proposal is new. */
+  /**
+   * If the proposal was already processed, writes the original response again. Returns false if the proposal is new.
+   */
   replayResponse({ partition, start, oldest }: ProposalRef, fields: TransferFields, context: ApplyContext): boolean {
     const { crossTransfers } = this.tables;
     crossTransfers.finishBefore(partition, oldest);
@@ -120,8 +123,8 @@ export class MultiPayerRules {
   }
 
   /**
-   * Puts the amount of a started transfer into its outcome. A post or void that gives an amount reports that of its hold
-   * instead, because the coordinator has to know how much is released.
+   * Writes the amount of a started transfer to the transfer's outcome. If a post or void specifies an amount, the
+   * outcome has the hold's amount instead, because the coordinator has to know how much is released.
    */
   setStartedAmount({ kind, hold, moved }: OpenCrossTransfer, fields: TransferFields, context: ApplyContext): void {
     const reportsHold = usesExistingHold(kind) && hold !== 0 && fields.amountForm !== AmountForm.NONE;
@@ -130,9 +133,9 @@ export class MultiPayerRules {
   }
 
   /**
-   * Refuses a transfer unless it repeats the one at the same position of the successful transaction with the same id.
-   * Unlike a digest, this comparison ignores how an account, the ledger or the amount is spelled. Returns true if a
-   * refusal was written.
+   * Compares a transfer with the transfer at the same position in the stored successful transaction with the same id,
+   * and refuses the new transfer if the two differ. Unlike a digest, this comparison ignores how an account, the ledger
+   * or the amount is spelled. Returns true if a refusal was written.
    */
   refuseUnlessMember(fields: TransferFields, context: ApplyContext): boolean {
     const { rules, tables } = this;
@@ -186,18 +189,18 @@ export class MultiPayerRules {
   }
 
   /**
-   * Refuses a transfer of a transaction whose payers are all local if its transaction id belongs to a stored
-   * multi-payer transaction, because the request can only be a subset of that transaction. Returns true if a refusal
-   * was written.
+   * Checks a transfer of a transaction whose payers are all local. Refuses the transfer if the transaction id belongs
+   * to a stored multi-payer transaction, because the request can then only be a subset of that transaction. Returns
+   * true if a refusal was written.
    */
   refuseIfSubset(fields: TransferFields, context: ApplyContext): boolean {
     const { transactions, transfers } = this.tables;
     const { group, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
     const existing = transactions.find(source, group);
-    // Single-partition transactions are stored in the same table, so check that this one is cross-partition. From rules
-    // version 4 on, skip that check: any stored transaction makes the id unavailable, and its first row may be in the
-    // archive.
+    // Single-partition transactions are stored in the same table, so check that the stored transaction is
+    // cross-partition. From rules version 4 on, skip that check: any stored transaction makes the id unavailable, and
+    // the transaction's first row may be in the archive.
     const isMultiPayer =
       existing >= 0 &&
       (this.tables.rulesVersion >= MONEY_FLOWS_VERSION ||

@@ -15,15 +15,18 @@ import { MAY_BE_CLAIMED } from '../tables/transfer-table';
 const PREFETCH_ROWS = 64;
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const TRANSFER_MASK = (1 << TRANSFER_PAGE_SHIFT) - 1;
-/** An amount is small if it is below 2^52: its second word is below this and its upper words are zero. */
+/**
+ * An amount is small if it is below 2^52. Its second word is then below this limit, and its two upper words are zero.
+ */
 const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;
 const ROW_IS_SET = OutcomeFlag.ROW_IS_SET << 16;
 const IS_REPLAYED = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
 
 /**
  * Applies packed transfers. The common cases have a fast path here: a new, valid transfer of a small amount between two
- * existing accounts, and an exact retry of such a transfer. `TransferRules`, which implements all rules, decides every
- * other row. The fast path changes nothing until it is certain that it applies, so the two cannot disagree.
+ * existing accounts, and an exact retry of such a transfer. Every other row is decided by `TransferRules`, which
+ * implements all rules. The fast path changes nothing until the row is known to be one of the common cases, so the fast
+ * path and `TransferRules` cannot disagree.
  */
 export class PackedRules {
   private readonly hashes = new Int32Array(PREFETCH_ROWS);
@@ -94,8 +97,8 @@ export class PackedRules {
         word(words, at + 11) |
         word(words, at + 15)) !==
         0 ||
-      // The ids of all zeros and of all ones are reserved. If the first word matches, leave the check to the full
-      // rules.
+      // An id that is all zeros or all ones is reserved. If the first word could belong to such an id, leave the check
+      // to the full rules.
       id0 === 0 ||
       id0 === 0xffff_ffff ||
       (amountLow | amountHigh) === 0 ||
@@ -142,8 +145,8 @@ export class PackedRules {
   }
 
   /**
-   * Writes the original outcome if the original transfer with this id succeeded, has no flags or extras, and is
-   * identical to this row. Returns false otherwise.
+   * Writes the original outcome if this row is identical to the original transfer with this id. The original must also
+   * have succeeded, and must have no flags or extras. Returns false otherwise.
    */
   private replayIfIdentical(first: number, words: Uint32Array, at: number, context: ApplyContext): boolean {
     const { transfers } = this.tables;

@@ -155,7 +155,8 @@ export class RepeatRules {
     handle: number,
     fields: TransferFields,
   ): boolean {
-    // The command inherits the account from the referenced transfer, which `compare` has already found to be the same.
+    // The command inherits this account from the referenced transfer. `compare` has already checked that both commands
+    // refer to the same transfer.
     if (!account.isGiven) return kind === RefKind.IN_ROW || kind === RefKind.NONE;
     if (kind === RefKind.IN_ROW) return handle === stored;
     if (kind === RefKind.NONE) return false;
@@ -216,7 +217,7 @@ export class RepeatRules {
 
   /**
    * Whether the stored transfer in `row` used the full amount of the hold or transfer that it refers to. A retry
-   * without an amount asks for the full amount, so it matches only in that case.
+   * without an amount asks for the full amount, so such a retry matches only if the full amount was used.
    */
   private isFullAmount(row: number, fields: TransferFields): boolean {
     const { holds, transfers } = this.tables;

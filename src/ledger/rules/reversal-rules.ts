@@ -8,8 +8,8 @@ import { type TransferPlan } from './transfer-plan';
 
 /**
  * A reversal moves money from a transfer's payee back to its payer. A transfer can have several reversals, as long as
- * their total does not exceed the amount it moved. In all other respects a reversal is an ordinary transfer, which
- * closed accounts and limits can prevent.
+ * their total does not exceed the amount that the transfer moved. In all other respects a reversal is an ordinary
+ * transfer, so a closed account or a limit can cause a refusal.
  */
 export class ReversalRules {
   private readonly moved = new Uint32Array(4);
@@ -57,7 +57,10 @@ export class ReversalRules {
     return this.checkSum(row, plan);
   }
 
-  /** Returns the row of a transfer that the reversal's own transaction has just stored, or -1. */
+  /**
+   * Returns the row of the reversed transfer if that transfer was just stored by the same transaction as the reversal.
+   * Otherwise returns -1.
+   */
   findOwn(fields: TransferFields, from: number, start: number): number {
     const { transfers } = this.tables;
     const { reverses, source } = fields;

@@ -12,8 +12,9 @@ const MINOR_PREFIX = Buffer.from('minor ');
 const UUID_BYTES = 16;
 
 /**
- * SHA-256 over the fields of all transfers of a transaction, in order. It uses only the content of the commands and no
- * ledger state, so it never changes. Only insignificant zeros of a decimal amount are ignored.
+ * SHA-256 over the fields of all transfers of a transaction, in order. The digest uses only the content of the commands
+ * and no ledger state, so the digest of a transaction never changes. Only insignificant zeros of a decimal amount are
+ * ignored.
  */
 export class TransactionContent {
   private readonly out = new WireWriter();

@@ -11,8 +11,8 @@ import { type TransferRules } from './transfer-rules';
 const Refusal = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
 
 /**
- * Reserves the id of a cross-partition transaction in the partition that decides the transaction, so that the id cannot
- * be used for other transfers and a permanent refusal is never decided again.
+ * Reserves the id of a cross-partition transaction in the partition that decides the transaction. The id then cannot be
+ * used for other transfers, and a permanently refused transaction is never decided again.
  */
 export class TransactionIdRules {
   constructor(
@@ -21,9 +21,9 @@ export class TransactionIdRules {
   ) {}
 
   /**
-   * Writes a transfer's outcome if an earlier use of its transaction id determines that outcome. Returns whether an
-   * outcome was written.
-   * @param digest identifies the transfers of the transaction; undefined if the record has none
+   * If the transaction id was used before and that use determines the transfer's outcome, writes the outcome. Returns
+   * whether an outcome was written.
+   * @param digest identifies the transfers of the transaction; undefined if the record has no digest
    */
   answerById(fields: TransferFields, digest: Buffer | undefined, isProposal: boolean, context: ApplyContext): boolean {
     const { notes } = this.tables;
@@ -48,9 +48,9 @@ export class TransactionIdRules {
   }
 
   /**
-   * Answers a proposal with the refusal that this partition has stored when it decided the same transfers alone. A retry
-   * takes another route if one of its ids, or a transfer that it refers to, has appeared in another partition since.
-   * Returns whether an outcome was written.
+   * Answers a proposal with a stored refusal, if this partition has already decided the same transfers on its own and
+   * refused them. Such a retry arrives as a proposal if one of its ids, or a referenced transfer, has since appeared in
+   * another partition. Returns whether an outcome was written.
    */
   replayLocalRefusal({ group, groupIndex, source }: TransferFields, digest: Buffer, context: ApplyContext): boolean {
     const { transactions } = this.tables;
@@ -66,17 +66,19 @@ export class TransactionIdRules {
   }
 
   /**
-   * Checks a transfer of a transaction whose payers are all in this partition against an earlier transaction with the
-   * same id. Call this right after `TransferRules.decide`. Returns a refusal, or undefined if the transfer may go on.
+   * Checks a transfer against an earlier transaction with the same transaction id. This applies to transactions whose
+   * payers are all in this partition. Call this right after `TransferRules.decide`. Returns a refusal, or undefined if
+   * the transfer may continue.
    */
   conflictOf(fields: TransferFields, result: ResultCode, hasDigest: boolean): ResultCode | undefined {
     const { crossTransfers, notes, transfers } = this.tables;
     if (!this.appliesTo(fields)) return undefined;
-    // The newest note describes the last transfer of the earlier transaction, whose rows are consecutive.
+    // The newest note describes the last transfer of the earlier transaction. The rows of that transaction are
+    // consecutive.
     const last = notes.find(NoteKind.TRANSACTION_MEMBER, fields.group.words);
     if (last === undefined) {
-      // Retries of a refused transaction were already recognised by their digest, so an earlier refusal of this
-      // transfer did not belong to the transaction.
+      // A retry of a refused transaction would already have been recognised by its digest. So if this transfer was
+      // refused earlier, that refusal was not part of this transaction.
       const { originalRow } = this.rules;
       const earlier: ResultCode =
         hasDigest && originalRow >= 0 && result === ResultCode.OK ? transfers.result(originalRow) : ResultCode.OK;
@@ -94,7 +96,7 @@ export class TransactionIdRules {
     return isSameRow && result === ResultCode.OK ? undefined : ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
   }
 
-  /** Records that this transfer made its transaction fail, if the refusal is permanent. */
+  /** If the refusal is permanent, records that this transfer made its transaction fail. */
   rememberRefusal(
     fields: TransferFields,
     result: ResultCode,

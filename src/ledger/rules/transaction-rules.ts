@@ -15,7 +15,10 @@ import { transactionIdOf } from './waiting-rules';
 import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;
-/** This many transfers of a transaction stay decoded. Later ones are decoded each time that they are needed. */
+/**
+ * The number of transfers per transaction that are kept in decoded form. Any further transfers are decoded each time
+ * they are needed.
+ */
 export const DECODED_MEMBERS = 8;
 
 /**
@@ -53,8 +56,10 @@ export class TransactionRules {
   }
 
   /**
-   * Applies a transaction of at most DECODED_MEMBERS transfers that have no records of their own.
-   * @param setFields fills in a transfer, whose ranges refer to `body`, and the same valid transaction id each time
+   * Applies a transaction whose transfers have no log records of their own. It may have at most DECODED_MEMBERS
+   * transfers.
+   * @param setFields fills in the fields of one transfer. The byte ranges must refer to `body`, and every call must set
+   * the same valid transaction id.
    */
   applyComputed(
     body: Buffer,
@@ -132,7 +137,7 @@ export class TransactionRules {
   }
 
   /**
-   * Whether a retry has the same labels as the stored transaction, which the digest does not cover. For a refused
+   * Whether a retry has the same labels as the stored transaction. The digest does not cover labels. For a refused
    * transaction, only the transfer that failed was stored and can be compared.
    */
   private hasSameLabels(body: Buffer, transaction: number): boolean {
@@ -183,8 +188,8 @@ export class TransactionRules {
       tables.uncount(ResultCode.OK, i);
       context.rewind(i);
       this.refuse(fields, size, result, context);
-      // Store the transaction only if this failure newly uses up the transfer's id. An id that was used before fails
-      // again on a retry anyway.
+      // Store the transaction only if this failure is what uses up the transfer's id. If the id was used before, a
+      // retry fails again anyway.
       if (!burnsId(result) || rules.originalRow >= 0) return;
       tables.transactions.add({
         id: fields.group,
@@ -216,8 +221,8 @@ export class TransactionRules {
   }
 
   /**
-   * Decides one transfer of a transaction. If its id was used before, the transaction fails with the earlier refusal,
-   * the code for the field that differs, or EXISTS.
+   * Decides one transfer of a transaction. If the transfer's id was used before, the transaction fails. The result is
+   * then the earlier refusal, the code for the field that differs, or EXISTS.
    */
   private decideMember(fields: TransferFields, context: ApplyContext): ResultCode {
     const { rules, tables } = this;
@@ -228,8 +233,8 @@ export class TransactionRules {
   }
 
   /**
-   * Writes the outcomes of all transfers after one has failed. The failed transfer gets its own result, which may use
-   * up its id. The ids of the other transfers remain available.
+   * Writes the outcomes of all transfers in a transaction after one transfer has failed. The failed transfer gets its
+   * own result, which may use up that transfer's id. The ids of the other transfers remain available.
    */
   private refuse(failed: TransferFields, size: number, result: ResultCode, context: ApplyContext): void {
     const { rules, tables } = this;
@@ -256,8 +261,9 @@ export class TransactionRules {
   }
 
   /**
-   * Whether this transaction equals an earlier successful one although their digests differ. An account may be given by
-   * handle instead of by name, or an amount in minor units instead of as a decimal.
+   * Whether this transaction equals an earlier successful transaction although their digests differ. The digests can
+   * differ because an account may be given by handle instead of by name, or an amount in minor units instead of as a
+   * decimal.
    */
   private isSameTransaction(body: Buffer, transaction: number, size: number, context: ApplyContext): boolean {
     const { rules } = this;

@@ -26,8 +26,8 @@ export class TransferPlan {
   /** Row of the transfer that is reversed; -1 if there is none. */
   reversed = -1;
   /**
-   * The row number, plus 1, of the previous reversal of the same transfer, or of the previous change of the same hold.
-   * It is 0 if there is no such row.
+   * Links to the previous reversal of the same transfer, or to the previous change of the same hold. The value is the
+   * row number plus 1, or 0 if there is no such row.
    */
   previousReversal = 0;
   /** Row of the transfer that this one refers to; -1 if there is none. */
@@ -36,9 +36,15 @@ export class TransferPlan {
   detail = 0;
   /** The encoded labels, if the transfer inherits any. */
   labels: Uint8Array | undefined;
-  /** Set if one account is in another partition. Its handle in this plan is then that of an in-transit account. */
+  /**
+   * Set if one account is in another partition. The plan then uses the handle of an in-transit account in place of that
+   * account.
+   */
   remote: RemoteSide | undefined;
-  /** True if `amount` is in minor units even if an account was not found, because another partition did that lookup. */
+  /**
+   * True if `amount` is in minor units even when an account was not found. This happens when another partition did the
+   * account lookup.
+   */
   isInMinorUnits = false;
   /** The amount that earlier transfers of a cross-partition transaction have reserved for the payer, in minor units. */
   allowance = 0n;
@@ -60,8 +66,8 @@ export class TransferPlan {
   }
 
   /**
-   * Copies the accounts and the ledger from the referenced transfer. If the command also specifies them, they must
-   * match.
+   * Copies the accounts and the ledger from the referenced transfer. If the command also specifies accounts or a
+   * ledger, the values must match.
    * @param mismatchResult the result to return if the command specifies different accounts
    */
   inheritAccounts(
@@ -94,8 +100,8 @@ export class TransferPlan {
   }
 
   /**
-   * Clears the planned effects of a transfer that was refused. If its transaction was rolled back, the accounts that
-   * the transaction opened no longer exist, so their handles are cleared too.
+   * Clears the planned effects of a transfer that was refused. Also clears the handles of accounts that no longer
+   * exist, because the transaction that opened them was rolled back.
    * @param accountCount number of accounts that exist now
    */
   clearEffects(accountCount: number): void {

@@ -6,10 +6,11 @@ import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
 /**
- * Finds the transfers that a partition cannot decide yet: those whose id it has given to another partition, and those
- * whose result depends on how a cross-partition transfer ends. They get PARTITION_UNAVAILABLE, which changes nothing
- * and leaves the id free, and the node that received the call submits them again. None of this applies to a ledger with
- * one partition, which has neither claims nor transfers in flight.
+ * Finds the transfers that a partition cannot decide yet. A transfer has to wait if the partition has given the
+ * transfer's id to another partition, or if the result depends on how a cross-partition transfer ends. Such a transfer
+ * gets PARTITION_UNAVAILABLE, which changes nothing and leaves the id free. The node that received the call then
+ * submits the transfer again. A ledger with one partition has no claims and no transfers in flight, so its transfers
+ * never wait.
  */
 export class WaitingRules {
   /** Whether a transfer of the current chunk has to wait. */
@@ -33,19 +34,21 @@ export class WaitingRules {
   /** Makes the transfer wait, and returns its result. */
   postpone(fields: TransferFields, debit: number, credit: number): ResultCode {
     this.isBlocking = true;
-    // The other transfers of a transaction, and a transfer that refers to another one, may involve any account.
+    // If this transfer belongs to a transaction or refers to another transfer, any account may be involved.
     this.blocksAll ||= fields.groupSize > 0 || fields.hasReference;
     for (const handle of [debit, credit]) if (handle !== 0) this.blockedAccounts.add(handle);
     return ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** Postpones a split or a proposal, together with the rest of its call. */
+  /** Postpones a split or a proposal, together with all later records of the same call. */
   postponeAll(): ResultCode {
     this.isBlocking = this.blocksAll = true;
     return ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** Returns the amount that the account gets back if all of its transfers in flight fail or void their holds. */
+  /**
+   * Returns the amount that the account would get back if each of its transfers in flight failed or voided its hold.
+   */
   heldInFlight(handle: number): bigint {
     const { crossTransfers, holds } = this.tables;
     let sum = 0n;
@@ -71,7 +74,7 @@ export class WaitingRules {
     );
   }
 
-  /** Whether a transfer in flight changes the hold that the transfer in `row` has made. `row` may be -1. */
+  /** Whether a transfer in flight is changing the hold that was created by the transfer in `row`. `row` may be -1. */
   isHoldChanging(row: number): boolean {
     const { crossTransfers, holds, transfers } = this.tables;
     const hold = row < 0 ? 0 : transfers.hold(row);
@@ -108,8 +111,8 @@ export class WaitingRules {
 
   /**
    * Whether the account could receive the amount if the transfers in flight ended in the most favourable way.
-   * @param transaction the id of the transaction that the credit belongs to and must not wait for; empty if there is
-   * none
+   * @param transaction the id of the credit's own transaction, or empty if there is none. The transfers of that
+   * transaction are ignored, because a transaction must not wait for itself.
    */
   couldCredit(handle: number, amount: bigint, transaction: string): boolean {
     const { accounts, limits } = this.tables;
@@ -136,7 +139,10 @@ export class WaitingRules {
     return false;
   }
 
-  /** Yields the amounts by which other transfers in flight may still change what the account can pay or receive. */
+  /**
+   * Yields the amount of each transfer in flight that may still change what the account can pay or receive. Skips the
+   * transfers of `ownTransaction`.
+   */
   private *amountsInFlight(handle: number, ownTransaction: string): Generator<bigint> {
     const { crossTransfers, holds } = this.tables;
     for (const [{ hold, moved }, transaction] of crossTransfers.outgoingHolds.of(handle)) {

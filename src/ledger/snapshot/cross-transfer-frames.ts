@@ -93,7 +93,7 @@ const RESPONSE = new FixedLayout(21, { partition: u32(0), proposal: i64(4), star
 
 /**
  * Yields the kind and body of each frame. Yields nothing if there has never been a cross-partition transfer, so that
- * older states keep their hash.
+ * the hash of such a state is the same as under earlier rules versions.
  */
 export function* crossTransferFrames({ crossTransfers }: Tables): Generator<readonly [kind: number, body: Buffer]> {
   for (const open of crossTransfers.open()) yield [CrossTransferFrame.OPEN, OPEN.encode(open, open.transfer)];
@@ -151,7 +151,8 @@ function restoreMultiPayer(crossTransfers: CrossTransferTable, body: Buffer): bo
   const command = crossTransfer && decodeTransferCommand(crossTransfer.transfer, 0, crossTransfer.transfer.length);
   if (!crossTransfer || !command?.group) return false;
   const multiPayer = { digest, id: formatId(command.group.id), from };
-  // A transfer that is not a proposal is decided by the coordinator, so it has no local transaction.
+  // If the transfer is not a proposal, the coordinating partition decides it, so the transfer belongs to no local
+  // transaction.
   const role = isProposal ? ({ kind: 'proposal' } as const) : { group: undefined };
   crossTransfers.putOpen({ ...crossTransfer, ...role, multiPayer });
   return true;

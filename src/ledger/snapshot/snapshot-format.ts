@@ -28,7 +28,7 @@
  * TRANSFERS begins with the first row that is not in the archive. The HEAD frame says how many rows the archive must
  * have, and the archive's files must be kept with the snapshot (docs/internals/ids.md).
  *
- * Frames have no checksums, because the file that contains the snapshot has one for its whole content.
+ * Frames have no checksums, because the file that contains the snapshot has a checksum over its whole content.
  */
 import { fixedBytes, FixedLayout, u32, u8 } from '../../platform/fixed-layout';
 import { type AccessKey } from '../metadata/access-table';
@@ -77,11 +77,11 @@ export const MAX_FRAME_BYTES = 2 << 20;
 const MAGIC = 0x54534e4c;
 const VERSION = 4;
 /**
- * Format version that is still written under rules version 1, where all extras are in the arena. The number is part of
- * the state hash, so it must not change.
+ * The snapshot format version that is written under rules version 1. In this format, all extras are in the arena. The
+ * number is part of the state hash, so it must not change.
  */
 const VERSION_WITHOUT_EXTRAS = 3;
-/** Oldest readable format version. Its hold rows have no accounts, and it has no archive. */
+/** The oldest format version that can be read. In this version, hold rows have no accounts and there is no archive. */
 const OLDEST_VERSION = 2;
 /** Size of the HEAD frame, excluding the counts by result. */
 const HEAD_BYTES = 96;
@@ -110,8 +110,8 @@ export interface SnapshotCounts {
 }
 
 /**
- * Encodes all state that is not in a table. The state hash also begins with these bytes, but always with 0 archived
- * rows, because nodes may archive rows at different times.
+ * Encodes all state that is not in a table. The input of the state hash also begins with these bytes. For the hash,
+ * `archived` is always 0, because nodes may archive rows at different times.
  */
 export function encodeHead(tables: Tables, archived = 0): Buffer {
   const { lengthsFrom } = tables.transfers.extras;
@@ -130,7 +130,7 @@ export function encodeHead(tables: Tables, archived = 0): Buffer {
   head.writeUInt32LE(tables.transfers.rows.rows, 44);
   writeInteger(head, tables.arena.bytes, 48);
   head.writeUInt32LE(RESULT_CODE_COUNT, 56);
-  // Version 1 is stored as 0, as in snapshots from before there were versions of the rules.
+  // Rules version 1 is stored as 0, which is the value in snapshots that were written before rules had versions.
   head.writeUInt32LE(tables.rulesVersion - 1, 60);
   head.writeUInt32LE(tables.holds.count, 80);
   head.writeUInt32LE(archived, 84);

@@ -32,7 +32,10 @@ export class SnapshotReader {
   private readonly tables: Tables;
   private digestPages = 0;
   private counts: SnapshotCounts | undefined;
-  /** The frame being received. It is allocated outside Node's buffer pool, because its content must be word-aligned. */
+  /**
+   * The frame being received. The buffer is allocated outside Node's buffer pool, because the content must be
+   * word-aligned.
+   */
   private frame = Buffer.allocUnsafeSlow(INITIAL_BUFFER_BYTES);
   private filled = 0;
   private lastKind = 0;

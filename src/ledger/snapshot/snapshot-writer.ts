@@ -44,7 +44,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const digests = tables.rulesVersion >= KEY_DIGESTS_VERSION ? tables.producers.keys.captureDigests() : [];
   const consumers = tables.positions.all().map(encodeConsumer);
   const webhooks = tables.webhooks.all().map(WEBHOOK_CODEC.encode);
-  // Subject names never change, so the ones that exist now can be encoded lazily.
+  // Subject names never change, so the subjects that exist now can be encoded lazily.
   const subjects = encodeSubjects(tables.subjects, 1, tables.subjects.count);
   const crossTransfers = Array.from(crossTransferFrames(tables), ([kind, body]) => frame(kind, body));
   const books = encodeBooks(tables.accounting);
@@ -90,8 +90,8 @@ function accessFrames({ access }: Tables): readonly Buffer[] {
 }
 
 /**
- * Yields `pieces` and calls `cleanup` once when iteration ends. The generator is started here, because a generator that
- * is closed before it starts would skip its `finally` block.
+ * Yields `pieces`, and calls `cleanup` once when iteration ends. This function starts the generator, because a
+ * generator that is closed before it has started skips its `finally` block.
  */
 export function withCleanup(pieces: Generator<Buffer>, cleanup: () => void): Iterable<Buffer> {
   function* piecesWithCleanup(): Generator<Buffer> {
@@ -130,7 +130,8 @@ function frame(kind: number, body: Buffer): Buffer {
 }
 
 /**
- * Yields the frame of one page. Its content is a view of the page and not a copy, because captured rows don't change.
+ * Yields the frame of one page. The frame's content is a view of the page and not a copy, because captured rows don't
+ * change.
  */
 function* pageFrame(kind: number, page: ArrayBuffer, from: number, bytes: number): Generator<Buffer> {
   yield frameHeader(kind, bytes);

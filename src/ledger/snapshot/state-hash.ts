@@ -63,7 +63,7 @@ export class StateHasher {
   }
 }
 
-/** Incremental SHA-256 over a list of pages, of which only the last can still change. */
+/** Incremental SHA-256 over a list of pages. Only the last page can still change. */
 class RunningHash {
   private readonly fullPagesHash: Hash = createHash('sha256');
   private pages = 0;
@@ -142,8 +142,8 @@ function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
 
 /**
  * Hashes the state one slice at a time, so that nodes can compare their memory in small steps without a long pause. The
- * rows in a slice depend only on the slice number and the tables, so they are the same on every node. Texts and
- * transfers are left out because they never change: `StateHasher` covers them, and the outcomes show the effects of
+ * rows in a slice depend only on the slice number and the tables, so every node hashes the same rows. Texts and
+ * transfers are left out because they never change. `StateHasher` covers both, and the outcomes show the effects of
  * transfers.
  */
 export class StateSlices {
@@ -157,7 +157,7 @@ export class StateSlices {
     this.cached = cachedHashes(tables);
   }
 
-  /** SHA-256 over everything that is not in a table, and the rows of slice `number` as they are now. */
+  /** Returns the SHA-256 of the current rows of slice `number`, together with all state that is not in a table. */
   digest(number: number): Buffer {
     const hash = createHash('sha256').update(encodeHead(this.tables));
     const tables = this.mutableTables();
@@ -168,8 +168,8 @@ export class StateSlices {
     for (const part of this.cached) part.addTo(hash);
     updatePositions(hash, this.tables);
     const { producers } = this.tables;
-    // Only the counts are hashed. Hashing all producers would take too long, and they are copied from the log without
-    // any decision.
+    // Only the counts are hashed. Hashing all producers would take too long, and producer data is simply copied from
+    // the log, without any rules being applied.
     if (!producers.isEmpty) hash.update(`${producers.count} ${producers.keys.count}`);
     for (const [, body] of crossTransferFrames(this.tables)) hash.update(body);
     // Include the position, so that two slices with identical rows have different hashes.

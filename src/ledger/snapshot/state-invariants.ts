@@ -6,8 +6,8 @@ import { TransferExtras } from '../tables/transfer-extras';
 import { usesExistingHold } from '../tables/cross-transfer-table';
 
 /**
- * Checks everything that must be true at every offset, over the whole state and with exact integers. Used by tests and
- * by `ledger-node verify`. Throws InvariantViolation with a message that names the account or ledger.
+ * Checks the invariants that must hold after every record. The check covers the whole state and uses exact integers.
+ * Used by tests and by `ledger-node verify`. Throws InvariantViolation with a message that names the account or ledger.
  */
 export function assertInvariants(tables: Tables): void {
   const sums = tables.ledgers.all().map(() => ({ debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n }));
@@ -55,9 +55,9 @@ function assertWithinLimits(tables: Tables, handle: number): void {
 }
 
 /**
- * Returns upper bounds for what multi-payer transactions in flight add to the amounts that an account can pay and
- * receive. The account may temporarily exceed its limits by that much. A post or void in another partition leaves no
- * trace here, so all of the account's incoming holds count.
+ * Multi-payer transactions in flight can let an account temporarily exceed its limits. Returns upper bounds for the
+ * extra amounts that the account can pay and receive. A post or void in another partition is not visible here, so all
+ * of the account's incoming holds are counted.
  */
 function amountsInFlight(
   { accounts, crossTransfers, holds }: Tables,

@@ -7,7 +7,7 @@ const MAX_VARINT_BYTES = 8;
 const UPPER_CASE_A = 0x41;
 const UPPER_CASE_F = 0x46;
 const uuid = { kind: 'uuid', bytes: Buffer.alloc(16) } as const;
-/** Recent results of `text`, by a hash of their bytes. The length is a power of two. */
+/** A cache of recent results of `text`, indexed by a hash of the text's bytes. The array's length is a power of two. */
 const recentTexts = new Array<string>(256).fill('');
 const MAX_RECENT_TEXT_LENGTH = 32;
 
@@ -22,8 +22,8 @@ export function textIn(bytes: Uint8Array, { start, length }: ByteRange): string 
 }
 
 /**
- * Reads an id from ASCII bytes. Returns undefined unless it is valid and `formatId` would return the same text. The
- * result is valid until the next call.
+ * Reads an id from ASCII bytes. Returns undefined unless the id is valid and is written exactly as `formatId` would
+ * write it. The result is valid until the next call.
  */
 export function canonicalId(bytes: Uint8Array, range: ByteRange): TransferId | undefined {
   const { start, length } = range;
@@ -39,15 +39,16 @@ export function canonicalId(bytes: Uint8Array, range: ByteRange): TransferId | u
 }
 
 /**
- * Reads a protobuf message only if it is encoded exactly as `WireWriter` would encode it: with the fields in the order
- * in which the caller asks for them, without default values, and with the shortest varints. A field in any other form
- * is reported as absent and is not consumed, so the message is canonical if `at` reaches its end.
+ * Reads a protobuf message only if it is encoded exactly as `WireWriter` would encode it. The fields must be in the
+ * order in which the caller reads them, default values must be omitted, and varints must be as short as possible. A
+ * field in any other form is reported as absent and is not consumed. So the message is canonical if `at` reaches the
+ * end of the message.
  */
 export class CanonicalReader {
   bytes: Uint8Array = new Uint8Array(0);
   at = 0;
   private end = 0;
-  /** The end of the outer message, while a nested one is being read. */
+  /** The end of the outer message. Used while a nested message is being read. */
   private outerEnd = 0;
   private readonly scratch = new ByteRange();
 
@@ -93,8 +94,8 @@ export class CanonicalReader {
   }
 
   /**
-   * Like `ascii`, but returns a string, or undefined if the field is absent. Shares, ledgers and many amounts recur, and
-   * comparing them with an earlier string is cheaper than creating one.
+   * Like `ascii`, but returns a string, or undefined if the field is absent. Recent strings are cached, because shares,
+   * ledger codes and many amounts recur. Comparing bytes with a cached string is cheaper than creating a new string.
    */
   text(field: number, range = this.scratch): string | undefined {
     if (!this.ascii(field, range)) return undefined;
@@ -109,7 +110,7 @@ export class CanonicalReader {
     return isSame ? recent : (recentTexts[slot] = textOf(bytes, start, start + length));
   }
 
-  /** Enters a nested message, which must not contain another one. Returns false if another field is next. */
+  /** Enters a nested message. Only one level of nesting is supported. Returns false if another field is next. */
   enter(field: number): boolean {
     if (!this.range(field, this.scratch)) return false;
     this.outerEnd = this.end;
@@ -118,7 +119,7 @@ export class CanonicalReader {
     return true;
   }
 
-  /** Continues with the outer message. Returns false if the nested one has not been read to its end. */
+  /** Continues with the outer message. Returns false if the nested message has not been read to its end. */
   leave(): boolean {
     const { isAtEnd } = this;
     this.end = this.outerEnd;

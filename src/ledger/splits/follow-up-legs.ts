@@ -17,7 +17,10 @@ export interface Remainder {
   readonly refusal: ResultCode;
 }
 
-/** Looks up what is left of each target. Returns a result code if one of them is not a successful transfer. */
+/**
+ * Looks up the remaining amount of each target. Returns a result code instead if any target is not a successful
+ * transfer.
+ */
 export function remaindersOf(
   tables: Tables,
   holdRules: HoldRules,
@@ -51,7 +54,7 @@ export function remaindersOf(
 /**
  * Returns the legs in order, or the reason why the whole request is refused.
  * @param amount a decimal; undefined for everything that is left
- * @param remainders one for each target
+ * @param remainders the remaining amount of each target
  */
 export function followUpLegs(
   order: FollowUp,
@@ -71,12 +74,16 @@ export function followUpLegs(
     const releasesHold = action === 'post' && !keepRest && left[i] !== 0n;
     return releasesHold ? [{ selector: targetChoice(i, true), amount: left[i] ?? 0n }] : [];
   });
-  // If money passed through an account, the reversal has to move it back in the opposite order.
+  // If money passed through an account, the legs have to be reversed in the opposite order, so that the money can flow
+  // back.
   const payers = new Set(targets.map(({ debit }) => debit));
   return action === 'reverse' && targets.some(({ credit }) => payers.has(credit)) ? legs.reverse() : legs;
 }
 
-/** Divides the amount among the legs of the transaction, and then takes each part from that leg's targets in order. */
+/**
+ * Divides the amount among the legs of the original transaction. Each leg's part is then taken from that leg's targets,
+ * in order.
+ */
 function partsOf({ action, targets }: FollowUp, text: string, remainders: readonly Remainder[]): bigint[] | ResultCode {
   const ledger = remainders[0]?.ledger;
   if (ledger === undefined || remainders.some((other) => other.ledger.number !== ledger.number)) {

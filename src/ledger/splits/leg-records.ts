@@ -5,14 +5,14 @@ import { invariant } from '../invariant';
 import { legCommand, type SplitRequest } from './split';
 
 /**
- * Caches the split that was last read in each chunk. Legs are usually read in order, and each needs the split's
+ * Caches the split that was last read in each chunk. Legs are usually read in order, and every leg needs the split's
  * request.
  */
 const lastSplits = new WeakMap<Chunk, { readonly first: number; readonly request: SplitRequest | undefined }>();
 
 /**
- * Returns a record as readers of the log see it. A record that became the leg of a split is replaced by the transfer
- * that it stands for, and any other record is returned as it is.
+ * Returns a record as readers of the log see it. If the record became a leg of a split, returns the leg's transfer. Any
+ * other record is returned unchanged.
  * @param outcomes contains the record's outcome row at `at`
  */
 export function decidedRecord(chunk: Chunk, ordinal: number, outcomes: Buffer, at: number): Buffer {

@@ -6,16 +6,16 @@ import { type Tables } from '../tables/tables';
 import { legTransfer, type Send, sendChoice, type SplitRequest } from './split';
 
 /**
- * Whether a refused send appears in the history. A postponed send does not, because it is submitted again and only its
- * final result matters.
+ * Whether a refused send appears in the history. A postponed send does not appear, because the send is submitted again
+ * and only the final result matters.
  */
 function isListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
   return listsRefusal === true && result !== ResultCode.OK && result !== ResultCode.PARTITION_UNAVAILABLE;
 }
 
 /**
- * Returns the payee of a send. With several payees the name is empty, because the payee of a share must not learn the
- * total.
+ * Returns the name of a send's payee. Returns an empty name if there are several payees, because a payee who gets only
+ * a share must not learn the total.
  */
 function payeeOf({ destinations: [first, second] }: Send): string {
   return second === undefined ? (first?.account ?? '') : '';
@@ -23,7 +23,7 @@ function payeeOf({ destinations: [first, second] }: Send): string {
 
 /**
  * Writes the outcome of a split without legs. If the refusal is shown in the history, the outcome names the accounts,
- * so that it appears in their statements.
+ * so that the refusal appears in those accounts' statements.
  */
 export function writeWithoutLegs(
   tables: Tables,
@@ -42,8 +42,8 @@ export function writeWithoutLegs(
 
 /**
  * Builds the transfer that represents a refused send in the history, or returns undefined if the send is not listed.
- * The transfer has the send's id, and its payer is the first source. A transaction size of 0 distinguishes it from a
- * real transfer.
+ * The transfer has the send's id, and its payer is the first source. The transfer's transaction size is 0, which
+ * distinguishes this transfer from a real transfer.
  */
 export function refusedSend(request: SplitRequest | undefined, result: ResultCode): TransferCommand | undefined {
   if (request?.order.action !== 'send' || !isListed(request, result)) return undefined;

@@ -11,7 +11,7 @@ const NO_SOURCES: Send['sources'] = [];
 
 /**
  * Returns the legs in order, or the reason why the whole send is refused.
- * @param extraOf an amount that a source is assumed to have besides its balance
+ * @param extraOf returns an amount that a source is assumed to have in addition to its balance
  */
 export function sendLegs(
   tables: Tables,
@@ -51,8 +51,8 @@ function handleOf({ accounts }: Tables, source: Source): number {
 }
 
 /**
- * Returns the ledger of a send's sources, or a refusal. A source that does not exist is allowed, and counts as empty,
- * if a transfer would open it.
+ * Returns the ledger of a send's sources, or a refusal. A source account that does not exist is allowed if a transfer
+ * would open that account. Such a source counts as empty.
  */
 function ledgerOf(
   { accounting, accounts, ledgers }: Tables,
@@ -85,7 +85,8 @@ function availableIn(
   if (minimum === undefined) return undefined;
   const available =
     accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) - minimum + extra;
-  // A cross-partition transaction may hold more than the account has, if it also pays the account.
+  // The available amount can be negative. A cross-partition transaction that also pays into the account may put more on
+  // hold than the account has.
   return available < 0n ? 0n : available;
 }
 

@@ -12,25 +12,28 @@ export interface Share extends Fraction {
   readonly text: string;
 }
 
-/** The share that takes what the other shares leave. */
+/** The share that takes whatever is left after the other shares. */
 export const REMAINING = 'remaining';
 
 const PERCENTAGE = /^(\d{1,3})(?:\.(\d{1,9}))?%$/;
 const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
 
 /**
- * A cache of parsed shares. Programs tend to repeat the same few shares, and parsing one takes several bigint
+ * A cache of parsed shares. Programs tend to repeat the same few shares, and parsing a share takes several bigint
  * divisions.
  */
 const knownShares = new Map<string, Share>();
 const MAX_KNOWN_SHARES = 1_000;
-/** The last result of `weightsOf`, which the next send is likely to need again. */
+/** The last result of `weightsOf`. The next send is likely to need the same weights. */
 let latest: { readonly shares: readonly string[]; readonly weights: readonly bigint[] | undefined } = {
   shares: [],
   weights: undefined,
 };
 
-/** Reads `85%`, `2.9%` or `1/3` in lowest terms. Returns undefined for other text, and for a share above 1. */
+/**
+ * Parses a share such as `85%`, `2.9%` or `1/3`, and reduces the fraction to lowest terms. Returns undefined for other
+ * text, and for a share above 1.
+ */
 export function parseShare(text: string): Share | undefined {
   const known = knownShares.get(text);
   if (known !== undefined) return known;
@@ -56,8 +59,8 @@ function readShare(text: string): Share | undefined {
 }
 
 /**
- * Converts shares to whole weights with the same proportions. Returns undefined unless they sum to 1, where one of them
- * may be `remaining`.
+ * Converts shares to integer weights with the same proportions. One share may be `remaining`. Returns undefined unless
+ * the shares sum to 1.
  */
 export function weightsOf(shares: readonly string[]): readonly bigint[] | undefined {
   const isSame = shares.length === latest.shares.length && shares.every((share, i) => share === latest.shares[i]);

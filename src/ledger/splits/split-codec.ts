@@ -1,4 +1,4 @@
-/** Encodes and decodes `ledger.v1.Split`. Unknown fields make it malformed, like any other command. */
+/** Encodes and decodes `ledger.v1.Split`. As with any other command, an unknown field makes a split malformed. */
 import { hash } from 'node:crypto';
 import { normaliseAmount } from '../commands/amounts';
 import { decodeConditions, encodeConditions } from '../commands/conditions';
@@ -52,8 +52,8 @@ const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
 
 /**
- * Shared readers and a writer. Sharing is safe because the functions that use them are synchronous and keep no
- * reference.
+ * Shared readers and a writer. Sharing is safe because the functions that use these objects are synchronous and keep no
+ * references to them.
  */
 const scratch = {
   reader: new WireReader(),
@@ -86,9 +86,11 @@ export function requestDigest(request: SplitRequest): Buffer {
   return Buffer.from(digestOf(writer.finish()), 'latin1');
 }
 
-/** Hashes the encoded fields that `requestDigest` covers. The result has one character for each byte. */
+/**
+ * Hashes the encoded fields that `requestDigest` covers. Returns the digest as a string with one character per byte.
+ */
 export function digestOf(comparedFields: Uint8Array): string {
-  // Such a string is much cheaper to create than a Buffer.
+  // A binary string is much cheaper to create than a Buffer.
   return hash('sha256', comparedFields, 'binary');
 }
 

@@ -17,14 +17,14 @@ const LEG_BYTES = 18;
 const amountWords = new Uint32Array(4);
 
 export interface SplitNote {
-  /** One character for each byte. */
+  /** The request's digest, as a string with one character per byte. */
   readonly digest: string;
   readonly labels: Buffer;
   readonly offset: number;
   readonly time: number;
   /**
-   * The legs. Empty if the split was refused as a whole or had nothing to move, and only then are the next two fields
-   * used.
+   * The legs. Empty if the split was refused as a whole or had nothing to move. The next two fields are used only if
+   * there are no legs.
    */
   readonly legs: readonly Leg[];
   readonly result: ResultCode;

@@ -35,7 +35,7 @@ interface Split {
 /** Applies ordinary records, each preceded by its length, and writes one outcome for each. */
 export type ApplyRecords = (body: Buffer, count: number) => void;
 
-/** Expands splits into ordinary transactions (see split.ts), which the usual rules then decide. */
+/** Expands splits into ordinary transactions (see split.ts). The usual rules then decide those transactions. */
 export class SplitRules {
   private readonly range = new CommandRange();
   private readonly storedSend = new StoredSend();
@@ -51,7 +51,8 @@ export class SplitRules {
   /**
    * Applies the split that begins with the record whose length prefix is at `at`.
    * @param remaining number of records left in the chunk, including this one
-   * @returns the number of its records, or 0 if they do not form a split, in which case nothing is changed or written
+   * @returns the number of records in the split. Returns 0 if the records do not form a split, in which case nothing is
+   * changed or written.
    */
   apply(body: Buffer, at: number, remaining: number, context: ApplyContext, applyRecords: ApplyRecords): number {
     const split = this.read(body, at, remaining);
@@ -152,7 +153,8 @@ export class SplitRules {
   }
 
   /**
-   * Whether cross-partition transfers in flight may change the amount that a send can pay, or that the holds have left.
+   * Whether the split has to wait for cross-partition transfers in flight. Those transfers may change the amount that a
+   * send can pay, or the amount that is left on hold.
    */
   private mustWait(request: SplitRequest, legs: readonly Leg[] | ResultCode): boolean {
     const { order, mayWait } = request;
@@ -198,8 +200,8 @@ export class SplitRules {
   }
 
   /**
-   * Ends a split that was refused as a whole or has nothing to move. Its conditions are checked here, because it has no
-   * transfer that would check them.
+   * Ends a split that was refused as a whole or has nothing to move. Conditions are normally checked by a transfer.
+   * This split has no transfers, so the conditions are checked here.
    */
   private endWithoutLegs(split: Split, computed: ResultCode, context: ApplyContext): void {
     const { notes, transactions } = this.tables;
@@ -214,7 +216,7 @@ export class SplitRules {
     context.setCondition(condition);
     context.nextRecord();
     if (result !== ResultCode.OK && !burnsId(result)) return;
-    // Store an empty transaction to reserve the id. Its digest of zeros matches no real list of transfers.
+    // Store an empty transaction to reserve the id. The digest is all zeros, so no real list of transfers matches it.
     const empty = { digest: new Uint32Array(DIGEST_WORDS), firstRow: 0, size: 0, failed: -1 };
     transactions.add({ ...key, ...empty, offset, time, result });
     notes.add(

@@ -1,11 +1,12 @@
 /**
- * A split is a transaction whose transfers, called legs, the state machine computes from balances: a send, or a post,
- * void or reversal of a whole transaction.
+ * A split is a transaction whose transfers are computed from balances by the state machine. These transfers are called
+ * legs. A split is either a send, or a post, void or reversal of a whole transaction.
  *
- * Offsets are assigned before a batch is applied, so a split reserves as many consecutive records as it can need. Each
- * has the id for one leg, and the first also has the request. The state machine turns the first records into an
- * ordinary transaction and leaves the rest unused. The outcome of each leg says which accounts were chosen, so readers
- * of the log can rebuild the transfer (see leg-records.ts) and need to know nothing about splits.
+ * Offsets are assigned before a batch is applied, so a split reserves as many consecutive records as it could possibly
+ * need. Each record has the id for one leg, and the first record also has the request. The state machine turns the
+ * first records into an ordinary transaction and leaves the rest unused. The outcome of each leg says which accounts
+ * were chosen, so readers of the log can rebuild the transfer (see leg-records.ts) and need to know nothing about
+ * splits.
  */
 import { type ReferringCommand, type StartCrossTransferCommand, type TransferCommand } from '../commands/commands';
 import { type Condition } from '../commands/conditions';
@@ -34,7 +35,8 @@ export function sendChoice(source: number, destination: number): number {
 
 /**
  * Encodes the index of a target and a flag in one number.
- * @param voids true if this hold is voided instead of posted, which happens when its share of a post's amount is zero
+ * @param voids true if the target's hold is voided instead of posted. This happens if the hold's share of the posted
+ * amount is zero.
  */
 export function targetChoice(target: number, voids = false): number {
   return target * 2 + (voids ? 1 : 0);

@@ -1,17 +1,20 @@
-/** Reads the sources or destinations of a send in place. Requests and records use the same field numbers for them. */
+/**
+ * Reads the sources or destinations of a send in place. Sources and destinations have the same field numbers in API
+ * requests as in log records.
+ */
 import { DECODED_MEMBERS } from '../rules/transaction-rules';
 import { type AccountTable } from '../tables/account-table';
 import { ByteRange, type CanonicalReader, textIn } from './canonical-reader';
 import { type Destination, type Source } from './split';
 
-/** A source or a destination. Its name is decoded only on demand, which a successful send never needs. */
+/** A source or a destination. The name is decoded only on demand. A successful send never needs the decoded name. */
 export class StoredParty implements Source, Destination {
   bytes: Uint8Array = new Uint8Array(0);
   readonly name = new ByteRange();
   /** The fixed amount of a destination, or the maximum of a source. */
   amount: string | undefined = undefined;
   share: string | undefined = undefined;
-  /** The result of `findIn`, which saves each leg another search. */
+  /** The cached result of `findIn`, so that each leg does not have to look up the account again. */
   handle = 0;
 
   get account(): string {
@@ -29,7 +32,10 @@ export class StoredParty implements Source, Destination {
   }
 }
 
-/** Reuses its objects, so each result is valid only until the next call. */
+/**
+ * Reads lists of sources or destinations. The reader reuses its objects, so each result is valid only until the next
+ * call.
+ */
 export class PartyReader {
   private readonly parties = Array.from({ length: DECODED_MEMBERS }, () => new StoredParty());
   /** For each possible count, a list of that many parties. */
@@ -38,8 +44,8 @@ export class PartyReader {
   constructor(private readonly side: 'sources' | 'destinations') {}
 
   /**
-   * Returns undefined unless there are 1 to DECODED_MEMBERS parties, each with a name and without both an amount and a
-   * share. Amounts and shares are not validated.
+   * Reads the parties in `field`. Returns undefined unless there are 1 to DECODED_MEMBERS parties. Also returns
+   * undefined if a party has no name, or has both an amount and a share. Amounts and shares are not validated.
    */
   read(reader: CanonicalReader, field: number): readonly StoredParty[] | undefined {
     let count = 0;

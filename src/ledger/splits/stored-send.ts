@@ -1,7 +1,8 @@
 /**
- * A fast path for the usual send, which every node has to apply. Its digest is computed from the stored bytes, and its
- * legs refer to the names in those bytes, so nothing is encoded again. Any other request is left to split-codec.ts and
- * `legCommand`, which define the results that this file must reproduce.
+ * A fast path for applying the most common kind of send, since every node has to apply every send. The digest is
+ * computed from the stored bytes, and the legs refer to the names in those bytes, so nothing is encoded again. Any
+ * other request is handled by split-codec.ts and `legCommand`. This file must produce the same results as that general
+ * code.
  */
 import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { normaliseId, type TransferId } from '../commands/identifiers';
@@ -56,8 +57,9 @@ function isValidDestination({ amount, share }: StoredParty): boolean {
 }
 
 /**
- * A canonically encoded send with few legs and only ASCII text, and without labels, conditions or other partitions. An
- * instance is reused, because allocating the objects for each send would take longer than reading it.
+ * A send that qualifies for the fast path. It is canonically encoded, has few legs and only ASCII text, has no labels
+ * or conditions, and involves no other partition. An instance is reused, because allocating the objects for each send
+ * would take longer than reading the send.
  */
 export class StoredSend implements SplitRequest {
   readonly order = new StoredOrder();
@@ -134,7 +136,7 @@ export function storedDigest({ ranges: { compared } }: StoredSend, bytes: Buffer
 /**
  * Fills in `fields` as if the leg's command had been decoded, except for the leg's id and its position in the
  * transaction.
- * @param fields must have been cleared, with the buffer that the send was read from as their source
+ * @param fields must have been cleared, and `fields.source` must be the buffer that the send was read from
  */
 export function setLegFields(fields: TransferFields, send: StoredSend, leg: Leg): void {
   const { order, ranges } = send;

@@ -17,7 +17,7 @@ interface CapturedArena {
 
 /**
  * Append-only storage for byte strings of any length: names, text ids and metadata. A reference is a 32-bit number, so
- * that it fits into one word of a row. It counts units of 8 bytes and can therefore address 32 GiB.
+ * that it fits into one word of a row. A reference counts units of 8 bytes and can therefore address 32 GiB.
  */
 export class ByteArena {
   private readonly pages: Uint8Array[] = [];
@@ -86,7 +86,7 @@ export class ByteArena {
     return { pages: this.pages.slice(), lastUsed: this.lastUsed };
   }
 
-  /** Removes all entries that were added since `this.bytes` was equal to `bytes`. */
+  /** Removes the newest entries, so that `this.bytes` returns to the earlier value `bytes`. */
   truncate(bytes: number): void {
     if (bytes === this.bytes) return;
     const pages = Math.ceil(bytes / ARENA_PAGE_BYTES);
@@ -95,7 +95,7 @@ export class ByteArena {
     this.pages.at(-1)?.fill(0, this.lastUsed);
   }
 
-  /** Adds the next page of a snapshot. Returns false if it is too long or the previous page was not full. */
+  /** Adds the next page of a snapshot. Returns false if the page is too long or the previous page was not full. */
   restorePage(bytes: Uint8Array): boolean {
     const fits = bytes.length > 0 && bytes.length <= ARENA_PAGE_BYTES && bytes.length % UNIT_BYTES === 0;
     if (!fits || this.lastUsed !== ARENA_PAGE_BYTES) return false;

@@ -1,7 +1,8 @@
 /**
- * Claims record which partition may use an id. They are stored as rows of the transfer table under the id itself, so
- * they are hashed, archived and preloaded like transfers. A claim row is marked as having a text id but has no text, so
- * no lookup of a transfer matches it. Rows never change; the newest claim of an id counts.
+ * Claims record which partition may use an id. A claim is stored as a row of the transfer table, keyed by the claimed
+ * id, so claims are hashed, archived and preloaded like transfers. A claim row is marked as having a text id but has no
+ * text, so a lookup of a transfer never finds a claim row. Rows never change. If an id has several claims, the newest
+ * claim applies.
  */
 import { ResultCode } from '../commands/result-codes';
 import { type IdFields } from '../commands/transfer-fields';
@@ -11,13 +12,15 @@ import { type TransferTable } from './transfer-table';
 export interface Claim {
   /** The number of times that the id has moved between partitions. */
   readonly generation: number;
-  /** The partition that received the id in the latest of those moves. */
+  /** The partition that received the id in its latest move. */
   readonly owner: number;
   /** Whether `owner` is another partition. */
   readonly isElsewhere: boolean;
 }
 
-/** The result that marks a claim row. No transfer is stored with this result, because it does not use up an id. */
+/**
+ * The result that marks a claim row. No transfer is stored with this result, because this result does not use up an id.
+ */
 const CLAIM_RESULT: number = ResultCode.PARTITION_UNAVAILABLE;
 /** The words of a claim row. */
 const Word = { KIND: Row.CODE, GENERATION: Row.USER_DATA, OWNER: Row.USER_DATA + 1, IS_ELSEWHERE: Row.AMOUNT } as const;

@@ -13,7 +13,8 @@ export interface CrossTransferDecision {
 }
 
 /**
- * The transaction of a cross-partition transfer. Its records are consecutive, so `first` and `size` identify them all.
+ * The transaction that a cross-partition transfer belongs to. A transaction's records are consecutive, so `first` and
+ * `size` identify all of its records.
  */
 export interface TransactionRange {
   /** Offset of the record that started the transaction's first transfer. */
@@ -40,14 +41,17 @@ export interface MultiPayerInfo {
 export type CrossTransferKind =
   'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'adjust' | 'increase' | 'expiry' | 'proposal';
 
-/** Whether the amount is already on hold at the payee, so that the payer's partition decides alone. */
+/**
+ * Whether a transfer of this kind uses an amount that is already on hold at the payee. If so, the payer's partition
+ * decides the transfer alone.
+ */
 export function usesExistingHold(kind: CrossTransferKind): boolean {
   return kind === 'post' || kind === 'void' || kind === 'adjust' || kind === 'expiry';
 }
 
 /** A cross-partition transfer in the payer's partition, from its `start_crossing` record until it is finished. */
 export interface OpenCrossTransfer {
-  /** Offset of the record that started the transfer, which identifies the transfer in both partitions. */
+  /** Offset of the record that started the transfer. This offset identifies the transfer in both partitions. */
   readonly start: number;
   /** Time of the start record's batch, in microseconds. */
   readonly time: number;
@@ -56,12 +60,16 @@ export interface OpenCrossTransfer {
   /** Handles of the payer and of the in-transit account for the payee's partition. */
   readonly debit: number;
   readonly credit: number;
-  /** The requested amount and the amount on hold, in minor units. They differ for a balancing transfer and for an adjustment, whose `moved` is the increase, or 0. */
+  /**
+   * `amount` is the requested amount and `moved` is the amount on hold, both in minor units. The two differ for a
+   * balancing transfer and for an adjustment. For an adjustment, `moved` is the increase of the hold, or 0 if there is
+   * no increase.
+   */
   readonly amount: bigint;
   readonly moved: bigint;
   /** Subject number of the caller that requested the transfer; see SubjectTable. */
   readonly subject: number;
-  /** The id as four words. For a text id, these are its hash. */
+  /** The id as four words. For a text id, the words are the hash of the text. */
   readonly id: Uint32Array;
   readonly kind: CrossTransferKind;
   /** The encoded `ledger.v1.TransferCommand`; empty for an expiry. */
@@ -70,8 +78,8 @@ export interface OpenCrossTransfer {
   /** Number of the hold that the transfer created, posts or releases; 0 if there is none. */
   readonly hold: number;
   /**
-   * The start offset of the pending transfer that this one refers to. For a proposed reversal, it is the start offset
-   * of the reversed transfer.
+   * The start offset of the pending transfer that this transfer refers to. For a proposed reversal, this field is the
+   * start offset of the reversed transfer.
    */
   readonly holdStart: number;
   /** Row of the transfer that this one reverses; -1 if there is none. */
@@ -103,7 +111,7 @@ export interface CrossTransferHold {
 
 /** A cross-partition transfer in the payee's partition. */
 export interface IncomingCrossTransfer {
-  /** The payer's partition, and the offset of the `start_crossing` record in it. */
+  /** The payer's partition, and the offset of the `start_crossing` record in that partition. */
   readonly from: number;
   readonly start: number;
   readonly status: IncomingStatus;
@@ -128,29 +136,36 @@ export class CrossTransferTable {
   /** The undecided transfers, by the hash of their id. Two ids can have the same hash. */
   private readonly undecided = new Map<number, readonly OpenCrossTransfer[]>();
   private readonly incomingByPartition = new Map<number, Map<number, IncomingCrossTransfer>>();
-  /** For each partition, the offset before which all of its transfers have finished and can be discarded here. */
+  /**
+   * For each partition, an offset. All transfers that the partition started before that offset have finished and can be
+   * discarded here.
+   */
   private readonly finishedBefore = new Map<number, number>();
   /**
-   * For each partition, the cached start offset of its first incoming entry, if known. Iterating over a Map has to skip
-   * all recently deleted entries, so finding the first entry again for every record would be too slow.
+   * For each partition, the cached start offset of the first incoming transfer from that partition, if known. Iterating
+   * over a Map has to skip all recently deleted entries, so finding the first entry again for every record would be too
+   * slow.
    */
   private readonly firstIncoming = new Map<number, number>();
-  /** The cached start offset of the oldest open transfer, which is slow to look up in the map. */
+  /** The cached start offset of the oldest open transfer. Finding that transfer in the map is slow. */
   private firstOpen = -1;
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossTransferHold>();
   private readonly incomingHolds = new Map<string, number>();
-  /** Total amount of the undecided reversals, by the row of the transfer that they reverse. */
+  /** Total amount of the undecided reversals of each transfer, keyed by the row of the reversed transfer. */
   private readonly undecidedReversals = new Map<number, bigint>();
-  /** The open transfers that have created or that change a hold, by the number of the hold. */
+  /** The open transfers that created a hold or are changing a hold, keyed by hold number. */
   private readonly openByHold = new Map<number, Set<OpenCrossTransfer>>();
   readonly proposals = new ProposalTable();
   /** The holds of the undecided transfers that started in this partition. */
   readonly outgoingHolds = new TemporaryHolds<OpenCrossTransfer>();
   /** The reservations of the incoming transfers that are on hold. */
   readonly incomingReservations = new TemporaryHolds<IncomingCrossTransfer>();
-  /** For each partition, the highest offset that the sender of a step applied here had seen; see seen-offsets.ts. */
+  /**
+   * For each partition, the highest seen offset among all steps that were applied here. A seen offset says how far the
+   * step's sender had read that partition; see seen-offsets.ts.
+   */
   readonly dependencies = new Map<number, number>();
 
   /** @param hashOf computes the hash of an id; see TransferTable */
@@ -186,8 +201,8 @@ export class CrossTransferTable {
   }
 
   /**
-   * Returns the undecided transfers whose id has this hash. Once decided, an id is either in TransferTable or free
-   * again.
+   * Returns the undecided transfers whose id has this hash. Once a transfer is decided, its id is either in
+   * TransferTable or free again.
    */
   undecidedWith(hash: number): readonly OpenCrossTransfer[] {
     return this.undecided.get(hash) ?? NO_CROSS_TRANSFERS;
@@ -215,14 +230,14 @@ export class CrossTransferTable {
       this.openByHold.set(hold, (this.openByHold.get(hold) ?? new Set<OpenCrossTransfer>()).add(crossTransfer));
   }
 
-  /** Whether a transfer that has created or that changes the hold has not finished. */
+  /** Whether an unfinished transfer has created the hold or is changing the hold. */
   isHoldInFlight(hold: number): boolean {
     return this.openByHold.has(hold);
   }
 
   /**
-   * Whether a multi-payer transaction that posts or voids the hold has not finished. Another partition decides that
-   * transaction, so until then the hold neither expires nor can be changed by other transfers.
+   * Whether an unfinished multi-payer transaction posts or voids the hold. Another partition decides that transaction.
+   * Until the transaction has finished, the hold does not expire, and other transfers cannot change the hold.
    */
   isLocked(hold: number): boolean {
     for (const crossTransfer of this.openByHold.get(hold) ?? NO_CROSS_TRANSFERS)
@@ -267,7 +282,7 @@ export class CrossTransferTable {
     else this.undecidedReversals.set(crossTransfer.reversed, sum);
   }
 
-  /** Minor units that undecided reversals of the transfer in this row would move back. */
+  /** Returns the total, in minor units, of the undecided reversals of the transfer in `row`. */
   undecidedReversalTotal(row: number): bigint {
     return this.undecidedReversals.get(row) ?? 0n;
   }
@@ -307,8 +322,8 @@ export class CrossTransferTable {
   }
 
   /**
-   * Yields the incoming transfers by partition, and then in log order. The partitions are sorted because a snapshot
-   * omits those without entries, so their insertion order can differ between nodes.
+   * Yields the incoming transfers by partition, and then in log order. The partitions are sorted because their
+   * insertion order can differ between nodes, since a snapshot omits partitions without entries.
    */
   *incoming(): Generator<IncomingCrossTransfer> {
     const partitions = [...this.incomingByPartition.keys()].sort((a, b) => a - b);
@@ -379,8 +394,8 @@ export class CrossTransferTable {
     }
     const rows = this.incomingByPartition.get(from);
     if (rows === undefined) return;
-    // The entries are almost sorted, so stop at the first one that must stay. Finished entries after it are removed by
-    // a later call, and `isFinished` already reports them as finished.
+    // The entries are almost sorted, so stop at the first entry that must stay. A later call removes any finished
+    // entries that follow that entry. Until then, `isFinished` already reports those entries as finished.
     const mustKeep = ({ start, status }: IncomingCrossTransfer): boolean =>
       !this.isFinished(from, start) || status === 'held';
     const first = rows.get(this.firstIncoming.get(from) ?? -1);
@@ -427,7 +442,7 @@ function refill<Key, Value>(map: Map<Key, Value>, entries: Iterable<readonly [Ke
 }
 
 /**
- * Returns the range of the transfer's transaction, or undefined if it has none.
+ * Returns the range of the transfer's transaction, or undefined if the transfer is not in a transaction.
  * @param start offset of the record that started the transfer
  */
 export function transactionRangeOf(

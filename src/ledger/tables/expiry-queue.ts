@@ -10,16 +10,17 @@ interface Entry {
 }
 
 /**
- * Holds with a timeout, ordered by expiry and then by creation, in a binary heap. The entry of a hold that has ended or
- * has a new timeout remains until it reaches the top or until the next cleanup, which comes when the heap has doubled
- * since the last one. So the heap has at most about twice as many entries as there are holds that can still expire. It
- * is not part of snapshots but rebuilt from the hold table.
+ * A binary heap of the holds that have a timeout, ordered by expiry time and then by creation. When a hold ends or gets
+ * a new timeout, its old entry stays in the heap until the entry reaches the top or until the next cleanup. A cleanup
+ * runs whenever the heap has doubled in size since the previous cleanup. So the heap has at most about twice as many
+ * entries as there are holds that can still expire. The heap is not stored in snapshots, but is rebuilt from the hold
+ * table.
  */
 export class ExpiryQueue {
   private heap: Entry[] = [];
   private cleanUpAt = MIN_CLEANUP;
 
-  /** @param isLocked whether a hold must not expire yet. It has to be pushed again when that ends. */
+  /** @param isLocked whether a hold must not expire yet. A locked hold has to be pushed again when its lock ends. */
   constructor(
     private readonly holds: HoldTable,
     private readonly isLocked: (hold: number) => boolean = () => false,
@@ -55,7 +56,7 @@ export class ExpiryQueue {
     const stack = [0];
     for (let at = stack.pop(); at !== undefined && expired.size < limit; at = stack.pop()) {
       const entry = this.heap[at];
-      // In a heap, the entries below this one expire no earlier.
+      // In a heap, this entry's descendants expire no earlier than this entry, so they can be skipped.
       if (entry === undefined || entry.expiresAt > time) continue;
       if (this.isCurrent(entry)) expired.add(entry.hold);
       stack.push(2 * at + 2, 2 * at + 1);

@@ -39,7 +39,8 @@ export class ExtrasTable {
   }
 
   /**
-   * Adds a zero-filled entry for a row, which must come after all rows that have entries. Returns the entry's address.
+   * Adds a zero-filled entry for a row. The row must come after all rows that have entries. Returns the entry's
+   * address.
    */
   reserve(row: number, length: number): number {
     const fits = length > 0 && length <= EXTRAS_MAX_BYTES;
@@ -57,7 +58,7 @@ export class ExtrasTable {
     return address;
   }
 
-  /** Returns the address of a row's entry, which must be in memory. */
+  /** Returns the address of a row's entry. The entry must be in memory. */
   addressOf(row: number): number {
     const address = this.addresses[row >>> BLOCK_SHIFT]?.[row % BLOCK_ROWS] ?? 0;
     invariant(address > 0, `The extras of row ${row} must be in memory.`);
@@ -73,7 +74,7 @@ export class ExtrasTable {
     return address % EXTRAS_PAGE_BYTES;
   }
 
-  /** A quick test of whether a row may have an entry. Returns false if no row in its block has one. */
+  /** A quick test of whether a row may have an entry. Returns false if no row in the same block has an entry. */
   mayHave(row: number): boolean {
     return this.addresses[row >>> BLOCK_SHIFT] !== undefined;
   }
@@ -98,7 +99,7 @@ export class ExtrasTable {
     return all;
   }
 
-  /** The entries of `row` and all later rows that exist now, page by page. */
+  /** Returns the current entries of `row` and of all later rows, page by page. */
   capture(row: number): readonly Uint8Array[] {
     const address = this.firstAddressFrom(row);
     if (address < 0) return [];
@@ -131,7 +132,7 @@ export class ExtrasTable {
     for (; this.firstBlock < end; this.firstBlock++) this.addresses[this.firstBlock] = undefined;
   }
 
-  /** Removes the entries of `row` and later rows, whose transfers are rolled back. */
+  /** Removes the entries of `row` and later rows. Used when the transfers in those rows are rolled back. */
   truncate(row: number): void {
     const address = this.firstAddressFrom(row);
     if (address < 0) return;

@@ -7,44 +7,49 @@ const INITIAL_SLOTS = 1 << 3;
  * fraction of a millisecond.
  */
 const MAX_SLOTS = 1 << 15;
-/** Once there are 2^20 segments, they grow instead of being split. Only badly distributed hashes can cause this. */
+/**
+ * Once there are 2^20 segments, a full segment grows instead of being split. Only badly distributed hashes can cause
+ * this.
+ */
 const MAX_DEPTH = 20;
 /**
- * The amounts that a split adds to `loadJitter`. They are irrational, so that the fill limits of the segments stay
- * evenly spread after any number of splits.
+ * The amounts that are added to `loadJitter` when a segment is split. The amounts are irrational numbers, so that the
+ * fill limits of the segments stay evenly spread after any number of splits.
  */
 const LOWER_JITTER_STEP = Math.sqrt(5) - 2;
 const UPPER_JITTER_STEP = Math.SQRT2 - 1;
 /**
- * Target load factor if the number of entries is known in advance, chosen so that few segments are split soon after.
+ * Target load factor if the number of entries is known in advance. The value is low enough that few segments have to be
+ * split soon afterwards.
  */
 const RESERVED_LOAD_FACTOR = 0.6;
 /**
- * A sweep must leave a segment at most this full, relative to its limit. Otherwise it is split, to keep sweeps rare.
+ * After a sweep, a segment may be filled to at most this fraction of its limit. A fuller segment is split, so that
+ * sweeps stay rare.
  */
 const MAX_FILL_AFTER_SWEEP = 0.75;
 
 /**
- * A hash table from 32-bit hashes to positive 32-bit numbers. The keys are stored elsewhere, so the caller compares
- * them. A slot has 8 bytes: hash, number. Hashes are signed, because JavaScript may allocate memory for integers of
- * 2^31 and more.
+ * A hash table from 32-bit hashes to positive 32-bit numbers. The keys are stored elsewhere, so the caller has to
+ * compare the keys. A slot has 8 bytes: the hash, then the number. Hashes are signed, because JavaScript may allocate
+ * memory for integers of 2^31 and more.
  *
  * The table grows by extendible hashing (Fagin, Nievergelt, Pippenger and Strong, 1979): the first bits of a hash
- * select a segment, the last bits the slot where the search starts, and a full segment is split in two. So there is
- * never a long pause to rehash the whole table.
+ * select a segment, the last bits select the slot where the search starts, and a full segment is split in two. So there
+ * is never a long pause to rehash the whole table.
  *
- * Use `find`, or search in place where a callback is too slow: get `slots = slotsOf(hash)`, start at slot
- * `hash & (slots.length / 2 - 1)` and continue, wrapping around, until the number is 0. Read a number as
+ * Normally, use `find`. Where a callback is too slow, search the slots directly: get `slots = slotsOf(hash)`, start at
+ * slot `hash & (slots.length / 2 - 1)` and continue, wrapping around, until the number is 0. Read a number as
  * `slots[2 * slot + 1] >>> 0`, and skip numbers that were forgotten.
  */
 export class HashIndex {
   private depth = 0;
   /**
-   * One entry for each value of the first `depth` bits. Several entries can share a segment that has been split less
-   * often.
+   * One entry for each value of the first `depth` bits. Several entries share a segment if that segment has been split
+   * fewer than `depth` times.
    */
   private directory: Segment[] = [new Segment(0, new Int32Array(INITIAL_SLOTS * 2), 0)];
-  /** The slots of each directory entry, which saves one indirection per lookup. */
+  /** The slots of each directory entry's segment. Storing the slots here saves one indirection per lookup. */
   private slots: Int32Array[] = this.directory.map((segment) => segment.slots);
   private evictedUpTo = 0;
 
@@ -75,7 +80,7 @@ export class HashIndex {
     }
   }
 
-  /** Adds a positive number under a hash. The caller has checked that its key is not in the index. */
+  /** Adds a positive number under a hash. The caller has checked that the number's key is not in the index. */
   insert(hash: number, number: number): void {
     let segment = this.directory[this.entryOf(hash)] as Segment;
     while (segment.isFull()) {
@@ -91,8 +96,9 @@ export class HashIndex {
   }
 
   /**
-   * Marks all numbers up to `upTo` as no longer needed. They are removed in bulk when their segment is full. Removing
-   * them one by one would cost more than inserting them did, because their slots are no longer in the cache.
+   * Marks all numbers up to `upTo` as no longer needed. The numbers are removed in bulk when their segment is full.
+   * Removing each number separately would be slower than inserting it was, because its slot is no longer in the CPU
+   * cache.
    */
   forget(upTo: number): void {
     this.evictedUpTo = upTo;
@@ -156,7 +162,7 @@ class Segment {
 
   /**
    * Returns the fill limit, between 1/2 and 3/4 of the slots. All segments fill up at the same rate, so with a single
-   * limit they would all be split at the same time.
+   * limit all segments would be split at the same time.
    */
   private computeFillLimit(): number {
     return Math.floor(this.capacity * (0.5 + 0.25 * this.loadJitter));
@@ -206,7 +212,7 @@ class Segment {
   }
 }
 
-/** A copy of a segment's slots while it is split or swept. */
+/** A temporary copy of a segment's slots, used while the segment is split or swept. */
 const splitCopy = new Int32Array(MAX_SLOTS * 2);
 
 function putSlot(slots: Int32Array, hash: number, number: number): void {
@@ -230,7 +236,7 @@ function removeSlot(slots: Int32Array, hash: number, number: number): void {
   }
   for (let next = (hole + 1) & mask; slots[next * 2 + 1] !== 0; next = (next + 1) & mask) {
     const homeSlot = (slots[next * 2] as number) & mask;
-    // An entry must not move to a slot before the one where the search for it starts.
+    // An entry must not move to a slot before its home slot, because searches for the entry start at the home slot.
     if (((next - homeSlot) & mask) < ((next - hole) & mask)) continue;
     slots[hole * 2] = slots[next * 2] as number;
     slots[hole * 2 + 1] = slots[next * 2 + 1] as number;

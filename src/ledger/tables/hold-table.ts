@@ -10,19 +10,22 @@ const Word = {
   STATUS: 1,
   /** Microseconds since the Unix epoch; 0 if the hold never expires. */
   EXPIRES_AT: 2,
-  /** The amount on hold in minor units. For a hold that has ended, this is its last amount. */
+  /**
+   * The amount on hold in minor units. If the hold has ended, this is the amount that was on hold just before the end.
+   */
   AMOUNT: 4,
   /** Row of the transfer that posted or voided the hold, plus 1; 0 if there is none. */
   RESOLVER: 8,
   /** Offset of the record that resolved the hold. */
   RESOLVED_AT: 9,
   /**
-   * Row of the last transfer that changed the hold and left it open, plus 1. That transfer's extras refer to the
-   * previous change.
+   * The row number, plus 1, of the last transfer that changed the hold and left it open. That transfer's extras refer
+   * to the previous change.
    */
   LAST_CHANGE: 11,
   /**
-   * The hold's account handles, so that it can expire without reading its transfer, which may no longer be in memory.
+   * The hold's account handles. They are stored here so that expiring the hold does not require reading the pending
+   * transfer, which may no longer be in memory.
    */
   DEBIT: 12,
   CREDIT: 13,

@@ -3,7 +3,8 @@ import { IdFields, IdKind } from '../commands/transfer-fields';
 import { type TransferTable } from './transfer-table';
 
 /**
- * Finds a transfer that came from another partition. Its row stores the id as text, but is indexed by its origin.
+ * Finds a transfer that came from another partition. The transfer's row stores the id as text, but is indexed by the
+ * transfer's origin.
  * @param from the payer's partition
  * @param start offset of the `start_crossing` record in that partition
  * @returns the transfer's row, or -1

@@ -3,8 +3,8 @@ import { type PagedRows } from './paged-rows';
 const INITIAL_WORDS = 256;
 
 /**
- * An undo log: copies of rows from before they were changed by a transaction or a dry run, which may be rolled back.
- * Appended rows need no copy, because a rollback truncates them (see `Tables.rollBack`).
+ * An undo log. Before a transaction or a dry run changes a row, a copy of the row is saved here, so that the change can
+ * be rolled back. Appended rows need no copy, because a rollback truncates the table (see `Tables.rollBack`).
  */
 export class Journal {
   /** Current nesting depth. A dry run can contain transactions. */

@@ -1,7 +1,10 @@
 import { PagedRows } from './paged-rows';
 import { compare128, copy128, fromBigInt128, toBigInt128, word } from '../commands/words';
 
-/** A row has one word of flags, then the absolute values of the minimum and the maximum with four words each. */
+/**
+ * A row has one word of flags, followed by the absolute values of the minimum and the maximum. Each value takes four
+ * words.
+ */
 export const LIMIT_WORDS = 9;
 export const LIMIT_PAGE_SHIFT = 12;
 export const HAS_MINIMUM = 1;
@@ -11,7 +14,8 @@ export const MINIMUM_WORD = 1;
 export const MAXIMUM_WORD = 5;
 
 /**
- * Pairs of limits. Accounts refer to them by row, so that those with default limits share one row. Rows never change.
+ * Pairs of a minimum and a maximum balance. Accounts refer to a pair by its row, so that all accounts with the default
+ * limits share one row. Rows never change.
  */
 export class LimitTable {
   readonly rows = new PagedRows(LIMIT_WORDS, LIMIT_PAGE_SHIFT);

@@ -17,9 +17,12 @@ export const NoteKind = {
   TRANSACTION_MEMBER: 5,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
-  /** The permanent refusal of a cross-partition transaction that this partition decided. The key is the transaction's id. */
+  /**
+   * The permanent refusal of a cross-partition transaction, stored in the partition that decided the transaction. The
+   * key is the transaction's id.
+   */
   TRANSACTION_REFUSAL: 30,
-  /** The id of a cross-partition transfer's transaction, as text. The key is the transfer's row. */
+  /** The id of the transaction that a cross-partition transfer belongs to, as text. The key is the transfer's row. */
   TRANSACTION_OF_TRANSFER: 31,
   /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */
   PLACEMENT_KEYS: 70,
@@ -44,14 +47,18 @@ export function noteKey(number: number): Uint32Array {
 }
 
 /**
- * Byte strings by kind and 128-bit key, for data that few accounts and transfers have. Rows never change: a new note
- * supersedes the previous one with the same kind and key, so a rollback only has to truncate the table.
+ * Stores data that only a few accounts and transfers have. Each note is a byte string, looked up by its kind and a
+ * 128-bit key. Rows never change: a new note supersedes the previous note with the same kind and key, so a rollback
+ * only has to truncate the table.
  */
 export class NoteTable {
   readonly rows = new PagedRows(NOTE_WORDS, NOTE_PAGE_SHIFT);
   /** An index of the newest row for each kind and key. */
   private readonly index = new HashIndex();
-  /** The kinds that have ever been indexed. Searching a large index for another kind would cost a cache miss. */
+  /**
+   * The kinds of notes that have ever been indexed. A lookup of any other kind skips the index, because searching a
+   * large index would cost a cache miss.
+   */
   private readonly usedKinds: boolean[] = [];
 
   constructor(

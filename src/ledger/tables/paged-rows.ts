@@ -12,7 +12,7 @@ function newPage(words: number): Uint32Array {
 
 /**
  * A table of rows of 32-bit words. It grows page by page, so rows are never copied or moved. Rows are numbered from 0
- * without gaps. A snapshot can freeze the rows and read them as they were, while the table continues to change.
+ * without gaps. A snapshot can freeze the rows and then read the frozen content, while the table continues to change.
  */
 export class PagedRows {
   /** The pages, for reading only. To write, get the page from `writablePageOf`. */
@@ -78,7 +78,10 @@ export class PagedRows {
     return (row & ((1 << this.pageShift) - 1)) * this.wordsPerRow;
   }
 
-  /** The page of a row, for writing to this row only. Copies the row first if a snapshot still needs it. */
+  /**
+   * Returns the page of a row. The caller may write only to this row. If a snapshot still needs the row, the row is
+   * copied first.
+   */
   writablePageOf(row: number): Uint32Array {
     for (let i = 0; i < this.frozenViews.length; i++) (this.frozenViews[i] as FrozenRows).copyBeforeWrite(row);
     return this.pages[row >>> this.pageShift] as Uint32Array;
@@ -175,12 +178,14 @@ class CapturedPages implements CapturedRows {
 const BLOCK_ROWS = 4_096;
 
 /**
- * A copy-on-write view of a table's rows at the time they were frozen. The first write to a row copies it, unless its
- * page has already been read. This spreads the cost over the rows that change, so no batch has to copy a whole page.
+ * A copy-on-write view of a table's rows at the time they were frozen. The first write to a row copies the row, unless
+ * the row's page has already been read from this view. This spreads the cost over the rows that change, so no batch has
+ * to copy a whole page.
  */
 export class FrozenRows implements CapturedRows {
   /**
-   * For each page with copied rows, maps each row to the number of its copy, starting at 1, or to 0 if it is unchanged.
+   * One array for each page that has copied rows. The array maps each row to the number of the row's copy, starting at
+   * 1, or to 0 if the row is unchanged.
    */
   private readonly copyNumbers: (Uint32Array | undefined)[];
   private readonly isPageRead: boolean[];
@@ -215,8 +220,8 @@ export class FrozenRows implements CapturedRows {
   }
 
   /**
-   * Returns a copy of a page as it was when frozen. Each page can be read only once, because its copy index is then
-   * released.
+   * Returns a copy of a page as it was when frozen. Each page can be read only once, because reading releases the
+   * page's entry in `copyNumbers`.
    */
   page(number: number): Uint32Array {
     invariant(this.isPageRead[number] === false, 'A page of frozen rows must exist, and can be read only once.');

@@ -6,7 +6,10 @@ export type ProposalFields = Pick<
   'payeeRefusal' | 'payeeLedger' | 'isOrdered' | 'isLocal' | 'isRetry'
 >;
 
-/** A proposal holds no money, so it stores its fields in the two amounts of an open transfer. */
+/**
+ * The fields of a proposal, packed into the two amount fields of an open transfer. Those fields are free because a
+ * proposal holds no money.
+ */
 interface PackedProposal {
   readonly amount: bigint;
   readonly moved: bigint;
@@ -35,7 +38,7 @@ export function unpackProposal({ amount, moved }: PackedProposal): ProposalField
 
 /** The response of a payer's partition to the coordinator, for one transfer of a multi-payer transaction. */
 export interface ProposalResponse {
-  /** The coordinating partition, and the offset in it of the record that proposed the transfer. */
+  /** The coordinating partition, and the offset of the proposal's record in that partition. */
   readonly partition: number;
   readonly proposal: number;
   /** Offset of the record that started the transfer in this partition; -1 if the transfer was refused. */

@@ -15,7 +15,7 @@ const Word = {
   COUNT: 6,
 } as const;
 
-/** The transfers that were reversed, with the total and the latest of their reversals. */
+/** The transfers that were reversed. Each entry has the total reversed amount and the transfer's latest reversal. */
 export class ReversalTable {
   readonly rows = new PagedRows(REVERSAL_WORDS, REVERSAL_PAGE_SHIFT);
   private readonly index = new HashIndex();

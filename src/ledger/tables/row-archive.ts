@@ -13,7 +13,7 @@ export interface RowArchive {
    * applied.
    */
   readRow(row: number): Uint32Array;
-  /** Reads the extras of a row that stores the length of its extras. */
+  /** Reads the extras of a row. The row must be one that stores the length of its extras; see RowExtras. */
   readExtras(row: number): Uint8Array;
   /** Returns the rows whose id equals the four words at `at`. */
   findRows(words: Uint32Array, at: number): readonly number[];

@@ -12,8 +12,8 @@ export function chainStart(): Buffer {
 }
 
 /**
- * Extends the chained hash by one unit: SHA-256 over the previous hash, the unit's rows, and the extras of the rows
- * that store the length of their extras.
+ * Extends the chained hash by one unit of rows. The new hash is the SHA-256 over the previous hash, the unit's rows and
+ * their extras. Extras are included only for rows that store the length of their extras; see RowExtras.
  */
 export function extendChain(previousHash: Uint8Array, unit: Uint8Array, extras: Uint8Array): Buffer {
   const bytes = CHAIN_BYTES + unit.length + extras.length;
@@ -25,7 +25,10 @@ export function extendChain(previousHash: Uint8Array, unit: Uint8Array, extras: 
   return hash('sha256', scratch.subarray(0, bytes), 'buffer');
 }
 
-/** Scratch buffer for concatenating the input of one unit. Units with long extras do not fit and bypass it. */
+/**
+ * Scratch buffer for concatenating the input of one unit. A unit with long extras does not fit, and is hashed without
+ * this buffer.
+ */
 const scratch = Buffer.alloc(8_192);
 
 /**
@@ -44,7 +47,10 @@ export class RowChain {
     invariant((1 << table.pageShift) % CHAIN_ROWS === 0, 'A unit of rows must not span two pages.');
   }
 
-  /** Continues with the known hash of the first `rows` rows, unless more have been hashed already. */
+  /**
+   * Resumes hashing from `value`, the known hash of the first `rows` rows. Does nothing if those rows have already been
+   * hashed.
+   */
   resumeFrom(rows: number, value: Uint8Array): void {
     invariant(rows % CHAIN_ROWS === 0, 'The hash can only continue after a whole unit of rows.');
     if (rows <= this.hashedRows) return;

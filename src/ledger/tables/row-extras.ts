@@ -12,7 +12,8 @@ const NO_BYTES = new Uint8Array(0);
 /**
  * Locates the extras of transfers, meaning all data that does not fit into a row. Under rules version 1, extras are
  * stored in the arena and the row contains a reference. From version 2 on, starting at row `lengthsFrom`, the row
- * contains only their length, so that extras can be hashed, archived and dropped from memory together with their row.
+ * contains only the length of the extras, so that extras can be hashed, archived and dropped from memory together with
+ * their row.
  */
 export class RowExtras {
   readonly table = new ExtrasTable();
@@ -50,8 +51,8 @@ export class RowExtras {
   }
 
   /**
-   * Allocates space for the extras of the newest row, and writes their length or reference into the row. The result is
-   * valid until the next call.
+   * Allocates space for the extras of the newest row, and writes the length of the extras, or a reference to them, into
+   * the row. The result is valid until the next call.
    */
   reserve(row: number, length: number): ReservedExtras {
     const { arena, reserved, rows, table } = this;
@@ -83,7 +84,8 @@ export class RowExtras {
   }
 
   /**
-   * Restores extras from a snapshot, in row order, after the rows themselves. Returns false if they don't fit the rows.
+   * Restores extras from a snapshot, in row order, after the rows themselves. Returns false if the extras don't match
+   * the rows.
    */
   restore(bytes: Uint8Array): boolean {
     for (let at = 0; at < bytes.length;) {

@@ -5,8 +5,8 @@
 export const MAX_SUBJECTS = (1 << 20) - 1;
 
 /**
- * The subjects (authenticated callers) that wrote transfers. Each name is stored once, and rows contain only its
- * number.
+ * The subjects (authenticated callers) that wrote transfers. Each name is stored once, and transfer rows contain only
+ * the subject's number.
  */
 export class SubjectTable {
   private readonly names: string[] = [];
@@ -17,8 +17,8 @@ export class SubjectTable {
   }
 
   /**
-   * Returns the subject's number, assigning the next one on first use. Returns 0 for an empty name or if the table is
-   * full.
+   * Returns the subject's number, and assigns the next free number to a new subject. Returns 0 for an empty name or if
+   * the table is full.
    */
   numberOf(name: string): number {
     if (name === '') return 0;

@@ -25,7 +25,7 @@ import { NoteTable } from './note-table';
 export const ROW_EXTRAS_VERSION = 2;
 /** First rules version that stores access keys, the policy, and the caller that wrote each transfer. */
 export const ACCESS_CONTROL_VERSION = 3;
-/** First rules version with streams: group 0 stores their catalog, and produced records can have keys. */
+/** First rules version with streams: group 0 stores the stream catalog, and produced records can have keys. */
 export const STREAMS_VERSION = 3;
 /** First rules version with cross-partition transfers. */
 export const CROSS_TRANSFERS_VERSION = 3;
@@ -43,10 +43,13 @@ export const ACCOUNTING_VERSION = 4;
 /** First rules version with labels, conditions, splits, and holds that are posted in parts or adjusted. */
 export const MONEY_FLOWS_VERSION = 4;
 
-/** First rules version in which ids are unique across partitions, and transfers wait for those in flight. */
+/**
+ * First rules version in which ids are unique across partitions, and in which a transfer can wait for cross-partition
+ * transfers in flight.
+ */
 export const PARTITION_GUARANTEES_VERSION = 4;
 
-/** The sizes of the tables at one moment, to roll back to. */
+/** The sizes of the tables at one moment. A rollback restores these sizes. */
 interface Savepoint {
   readonly accounts: number;
   readonly transfers: number;
@@ -85,8 +88,8 @@ export class Tables {
   readonly subjects = new SubjectTable();
   readonly crossTransfers: CrossTransferTable;
   /**
-   * Number of transfers by result, not counting retries. Only the first RESULT_CODE_COUNT numbers are part of the state,
-   * and the others begin at zero whenever a snapshot is loaded.
+   * Number of transfers by result, not counting retries. Only the first RESULT_CODE_COUNT numbers are part of the
+   * state, and the other counts restart at zero whenever a snapshot is loaded.
    */
   readonly transfersByResult: Float64Array = new Float64Array(RESULT_BYTE_VALUES);
   replayed = 0;
@@ -103,7 +106,7 @@ export class Tables {
 
   /**
    * @param hashSeed seed of the hash indexes: any 32-bit number. Each node should have its own secret seed, so that an
-   * attacker cannot choose ids and names that collide. It does not affect results, snapshots or hashes.
+   * attacker cannot choose ids and names that collide. The seed does not affect results, snapshots or hashes.
    * @param archive contains the oldest transfers, if not all of them are kept in memory
    */
   constructor(
@@ -155,8 +158,8 @@ export class Tables {
   /** Restores the tables exactly as they were at `begin`. New holds are not in the expiry queue yet: see `commit`. */
   rollBack(savepoint: Savepoint): void {
     this.journal.undo(savepoint.journalPosition);
-    // The order matters: removing a row from an index reads the rows and texts that it refers to, so those are removed
-    // later.
+    // The order matters. Removing an index entry reads the rows and texts that the entry refers to, so those rows and
+    // texts are removed later.
     this.notes.truncate(savepoint.notes);
     this.transactions.truncate(savepoint.transactions);
     this.reversals.truncate(savepoint.reversals);
@@ -167,19 +170,19 @@ export class Tables {
     this.arena.truncate(savepoint.arenaBytes);
   }
 
-  /** Commits a successful transaction, and queues the holds that it created for expiry. */
+  /** Commits a successful transaction, and adds the transaction's new holds to the expiry queue. */
   commit(savepoint: Savepoint): void {
     this.journal.end();
     for (let hold = savepoint.holds + 1; hold <= this.holds.count; hold++) this.queueExpiry(hold);
   }
 
-  /** Queues a hold for its current expiry time, if it has one. */
+  /** Adds a hold to the expiry queue under its current expiry time. Does nothing if the hold has no expiry time. */
   queueExpiry(hold: number): void {
     if (!this.isDryRun && this.holds.expiresAt(hold) !== 0) this.expiries.push(hold);
   }
 
   /**
-   * Runs `work` and then undoes all of its changes. It may apply transfers, transactions, steps of cross-partition
+   * Runs `work` and then undoes all of its changes. `work` may apply transfers, transactions, steps of cross-partition
    * transfers, and commands that open accounts. Other commands cannot be undone.
    */
   dryRun<T>(work: () => T): T {

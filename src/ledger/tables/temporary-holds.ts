@@ -4,7 +4,7 @@ import { WireReader } from '../commands/wire';
 
 /** The side of a cross-partition transfer that is in this partition. */
 interface Side {
-  /** Account handles; one of them is that of an in-transit account. */
+  /** Account handles. One of the two accounts is an in-transit account. */
   readonly debit: number;
   readonly credit: number;
   /** The encoded `ledger.v1.TransferCommand`. */

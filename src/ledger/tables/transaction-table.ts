@@ -107,7 +107,7 @@ export class TransactionTable {
     return joinWords(this.wordOf(row, Word.TIMESTAMP), this.wordOf(row, Word.TIMESTAMP + 1));
   }
 
-  /** Returns the arena reference of a text id, or 0 if the id is a UUID, which `uuid` returns. */
+  /** Returns the arena reference of a text id. Returns 0 if the id is a UUID; use `uuid` to read such an id. */
   textRef(row: number): number {
     return this.wordOf(row, Word.TEXT);
   }

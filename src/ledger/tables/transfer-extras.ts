@@ -5,8 +5,9 @@ import { type AttributeKey, TRANSFER_ATTRIBUTES } from '../commands/transfer-att
 import { AttributeValues } from '../commands/attribute-values';
 
 /**
- * The extras of a stored transfer are all data that does not fit into its row: a text id, metadata, relations to other
- * transfers and, for a refused transfer, names that could not be resolved at the time.
+ * The extras of a stored transfer are all data that does not fit into the transfer's row, such as a text id, metadata
+ * and relations to other transfers. The extras of a refused transfer also contain the names that could not be resolved
+ * at the time.
  *
  * ```
  *  0 u8 length of the text id      1 u8 detail (see below)   2 u16 length of the metadata
@@ -16,7 +17,7 @@ import { AttributeValues } from '../commands/attribute-values';
  *    1 u128 amount moved or held by a balancing transfer, or added or released by an adjustment
  *     2 u32 number of the hold
  *    4 u64 timeout in ms    8 id of the posted, voided or reversed transfer: u8 kind, u8 length, bytes
- *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 transaction  
+ *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 transaction
  *  128 u32 row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1
  * ```
  * The detail is the number of decimal places of a decimal amount, the number of the condition that failed, or
@@ -82,7 +83,10 @@ export class TransferExtras {
   readonly attributes = new AttributeValues();
   /** Row in TransactionTable, plus 1; 0 if the transfer is not in a transaction. */
   group = 0;
-  /** Row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1; else 0. */
+  /**
+   * Links to the previous reversal of the same transfer, or to the previous change of the same hold. The value is the
+   * row number plus 1, or 0 if there is no such row.
+   */
   previousReversal = 0;
 
   /** Clears all fields, for a transfer without extras. */
@@ -148,7 +152,8 @@ export class TransferExtras {
   }
 
   /**
-   * Amount that was moved or held. Valid only for a balancing transfer, where it may differ from the requested amount.
+   * Amount that was moved or held. Valid only for a balancing transfer, where this amount may differ from the requested
+   * amount.
    */
   get moved(): bigint {
     const words = new Uint32Array(4);
@@ -164,7 +169,10 @@ export class TransferExtras {
     return this.textIdLength === length && sameBytes(this.page, this.textIdStart, bytes, start, length);
   }
 
-  /** Whether the transfer refers to the transfer with this id. If no id is given, returns whether it refers to none. */
+  /**
+   * Whether the stored transfer refers to the transfer with this id. If `id` is empty, returns true only if the stored
+   * transfer refers to no transfer.
+   */
   refersTo(source: Uint8Array, id: IdFields): boolean {
     if (this.referenceKind !== id.kind) return false;
     if (id.kind === IdKind.NONE) return true;
@@ -244,7 +252,7 @@ export interface DecidedTransfer {
   readonly previousReversal: number;
   readonly remote: RemoteSide | undefined;
   readonly detail: number;
-  /** Replaces the labels of the command, if the transfer inherits some. */
+  /** If the transfer inherits labels, these labels are stored instead of the command's labels. */
   readonly labels: Uint8Array | undefined;
 }
 
@@ -256,8 +264,8 @@ interface ExtrasContext {
 }
 
 /**
- * Stores the extras of the newest row, if it has any. For an account that does not exist (handle 0), the name or handle
- * that the command gives is stored.
+ * Stores the extras of the newest row, if it has any. If an account does not exist (handle 0), the extras store the
+ * name or handle from the command.
  */
 export function storeExtras(
   extras: { reserve(row: number, length: number): ReservedExtras },

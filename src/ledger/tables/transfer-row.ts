@@ -9,7 +9,10 @@ export const Row = {
   /** Account handles. 0 if the account did not exist, in which case the extras contain the command's name or handle. */
   DEBIT: 4,
   CREDIT: 5,
-  /** Minor units; with RowFlag.DECIMAL_AMOUNT the digits of a decimal as an integer. */
+  /**
+   * The amount in minor units. If RowFlag.DECIMAL_AMOUNT is set, the value is instead the digits of a decimal, read as
+   * an integer.
+   */
   AMOUNT: 6,
   USER_DATA: 10,
   CODE: 12,
@@ -35,7 +38,7 @@ export const ROW_TRANSFER_FLAGS_SHIFT = 2;
  * Total length of the extras of consecutive rows.
  * @param words,at where the first row begins
  * @param row number of the first row
- * @param lengthsFrom the first row that contains the length of its extras; those of earlier rows are in the arena
+ * @param lengthsFrom the first row that contains the length of its extras; the extras of earlier rows are in the arena
  */
 export function extrasBytes(words: Uint32Array, at: number, row: number, rows: number, lengthsFrom: number): number {
   let bytes = 0;

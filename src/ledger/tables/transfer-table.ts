@@ -28,12 +28,13 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../
 /** Number of rows whose index slots are prefetched at a time while the index is built. */
 const INDEX_BLOCK_ROWS = 64;
 /**
- * A lookup result which means that no transfer has the id, but a row with the same hash may be a claim on the id; see
+ * A special lookup result: no transfer has the id, but a row with the same hash may be a claim on the id; see
  * claim-rows.ts.
  */
 export const MAY_BE_CLAIMED = -2;
 /**
- * The flag bits in Row.OFFSET_HIGH_RESULT_FLAGS that are all clear if a transfer moved exactly its requested amount.
+ * A mask of flag bits in Row.OFFSET_HIGH_RESULT_FLAGS. If a transfer moved exactly its requested amount, all of these
+ * bits are clear.
  */
 const NOT_PLAIN_BITS =
   (0xff << 16) |
@@ -52,7 +53,7 @@ export class TransferTable {
   readonly archiveCache: ArchivedRowCache;
   readonly extras: RowExtras;
   readonly chain: RowChain;
-  /** True while a batch is being applied, during which nothing is read from the archive. */
+  /** True while a batch is being applied. During that time, nothing is read from the archive. */
   isApplying = false;
   private readonly ids = new HashIndex();
   private readonly scratch = new TransferExtras();
@@ -89,7 +90,10 @@ export class TransferTable {
     return this.ids.slotsOf(hash);
   }
 
-  /** Row of the transfer with this UUID, given as four words at `from`, or else -1 or MAY_BE_CLAIMED. */
+  /**
+   * Returns the row of the transfer whose UUID is the four words at `from`. If there is no such transfer, returns -1 or
+   * MAY_BE_CLAIMED.
+   */
   findUuid(hash: number, words: Uint32Array, from: number): number {
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
@@ -126,7 +130,7 @@ export class TransferTable {
   }
 
   /**
-   * Returns the archived rows that may have this id. While a batch is applied, all of its ids have already been
+   * Returns the archived rows that may have this id. While a batch is applied, all of the batch's ids have already been
    * preloaded.
    */
   private candidates(hash: number, words: Uint32Array, from: number): readonly number[] {
@@ -225,7 +229,10 @@ export class TransferTable {
     return this.wordOf(row, Row.CREDIT);
   }
 
-  /** Minor units; with RowFlag.DECIMAL_AMOUNT the digits of a decimal as an integer. */
+  /**
+   * Returns the amount in minor units. If RowFlag.DECIMAL_AMOUNT is set, the value is instead the digits of a decimal,
+   * read as an integer.
+   */
   amount(row: number): bigint {
     return toBigInt128(this.pageOf(row), this.startOf(row) + Row.AMOUNT);
   }
@@ -244,8 +251,8 @@ export class TransferTable {
   }
 
   /**
-   * Minor units that the transfer moved from its debit to its credit account; 0 if it was refused, is pending, or is a
-   * void or an adjustment.
+   * Returns the minor units that the transfer moved from the debit account to the credit account. Returns 0 for a
+   * refused transfer, a pending transfer, a void and an adjustment.
    */
   moved(row: number): bigint {
     const flags = this.transferFlags(row);

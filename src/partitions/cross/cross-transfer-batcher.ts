@@ -46,13 +46,19 @@ export class CrossTransferBatcher {
   constructor(
     private readonly number: number,
     private readonly partition: () => CrossTransferPartition,
-    /** Tracks the offsets that the records depend on. Undefined if the records depend on no other partition. */
+    /**
+     * Tracks the offsets in other partitions that the records depend on. Undefined if the records depend on no other
+     * partition.
+     */
     private readonly partitions: SeenPartitions | undefined,
     private readonly time: CrossTransferClock,
     private readonly lingerMs = LINGER_MS,
   ) {}
 
-  /** Commits the records and resolves to their outcomes. If it rejects, the records may still have been applied. */
+  /**
+   * Commits the records and resolves to their outcomes. If the promise rejects, the records may still have been
+   * applied.
+   */
   submit(records: readonly Buffer[], traces: readonly WriteTrace[] = []): Promise<readonly AppliedRecord[]> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ records, traces, resolve, reject });

@@ -1,4 +1,4 @@
-/** Clock and timers of the cross-partition transfer driver. The simulator provides its own. */
+/** Clock and timers of the cross-partition transfer driver. The simulator provides its own implementation. */
 export interface CrossTransferClock {
   /** Monotonic time in milliseconds. */
   now(): number;
@@ -10,8 +10,8 @@ export const systemCrossTransferClock: CrossTransferClock = {
   now: () => performance.now(),
   after: (ms, task) => {
     if (ms === 0) {
-      // `setTimeout` takes at least a millisecond, which would delay every step of a transfer. The immediate is not
-      // `unref`ed, because the event loop would then sleep until the next timer or message.
+      // Use `setImmediate`, because `setTimeout` takes at least a millisecond and would delay every step of a transfer.
+      // Do not `unref` the immediate, because the event loop would then sleep until the next timer or message.
       const immediate = setImmediate(task);
       return () => clearImmediate(immediate);
     }

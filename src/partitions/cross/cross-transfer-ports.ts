@@ -27,7 +27,9 @@ export function partitionOf(
 const TRANSFER_TAG = LogRecordField.TRANSFER * 8 + WireType.BYTES;
 const LENGTH_BYTES = 4;
 
-/** Wraps a leader's write function, so that it waits for cross-partition transfers and returns their final outcomes. */
+/**
+ * Wraps a leader's write function. The wrapper waits for cross-partition transfers and returns their final outcomes.
+ */
 export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver, now: () => number): LeaderWrite {
   return async (request, deadlineMs) => {
     const { count, linked } = findStartRecords(request.chunk);
@@ -54,8 +56,8 @@ interface LinkedRecord {
    */
   readonly isDrivenHere: boolean;
   /**
-   * The number of transfers in the transaction that begins with this record, or 0 if none begins here. The size of a
-   * split is known only from its outcome.
+   * The number of transfers in the transaction that begins with this record, or 0 if no transaction begins here. The
+   * size of a split is known only from the split's outcome.
    */
   readonly size: number;
 }

@@ -1,18 +1,18 @@
 /**
  * Cross-partition transfers, whose payer and payee are in different partitions of the ledger.
  *
- * **For callers.** Submit such a transfer to the payer's partition like any other, alone or in a chunk with others.
- * Only its record differs: `encodeCommand({ kind: 'start_crossing', transfer, from, to })`. Both accounts must be given
- * by name, because handles are local to a partition. Once both partitions have posted or cancelled the transfer,
- * `GroupPort.submit` returns the final outcome row at the record's position. The debit handle is the payer's; the
- * credit handle is that of an in-transit account in the payer's partition.
+ * **For callers.** Submit such a transfer to the payer's partition like any other transfer, alone or in a chunk with
+ * other records. Only its record differs: `encodeCommand({ kind: 'start_crossing', transfer, from, to })`. Both
+ * accounts must be given by name, because handles are local to a partition. Once both partitions have posted or
+ * cancelled the transfer, `GroupPort.submit` returns the final outcome row at the record's position. The debit handle
+ * is the payer's; the credit handle is that of an in-transit account in the payer's partition.
  *
  * A transaction has at most `MAX_CROSS_TRANSFERS_PER_TRANSACTION` transfers. Each of its records is a `start_crossing`,
  * even if the payee is in the payer's partition, and all records go to the first payer's partition with the digest of
  * the transaction. The caller must have claimed the ids first; see id-claims.ts.
  *
- * If the transfer outlasts the caller's deadline, the result is `TRANSFER_UNDER_WAY`: it may still complete, and a
- * retry with the same id waits for the same transfer. Single-transfer calls report this as `OUTCOME_UNKNOWN`.
+ * If the transfer outlasts the caller's deadline, the result is `TRANSFER_UNDER_WAY`: the transfer may still complete,
+ * and a retry with the same id waits for the same transfer. Single-transfer calls report this as `OUTCOME_UNKNOWN`.
  *
  * **Protocol.** P is the payer's partition and Q is the payee's. Each step is one record:
  *
@@ -47,11 +47,12 @@
  * original result.
  *
  * **Holds.** A pending transfer takes the same steps as a payment, but both sides keep the amount on hold. Ending the
- * hold needs no `reserve`, since the amount is already reserved at the payee: `decide` ends it in P, `resolve` ends it
- * in Q, and `finish` follows. Only P expires holds, and then continues with `resolve`.
+ * hold needs no `reserve`, since the amount is already reserved at the payee: `decide` ends the hold in P, `resolve`
+ * ends the hold in Q, and `finish` follows. Only P expires holds, and then continues with `resolve`.
  *
- * In a multi-payer transaction, D decides a post or void. So its `start` locks the hold in P until `finish`: the hold
- * does not expire, and other changes of it wait. A hold that did not cross partitions needs no `resolve`.
+ * In a multi-payer transaction, D decides a post or void. So the `start` of the post or void locks the hold in P until
+ * `finish`. A locked hold does not expire, and other changes to the hold have to wait. A hold that did not cross
+ * partitions needs no `resolve`.
  *
  * **Reversals** are transfers that start in Q, because the original payee now pays, and Q tracks the total reversed
  * amount.
@@ -63,15 +64,18 @@ import { type Committed, type GroupPosition, type WriteTrace } from '../../group
 
 /** The result of `GroupPort.submit` for a chunk that contains cross-partition transfers. */
 export interface CommittedCrossTransfers extends Committed {
-  /** The log positions that the transfers reached in the payees' partitions. `index` is the position in the payer's. */
+  /**
+   * The log positions that the transfers reached in the payees' partitions. `index` is the position in the payer's
+   * partition.
+   */
   readonly others: readonly GroupPosition[];
 }
 
 /** The driver's interface to a ledger partition, which may be the payer's partition or any other. */
 export interface CrossTransferPartition {
   /**
-   * Commits ledger records and resolves to their outcome rows. Rejects with a NodeError. The records may have been
-   * committed even then, so the driver retries them.
+   * Commits ledger records and resolves to their outcome rows. Rejects with a NodeError. Even after a rejection the
+   * records may have been committed, so the driver retries the records.
    */
   submit(
     records: readonly Buffer[],

@@ -15,8 +15,8 @@ const { PARTITION_UNAVAILABLE, PENDING_TRANSFER_NOT_FOUND, TRANSFER_UNDER_WAY } 
 
 /**
  * Determines the result to submit as each transfer's decision. A decision that is already in the log takes precedence.
- * @param begun the outcome of each transfer's start; undefined if it was not attempted or its partition has not
- * responded
+ * @param begun the outcome of each transfer's start; undefined if the start was not attempted or the payer's partition
+ * has not responded
  * @param refusal set if a payee refused a transfer after all earlier transfers had started
  * @param proposals the fields with which each transfer was proposed
  */
@@ -48,7 +48,8 @@ export function resultsOf(
 
 /** Returns OK if the payer's partition holds the amount, and otherwise the reason why the transaction fails. */
 function resultOf(record: StartOutcome | undefined, proposal: ProposalFields | undefined): ResultCode {
-  // Unless the transfer refers to a missing hold, this result means that another leader has finished the transfer.
+  // PENDING_TRANSFER_NOT_FOUND means that another leader has finished the transfer, unless the transfer really refers
+  // to a missing hold.
   const isFinished =
     hasResult(record, PENDING_TRANSFER_NOT_FOUND) && proposal?.payeeRefusal !== PENDING_TRANSFER_NOT_FOUND;
   if (record === undefined || isFinished) return PARTITION_UNAVAILABLE;

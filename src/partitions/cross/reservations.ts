@@ -23,8 +23,8 @@ export interface Failure {
 }
 
 /**
- * Reserves the credits of a transaction. If the transaction would open a payee's account, that account is only checked
- * at first. It is opened once everything else has succeeded, so that a refused transaction creates no account.
+ * Reserves the credits of a transaction. If the transaction would open a payee's account, that account is at first only
+ * checked. The account is opened once everything else has succeeded, so that a refused transaction creates no account.
  */
 export class Reservations {
   private readonly deferred: Reservation[] = [];
@@ -51,14 +51,18 @@ export class Reservations {
     return firstFailureOf(reservations, results);
   }
 
-  /** Makes the deferred reservations. They fail only if another call has opened a payee's account in the meantime. */
+  /**
+   * Makes the deferred reservations. These reservations fail only if another call has opened a payee's account in the
+   * meantime.
+   */
   *openPayees(): StepSequence<Failure | undefined> {
     return firstFailureOf(this.deferred, yield* resultsOf(this.deferred));
   }
 
   /**
-   * Makes a reservation tentative if it might open the payee's account, which requires the transfer to name its ledger.
-   * The exception is an account that a later transfer uses, because that transfer needs the account to be open.
+   * Makes a reservation tentative if the reservation might open the payee's account. Only a transfer that names its
+   * ledger can open an account. The reservation is not tentative if a later transfer uses the account, because the
+   * later transfer needs the account to be open.
    */
   private firstAttemptOf(reservation: Reservation): Step {
     const { at, partition, record } = reservation;

@@ -1,7 +1,7 @@
 /**
- * The steps of cross-partition transactions are written as generators: they yield the records to submit, and receive
- * the outcomes. The driver runs them against the partitions' leaders, and a dry run applies the very same steps within
- * one turn of the event loop.
+ * The steps of cross-partition transactions are written as generators: a generator yields the records to submit, and
+ * receives the outcomes. The driver runs the generators against the partitions' leaders, and a dry run applies the very
+ * same steps within one turn of the event loop.
  */
 import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';

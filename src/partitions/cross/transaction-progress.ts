@@ -7,13 +7,16 @@ import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { AMOUNT_AT } from './cross-transfer-steps';
 import { nameOf } from './reservations';
 
-/** What is left of a transfer for the later transfers of the transaction to post, void or reverse. */
+/** The part of a transfer that later transfers in the transaction can still post, void or reverse. */
 interface Remainder {
-  /** The start offset of the first transfer of the transaction that was, or that changed, the referenced one. */
+  /**
+   * The start offset of the referenced transfer, if that transfer belongs to this transaction. Otherwise, the start
+   * offset of the transaction's first transfer that changed the referenced transfer.
+   */
   readonly start: number;
   /** Minor units. */
   readonly available: bigint;
-  /** The result of another post or void if the hold has ended. */
+  /** If the hold has ended: the result that a further post or void would get. */
   readonly ended?: ResultCode;
   /** Whether a part has been reversed. */
   readonly isReduced?: boolean;
@@ -23,13 +26,14 @@ type StartFields = Pick<StartCrossTransferCommand, 'allowance' | 'available' | '
 
 /**
  * Tracks what the started transfers of a multi-payer transaction will do once it is decided. The partitions apply
- * nothing before then, so each later step has to tell them what its transfer may count on.
+ * nothing before the decision. Each later step therefore has to tell its partition which amounts the earlier transfers
+ * make available.
  */
 export class TransactionProgress {
-  /** By account name: how much more the account can pay, and how much more it can receive. */
+  /** How much more each account can pay and can receive because of the transfers so far, keyed by account name. */
   private readonly canPay = new Map<string, bigint>();
   private readonly canReceive = new Map<string, bigint>();
-  /** By the id of the referenced transfer. */
+  /** What is left of each referenced transfer, keyed by that transfer's id. */
   private readonly remainders = new Map<string, Remainder>();
 
   /** Returns the fields of the `start` record that depend on the transfers added so far. */
@@ -48,13 +52,13 @@ export class TransactionProgress {
     };
   }
 
-  /** Returns by how much the transfers added so far raise the amount that the payee can receive. */
+  /** Returns the extra amount that the payee can receive because of the transfers added so far. */
   payeeAllowanceOf({ credit }: CrossTransferRequest): bigint | undefined {
     return this.canReceive.get(nameOf(credit));
   }
 
   /**
-   * Adds a transfer that has started. It must be called once for each transfer, in order.
+   * Adds a transfer that has started. Call this once for each transfer, in order.
    * @param outcome the outcome row of its `start` record
    */
   add(transfer: CrossTransferRequest, outcome: Buffer): void {
@@ -85,8 +89,8 @@ export class TransactionProgress {
 }
 
 /**
- * Returns the amount that a started transfer moves, holds or releases. The outcome of a post or void that gives an
- * amount has the amount of the hold instead.
+ * Returns the amount that a started transfer moves, holds or releases. If a post or void specifies an amount, this
+ * amount cannot be read from the outcome, which has the hold's amount instead.
  */
 export function startedAmountOf(transfer: CrossTransferRequest, outcome: Buffer): bigint {
   const given = changesHold(transfer) ? transfer.amount : undefined;

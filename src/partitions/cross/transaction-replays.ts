@@ -42,11 +42,11 @@ export function findReplayedTransactions(
 }
 
 /**
- * Returns the refusals that a single partition would give if the transfers are not a retry of the original transaction.
- * Returns none if they are.
+ * Checks whether the transfers are a retry of the original transaction. If they are, returns an empty list. Otherwise
+ * returns the refusals that a ledger with one partition would give.
  * @param stored the transfers as the first payer's partition has stored them
- * @param record the value of the record that started the first transfer, if it crossed partitions and was stored
- * without the id of its transaction
+ * @param record the value of the record that started the first transfer. Set only if that transfer crossed partitions
+ * and was stored without its transaction's id.
  */
 export function refusalsOf(
   transfers: readonly CrossTransferRequest[],
@@ -54,7 +54,8 @@ export function refusalsOf(
   record: Buffer | undefined,
 ): readonly ResultCode[] {
   const [first] = stored;
-  // Without the transfer or its record, which may have been deleted since, nothing contradicts the outcomes.
+  // The transfer or its record may have been deleted by now. In that case nothing contradicts the outcomes, so accept
+  // them.
   if (first === undefined || (first.group === undefined && first.crossTransfer && record === undefined)) return [];
   const command = record && commandOfRecordValue(record);
   const start = command?.kind === 'start_crossing' ? command : undefined;
@@ -62,7 +63,8 @@ export function refusalsOf(
   const id = transfers[0]?.group?.id;
   if (id === undefined || (first.group ?? (original && formatId(original.id))) !== formatId(id))
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
-  // The payers' partitions remember these transactions, and have compared them already.
+  // In these cases, the payers' partitions have stored the transaction and have already compared the retry with the
+  // original.
   if (original === undefined || start?.multiPayer) return [];
   // The records of any other transaction have consecutive offsets.
   const isSame =

@@ -10,8 +10,8 @@ const MIN_LOOKUP_PAUSE_MS = 2;
 const MAX_LOOKUP_PAUSE_MS = 50;
 
 /**
- * Reads some partitions of the ledger as one state. It waits only for those partitions, and for any partition that
- * decides an in-flight transfer of the accounts being read.
+ * Reads some partitions of the ledger as one state. The port waits only for those partitions, and for any partition
+ * that decides an in-flight transfer of the accounts being read.
  */
 export class AccountsPort implements WatchPort {
   /** The last offset in each partition, as of the most recent read. */
@@ -20,7 +20,7 @@ export class AccountsPort implements WatchPort {
   /**
    * Creates a port for the given partitions.
    * @param partitions in ascending order; at least one
-   * @param names the accounts that are read, if `partitions` covers only those accounts
+   * @param names the accounts that are read. Set only if `partitions` was chosen for just these accounts.
    */
   constructor(
     private readonly set: PartitionSet,
@@ -81,8 +81,8 @@ export class AccountsPort implements WatchPort {
   }
 
   /**
-   * Returns the current position. Its offset refers to the first partition, and its consistency token covers all
-   * involved partitions.
+   * Returns the current position. The position's offset refers to the first partition, and the consistency token covers
+   * all involved partitions.
    */
   position(involved = this.partitions): NodePosition {
     const { partitions, set } = this;
@@ -92,7 +92,10 @@ export class AccountsPort implements WatchPort {
     return involved.length === 1 ? first : { ...first, token: set.tokenOf(set.appliedPositions(involved)) };
   }
 
-  /** Resolves when any of the partitions has a record after the most recent read. The offset argument is ignored. */
+  /**
+   * Resolves when any of the partitions has a record that is newer than the most recent read. The offset argument is
+   * ignored.
+   */
   async waitForOffset(_offset: number, signal: AbortSignal): Promise<void> {
     const controller = new AbortController();
     const onAbort = (): void => controller.abort(signal.reason);
@@ -110,8 +113,8 @@ export class AccountsPort implements WatchPort {
   }
 
   /**
-   * Runs `read` once. Returns undefined if `read` looked up a transfer that is in flight, in which case its result or
-   * error is discarded.
+   * Runs `read` once. Returns undefined if `read` looked up a transfer that is in flight, in which case the result or
+   * error of `read` is discarded.
    */
   private tryRead<T>(involved: readonly number[], read: (reader: LedgerReader) => T): ReadResult<T> | undefined {
     const view = new CommittedView(this.set.source);
@@ -132,7 +135,7 @@ export class AccountsPort implements WatchPort {
     for (const name of this.names) {
       const reader = set.reader(set.combinedReader.partitionOf(name));
       const handle = reader.account(name)?.handle ?? 0;
-      // Any partition may be the one that decides about a pending credit or a multi-payer transaction.
+      // A pending credit or a multi-payer transaction may be decided by any partition.
       if ((reader.balance(handle)?.creditsPending ?? 0n) > 0n) return set.all;
       for (const { to, multiPayer } of reader.inFlight.outgoing(handle)) {
         if (multiPayer) return set.all;
@@ -143,9 +146,9 @@ export class AccountsPort implements WatchPort {
   }
 
   /**
-   * Returns the partitions whose local replica lacks records that another replica depends on, and adds these
-   * dependencies to `awaited`. A dependency that is still missing after the wait is ignored, because its records were
-   * lost in a forced recovery.
+   * Returns the partitions whose local replica lacks records that another replica depends on. Adds these dependencies
+   * to `awaited`. If a dependency is still missing after the wait, its records were lost in a forced recovery, so the
+   * dependency is ignored.
    */
   private lagging(involved: readonly number[], awaited: Map<number, number>): readonly number[] {
     const { set } = this;
@@ -158,9 +161,9 @@ export class AccountsPort implements WatchPort {
   }
 
   /**
-   * Waits until the lagging replicas have either the needed records or everything that their partitions have committed.
-   * Under load the needed records usually arrive much sooner, so the read can continue before other replicas advance
-   * again.
+   * Waits until each lagging replica has the needed records, or has everything that its partition has committed. Under
+   * load, the needed records usually arrive much sooner than a full catch-up. The read can then continue before the
+   * other replicas advance again.
    */
   private async catchUp(
     lagging: readonly number[],

@@ -1,7 +1,7 @@
 /**
  * Shows the partitions of a ledger as if every cross-partition transfer took effect at its commit point (see
- * cross/cross-transfer.ts). Before that point the amounts that it has put on hold are hidden. After it, both accounts
- * show the transfer, even if one of their partitions has not applied its step yet.
+ * cross/cross-transfer.ts). Before the commit point, the amounts that the transfer has put on hold are hidden. After
+ * the commit point, both accounts show the transfer, even if one of the two partitions has not applied its step yet.
  */
 import { type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -26,11 +26,11 @@ interface Correction {
 }
 
 /**
- * A reader that shows each cross-partition transfer as either fully applied or not at all. It is valid for one turn of
- * the event loop, during which every replica has the records that the other replicas depend on.
+ * A reader that shows each cross-partition transfer as either fully applied or not at all. The reader is valid for one
+ * turn of the event loop. During that turn, every replica must have the records that the other replicas depend on.
  */
 export class CommittedView extends PartitionedReader {
-  /** Whether the read has looked up a transfer or transaction that is in flight, so that it has to be repeated. */
+  /** Whether the read has looked up a transfer or transaction that is in flight. If so, the read has to be repeated. */
   mustWait = false;
   private changedHolds: ReadonlyMap<number, readonly Correction[]> | undefined;
 
@@ -58,7 +58,10 @@ export class CommittedView extends PartitionedReader {
   private *correctionsOf(handle: number): Generator<Correction> {
     const [partition, local] = [partitionOfHandle(handle), localHandle(handle)];
     const state = this.inFlightIn(partition);
-    /** What is left of each hold after the changes found so far. A transaction can create a hold and change it. */
+    /**
+     * What is left of each hold after the changes found so far. A transaction can both create a hold and change that
+     * hold.
+     */
     const remaining = new Map<string, bigint>();
     for (const transfer of state.outgoing(local)) {
       const isCommitted = this.isCommitted(partition, transfer);
@@ -100,8 +103,8 @@ export class CommittedView extends PartitionedReader {
           payee.incomingHold(from, transfer.holdStart) ??
           reservedHold(payee.incomingAt(from, transfer.holdStart));
         if (!hold || payee.hasSettled(from, transfer.start)) continue;
-        // An increase needs no correction here: the payee's partition has reserved it, so it is handled as an incoming
-        // transfer.
+        // An increase needs no correction here. The payee's partition has reserved the additional amount, so the
+        // increase is handled as an incoming transfer.
         const correction = transfer.kind === 'increase' ? undefined : holdChange(hold, transfer);
         changed.set(key, { ...hold, amount: hold.amount + (correction?.pending ?? transfer.moved) });
         if (!correction) continue;
@@ -126,7 +129,7 @@ export class CommittedView extends PartitionedReader {
 
 /**
  * Returns the amount that the payee's partition has reserved, if any. In a transaction, a hold can change on the
- * payer's side while it is still only a reservation on the payee's side.
+ * payer's side while the same hold is still only a reservation on the payee's side.
  */
 function reservedHold(incoming: IncomingCrossTransfer | undefined): HeldAmount | undefined {
   return incoming?.status === 'held' ? incoming : undefined;

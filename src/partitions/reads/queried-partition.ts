@@ -19,8 +19,8 @@ interface QueriedPartitionOptions {
   readonly port: () => GroupPort;
   readonly first: () => LedgerReader;
   /**
-   * A cache of recently read accounts. It is set only for lookups, which tolerate slightly outdated data. Other reads
-   * omit it, so that all their answers come from the same state.
+   * A cache of recently read accounts. The cache is set only for lookups, which tolerate slightly outdated data. Other
+   * reads use no cache, so that all their answers come from the same state.
    */
   readonly recent?: RecentAccounts | undefined;
 }
@@ -29,8 +29,8 @@ interface Step {
   readonly chunk: Buffer;
   readonly queries: Set<string>;
   /**
-   * The replica's most recent answers for this step. Undefined if the dry run's chunks, up to and including this step,
-   * have changed since those answers were fetched.
+   * The replica's most recent answers for this step. Undefined if the chunk of this step or of an earlier step has
+   * changed since those answers were fetched.
    */
   readonly known: ScriptAnswers['steps'][number] | undefined;
 }
@@ -39,8 +39,9 @@ interface Step {
 export class MissingAnswer extends Error {}
 
 /**
- * A view of one partition for a synchronous read that is retried until it has all its data. A query that has no answer
- * yet returns a placeholder, and that attempt is discarded. The answers are fetched before the next attempt.
+ * A view of one partition, for a synchronous read function that runs repeatedly until all of its data is available. A
+ * query that has no answer yet returns a placeholder, and the result of that attempt is discarded. The missing answers
+ * are fetched before the next attempt.
  */
 export class QueriedPartition implements AnswerSource {
   readonly partition: number;
@@ -50,7 +51,10 @@ export class QueriedPartition implements AnswerSource {
   /** The answers fetched so far. Undefined until a replica has answered. */
   known: ScriptAnswers | undefined;
   private knownChunks: readonly Buffer[] = [];
-  /** The queries of all attempts so far. Every fetch repeats all of them, so that the answers come from one state. */
+  /**
+   * The queries of all attempts so far. Every fetch repeats all of these queries, so that the answers come from one
+   * state.
+   */
   private readonly queries = new Set<string>();
   /** Cache of full pages of accounts. A full page is never fetched again, because accounts are never removed. */
   private readonly pages = new Map<string, unknown>();

@@ -64,7 +64,7 @@ export class QueryAttempts {
     return queried;
   }
 
-  /** Runs `read` once. Returns undefined if it lacked an answer, even if it returned or threw something. */
+  /** Runs `read` once. Returns undefined if an answer was missing, regardless of what `read` returned or threw. */
   attempt<T>(read: () => T): Attempt<T> | undefined {
     for (const queried of this.partitions.values()) queried.beginAttempt();
     let attempt: Attempt<T>;

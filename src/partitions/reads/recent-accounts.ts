@@ -8,9 +8,9 @@ type Generation = Map<number, Map<string | number, AccountView>>;
 
 /**
  * A short-lived cache of open accounts in partitions on other nodes. A write needs the same accounts for validation,
- * authorization, routing and its response, and the cache lets it fetch them only once. Reading from the cache is like
- * reading from a lagging replica. Missing and closed accounts are not cached, because a stale entry would refuse a
- * valid write.
+ * authorization, routing and its response, and the cache lets the write fetch each account only once. Reading from the
+ * cache is like reading from a lagging replica. Missing and closed accounts are not cached, because a stale entry would
+ * refuse a valid write.
  */
 export class RecentAccounts {
   private current: Generation = new Map();

@@ -1,9 +1,10 @@
 /**
  * Fetches answers from several partitions that together show one consistent state, even under heavy load. Repeating the
- * queries would not work: by the time partition A has caught up with B, A depends on still newer records of B. So every
- * replica first starts recording its answers after each batch. Once all replicas are recording, each catches up and
- * stops. The first recorded states were all committed before that moment, and so was everything that they depend on.
- * The recordings therefore contain a consistent cut; see ../consistent-cut.ts.
+ * queries would not work: by the time partition A has caught up with B, A depends on still newer records of B. Instead,
+ * every replica starts a recording, which saves the replica's answers after each batch. Once all replicas are
+ * recording, each replica catches up and then stops recording. The first recorded states were committed before the
+ * catch-up began, and so were all the records that those states depend on. The recordings therefore contain a
+ * consistent cut; see ../consistent-cut.ts.
  */
 import { NodeError } from '../../errors/node-error';
 import { type CallReplica } from '../../group/queries/call-replica';
@@ -16,17 +17,20 @@ interface Recording {
   readonly number: number;
 }
 
-/** Timeout for a replica's answer. After it, the caller starts over. */
+/** Timeout for a replica's answer. After a timeout, the caller starts over. */
 const STEP_TIMEOUT_MS = 2_000;
 
-/** Whether the states are consistent, meaning that every record that one state depends on is included in the others. */
+/**
+ * Whether the states are consistent. They are consistent if, whenever one state depends on a record of another
+ * partition, that partition's state includes the record.
+ */
 export function isConsistent(states: ReadonlyMap<number, StateVersion>): boolean {
   return [...states].every(([partition, { nextOffset }]) => requiredOffsetIn(partition, states.values()) <= nextOffset);
 }
 
 /**
- * Returns the index of the earliest version of each partition such that the versions are consistent. A dependency
- * beyond the last version is ignored, because its records were lost in a forced recovery.
+ * Finds the earliest consistent combination of versions, and returns the index of each partition's version. A
+ * dependency beyond a partition's last version is ignored, because the records were lost in a forced recovery.
  */
 export function earliestCut(versions: ReadonlyMap<number, readonly StateVersion[]>): ReadonlyMap<number, number> {
   const cut = new Map([...versions.keys()].map((partition) => [partition, 0]));

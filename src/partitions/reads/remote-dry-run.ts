@@ -5,8 +5,8 @@ import { unitsOf } from '../call-rounds';
 import { type PartitionedReader } from '../ledger-reader';
 
 /**
- * Maximum number of cross-partition transfers in a dry run that involves other nodes. Each takes several round trips,
- * and every round trip repeats the earlier steps.
+ * Maximum number of cross-partition transfers in a dry run that involves other nodes. Each such transfer takes several
+ * round trips, and every round trip repeats the earlier steps.
  */
 export const MAX_REMOTE_CROSS_TRANSFERS = 50;
 

@@ -7,7 +7,10 @@ import { CommittedView } from './committed-view';
 import { QueryAttempts, resultOf } from './query-attempts';
 import { fetchCut, isConsistent, isTemporary } from './recorded-cut';
 
-/** How long a stale read waits for partitions that lag behind others, before it shows them as they are. */
+/**
+ * How long a stale read waits for partitions that lag behind the others. After this time, the read uses the lagging
+ * partitions as they are.
+ */
 export const STALE_WAIT_MS = 500;
 const RETRY_PAUSE_MS = 20;
 
@@ -59,7 +62,7 @@ export class RemoteRead {
         await this.fetchMissing();
         hasConsistentCut = false;
       } else if (view.mustWait) return undefined;
-      // A dry run only predicts, so it may see each partition at a slightly different moment.
+      // A dry run is only a prediction, so it may see each partition at a slightly different moment.
       else if (
         hasConsistentCut ||
         attempts.answered.some(({ hasDryRun }) => hasDryRun) ||

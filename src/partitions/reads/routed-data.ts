@@ -2,8 +2,9 @@ import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { type PartitionedReader } from '../ledger-reader';
 
 /**
- * Reads the data that the router will need for a command, so that it can be prefetched. The router stops at the first
- * command whose accounts it lacks, so it would otherwise need one round trip per command.
+ * Reads the data that the router will need for a command, so that the data can be prefetched. The router stops at the
+ * first command whose accounts have not been fetched. Without prefetching, the router would need one round trip per
+ * command.
  */
 export function touchRouted(command: Command, reader: PartitionedReader): void {
   if (command.kind === 'transfer') {
