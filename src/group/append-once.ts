@@ -10,9 +10,9 @@ export interface AppendedRecord {
 }
 
 /**
- * Appends producer records in order and contiguously. Records that are already in the log keep their offsets. If only
- * some records are duplicates, all records are resubmitted one at a time, so other writes may come between them, and a
- * refusal may leave the earlier ones appended. Rejects with a NodeError.
+ * Appends producer records in order, at consecutive offsets. Records that are already in the log keep their offsets. If
+ * only some records are duplicates, all records are resubmitted one at a time. In that case other writes may come
+ * between the records, and if one record is refused, the records before it stay in the log. Rejects with a NodeError.
  * @param remainingMs returns the time left until the deadline
  */
 export async function appendOnce(

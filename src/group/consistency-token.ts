@@ -3,9 +3,9 @@
  * in 3 bytes (the high byte, then the low u16), u64 Raft index, and the first 8 bytes of the cluster id. It is not
  * secret and grants no permissions.
  *
- * A response from several ledger partitions has a position in each. Its token starts with version 2 and the first 8
- * bytes of the cluster id, followed by a big-endian u16 partition and u48 index for each position, in ascending order
- * of partition.
+ * A response from several ledger partitions has a log position in each partition. The token of such a response starts
+ * with version 2 and the first 8 bytes of the cluster id, followed by a big-endian u16 partition and u48 index for each
+ * position, in ascending order of partition.
  */
 import { NodeError } from '../errors/node-error';
 import { type GroupPosition } from './node-port';
@@ -24,7 +24,9 @@ export const MAX_TOKEN_LENGTH = Math.ceil(
   ((MULTI_POSITION_HEADER_BYTES + MAX_TOKEN_POSITIONS * POSITION_BYTES) * 4) / 3,
 );
 
-/** Caches the most recent token, because all calls that are answered from the same batch or state get the same one. */
+/**
+ * Caches the most recent token, because all calls that are answered from the same batch or state get the same token.
+ */
 let lastEncoded = { clusterId: '', group: -1, index: -1, token: '' };
 
 export function encodeToken(clusterId: string, { group, index }: GroupPosition): string {

@@ -39,10 +39,11 @@ export async function createFirstLedger(
     defaultMinBalance: dev ? undefined : 0n,
     defaultMaxBalance: undefined,
   });
-  // The dedup age and the ledger go into one entry. Otherwise an id could be used before the age is set, and be
-  // forgotten too early.
+  // The dedup age and the ledger are written in the same log entry. Otherwise an id could be used before the age is
+  // set, and be forgotten too early.
   const dedupCommands = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
-  // The placement goes into the same entry, so that no account can be opened before it is set.
+  // The placement setting is written in the same log entry, so that no account can be opened before the placement is
+  // set.
   const placementCommands = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
   const hasLimitedReplicas = partitionReplicas === '3';
   const replicationCommands = hasLimitedReplicas

@@ -72,15 +72,18 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly onMember: (server: Server) => void;
   /** The other members, live ones first. */
   readonly livePeers: () => readonly NodeId[];
-  /** The node's disk space monitor, if there is one already. Otherwise the group opens its own. */
+  /** The node's disk space monitor, if there is one already. Otherwise the group creates its own monitor. */
   readonly disk?: WatchedDisk | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
-  /** Opens the group's part of the archive, given the start of the local log. Undefined without an archive. */
+  /**
+   * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
+   * no archive is configured.
+   */
   readonly openArchive?: ((localStart: () => LogBoundary) => GroupArchive) | undefined;
   /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
   readonly resumeTraces?: ResumeTraces | undefined;
-  /** The size limit that the proposal queues of several groups on this node share. */
+  /** A size limit that is shared by the proposal queues of several groups on this node. */
   readonly sharedQueue?: SharedQueue | undefined;
   /** Schedules the replica's periodic work. Defaults to the environment's scheduler. */
   readonly scheduler?: Scheduler | undefined;
@@ -96,14 +99,14 @@ const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
 const QUERY_TIMEOUT_MS = 2_000;
 /**
- * Interval at which states are compared, and at which a leader with a full disk or a diverged state tries to transfer
- * leadership.
+ * How often to compare this node's state with the states of its peers. A leader whose disk is full or whose state has
+ * diverged also tries to transfer leadership at this interval.
  */
 const MAINTENANCE_INTERVAL_MS = 1_000;
 const HEARTBEAT_TICKS = 5;
 /**
- * Idle time after which a group becomes quiescent. Waking up has a cost, so short gaps between calls should not trigger
- * it.
+ * Idle time after which a group becomes quiescent. Waking up has a cost, so a short gap between calls should not make
+ * the group quiescent.
  */
 const QUIESCE_AFTER_MS = 3_000;
 /** Maximum interval between maintenance runs of a quiescent group. */
@@ -121,7 +124,7 @@ export class GroupRuntime {
   readonly appliedSignal: ChangeSignal;
   /** Notified when the leader changes. */
   readonly leaderSignal: ChangeSignal;
-  /** Commits a write without forwarding it, so it fails unless this node is the leader. */
+  /** Commits a write on this node. The write is not forwarded, so it fails unless this node is the leader. */
   readonly write: LeaderWrite;
   readonly writes: WriteForwarding;
   readonly barrier: ReadBarrier;
@@ -317,7 +320,7 @@ export class GroupRuntime {
     return fromPeers.status === 'fulfilled' ? 1 : this.log.firstIndex;
   }
 
-  /** Reads entries that this node lacks from a peer, or else from the archive. */
+  /** Reads entries that this node lacks. Asks the peers first, and then tries the archive. */
   private async batchesFromElsewhere(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     try {
       return await this.peerRecords.batches(fromIndex, maxBytes);
@@ -333,7 +336,8 @@ export class GroupRuntime {
     this.appliedSignal.notify();
     this.stopMaintenance?.();
     const stopping = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
-    // Close the disk monitor now. The stopping replica waits for its writes, which would block forever on a full disk.
+    // Close the disk monitor now. The replica waits for its writes when it stops, and on a full disk those writes would
+    // otherwise block forever.
     this.space.close();
     await Promise.all(stopping);
     this.isStopped = true;

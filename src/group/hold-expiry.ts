@@ -25,7 +25,7 @@ const MAX_HOLDS = 8190;
 const DEADLINE_MS = 10_000;
 const EXPIRE_HOLD_RECORD = encodeCommand({ kind: 'expire_hold' });
 
-/** Builds one record for each expired hold, to release its funds. Returns undefined if no hold has expired. */
+/** Builds one record for each expired hold, to release the hold's funds. Returns undefined if no hold has expired. */
 export function expiryRecords(
   reader: HoldReader,
   nowMicros: number,
@@ -39,13 +39,13 @@ export function expiryRecords(
 
 /**
  * Runs on the leader and writes the records that release expired holds. A hold expires on time even without such a
- * record, which only makes the funds available again. So a late record does no harm, and a superfluous one has no
- * effect.
+ * record. The record only makes the funds available again. So a late record does no harm, and an unnecessary record has
+ * no effect.
  */
 export class HoldExpiry {
   private readonly environment: GroupEnvironment;
   private cancelTimer: (() => void) | undefined;
-  /** Log time of the expiry for which the timer is set. */
+  /** The expiry time, on the log's clock, that the timer is set for. */
   private scheduledExpiry = Infinity;
   private running: Promise<void> | undefined;
   private stopPolling: (() => void) | undefined;
@@ -86,7 +86,10 @@ export class HoldExpiry {
     });
   }
 
-  /** Releases the holds that have expired by now. Never rejects: the next step or the next leader retries. */
+  /**
+   * Releases the holds that have expired by now. Never rejects. After a failure, the next step or the next leader tries
+   * again.
+   */
   async step(): Promise<void> {
     const { replica, reader, events } = this.options;
     if (!replica.isLeader) return;

@@ -5,7 +5,9 @@ import { type Committed, type SubmitRequest, type WriteTrace } from './node-port
 /** Commits a chunk on this node. Rejects with a ReplicaError if this node does not lead the group. */
 export type LeaderWrite = (request: SubmitRequest, deadlineMs: number) => Promise<Committed>;
 
-/** Resumes the traces of a write that another node has forwarded. Returns undefined if none of them is sampled. */
+/**
+ * Resumes the traces of a write that another node has forwarded. Returns undefined if none of the traces is sampled.
+ */
 export type ResumeTraces = (parents: readonly string[]) => WriteTrace | undefined;
 
 interface LeaderWriteOptions {
@@ -18,13 +20,13 @@ interface LeaderWriteOptions {
 interface WriteTracing {
   readonly group: number;
   readonly now: () => number;
-  /** Returns when the newest entry was committed, on the same clock as `now`. */
+  /** Returns the time at which the newest entry was committed, measured on the same clock as `now`. */
   readonly committedAt: () => number;
 }
 
 const NO_OUTCOMES = Buffer.alloc(0);
 
-/** Returns the write that proposes a chunk to the replica and waits until it is applied. */
+/** Creates the leader's write function, which proposes a chunk to the replica and waits until the chunk is applied. */
 export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): LeaderWrite {
   return async ({ type, kind, chunk, count, trace }, deadlineMs) => {
     const startedAt = trace && tracing ? tracing.now() : 0;

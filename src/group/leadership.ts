@@ -15,7 +15,10 @@ interface LeadershipOptions {
 export class Leadership {
   constructor(private readonly options: LeadershipOptions) {}
 
-  /** Starts the transfer to this voter, or to the best one if the name is empty. A follower forwards the call to the leader. */
+  /**
+   * Starts transferring leadership to the voter called `name`, or to the best successor if `name` is empty. A follower
+   * forwards the call to the leader.
+   */
   async handOver(name: string, deadlineMs: number): Promise<void> {
     const { replica, call } = this.options;
     const status = replica.status();

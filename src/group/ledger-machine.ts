@@ -26,13 +26,13 @@ export function firstRulesOf(group: number): number {
 }
 
 /**
- * The ledger as the state machine of a Raft group. Outcomes are stored next to the log, so that readers of records can
- * get them.
+ * The ledger as the state machine of a Raft group. Outcomes are stored next to the log, so that a record can be read
+ * together with its outcome.
  */
 export class LedgerMachine implements StateMachine {
   private state: LedgerState;
   private records = 0;
-  /** Index of the batch whose ids were looked up last. */
+  /** Log index of the most recent batch whose ids were looked up. */
   private preparedIndex = 0;
   private pendingLookup: Promise<void> | undefined;
   private currentTree = new LogTree();
@@ -71,7 +71,7 @@ export class LedgerMachine implements StateMachine {
     return this.records;
   }
 
-  /** Number of transfer rows in memory. Some of them may be on the disk as well. */
+  /** Number of transfer rows in memory. Some of these rows may also be stored on disk. */
   get rowsInMemory(): number {
     const { count, rows } = this.state.transfers;
     return count - rows.first;
@@ -135,8 +135,8 @@ export class LedgerMachine implements StateMachine {
   }
 
   private store(batch: Buffer, baseOffset: number, rows: Buffer): void {
-    // Until newer rules are activated, a node can be downgraded to the first release, which can't read the compact
-    // one-row-per-chunk format.
+    // Until newer rules are activated, a node can be downgraded to the first release. That release can't read the
+    // compact format, which stores one row per chunk.
     if (this.rulesVersion < ACCESS_CONTROL_VERSION) return this.outcomes.write(baseOffset, rows);
     for (const part of rowsToStore(batch, rows)) this.outcomes.write(part.offset, part.rows);
   }
@@ -188,13 +188,15 @@ export class LedgerMachine implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Buffer>, at: Omit<RestorePoint, 'index'>): Promise<void> {
-    // Wait for a running lookup, because it reads files that are closed below. Its own caller handles any error.
+    // Wait for a running lookup, because it reads files that are closed below. The caller that started the lookup
+    // handles any error.
     await this.pendingLookup?.catch(() => undefined);
     const archive = await this.ids?.restore(at.attachments ?? []);
     try {
       await this.restoreState(archive, chunks, at);
     } catch (error) {
-      // Reset the state, so that it does not keep the failed snapshot's archive if no other snapshot is restored.
+      // Reset the state. Otherwise, if no other snapshot is restored, the state would keep using the archive of the
+      // snapshot that failed.
       if (this.records === 0) this.state = this.emptyState(await this.ids?.restore([]));
       throw error;
     }
@@ -260,8 +262,8 @@ export class LedgerMachine implements StateMachine {
   }
 
   /**
-   * Activates a rules version, and throws if this program does not support it. Continuing with the old ones would make
-   * the state diverge from that of other nodes.
+   * Activates a rules version, and throws if this program does not support it. Continuing with the old rules would make
+   * this node's state diverge from the state of other nodes.
    */
   private switchRules(version: number, index: number): void {
     this.rules.check(version, `Entry ${index} of the log switches on`);
@@ -269,7 +271,7 @@ export class LedgerMachine implements StateMachine {
   }
 }
 
-/** Iterates over the parts one after the other. If the caller stops early, all of them are closed. */
+/** Iterates over the parts one after the other. If the caller stops early, all parts are closed. */
 function concatenated(...parts: readonly Iterable<Buffer>[]): Iterable<Buffer> {
   const iterators = parts.map((part) => part[Symbol.iterator]());
   function* all(): Generator<Buffer> {
@@ -277,7 +279,7 @@ function concatenated(...parts: readonly Iterable<Buffer>[]): Iterable<Buffer> {
       for (let next = iterator.next(); next.done !== true; next = iterator.next()) yield next.value;
     }
   }
-  // A snapshot keeps old versions of changed rows until it is closed, even if it was never read.
+  // An open snapshot keeps the old versions of changed rows, so it must be closed even if it was never read.
   return withCleanup(all(), () => {
     for (const iterator of iterators) iterator.return?.();
   });

@@ -1,4 +1,4 @@
-/** Limits of the gRPC and HTTP APIs. The error for an exceeded limit names that limit. */
+/** Limits of the gRPC and HTTP APIs. When a request exceeds a limit, the error says which limit it exceeded. */
 export interface Limits {
   /** Maximum size of one produced record in bytes. */
   readonly recordBytes: number;
@@ -22,8 +22,8 @@ export interface Limits {
    */
   readonly dryRunIdleMs: number;
   /**
-   * Maximum duration of a dry-run stream in milliseconds. It is limited because other callers have to wait for the
-   * stream.
+   * Maximum duration of a dry-run stream in milliseconds. The duration is limited because other callers have to wait
+   * until the stream ends.
    */
   readonly dryRunLifeMs: number;
 }
@@ -44,5 +44,5 @@ export const DEFAULT_LIMITS: Limits = {
 /** Default page size. */
 export const DEFAULT_PAGE_ITEMS = 100;
 
-/** Maximum number of voters. More would make writes slower without tolerating many more failures. */
+/** Maximum number of voters. More voters would make writes slower without tolerating many more failures. */
 export const MAX_VOTERS = 5;

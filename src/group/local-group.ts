@@ -69,7 +69,7 @@ export class LocalGroup implements GroupPort {
 
   tokenFor(index: number): string {
     const clusterId = this.options.clusterId();
-    // The last token is cached, because the calls of one batch usually ask for the same one.
+    // The last token is cached, because the calls of one batch usually ask for the same token.
     if (this.lastToken?.index !== index || this.lastToken.clusterId !== clusterId) {
       this.lastToken = { clusterId, index, token: encodeToken(clusterId, { group: this.options.group, index }) };
     }

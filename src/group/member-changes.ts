@@ -21,7 +21,7 @@ interface MemberChangesOptions {
 const POLL_MS = 20;
 /** A voter that does not respond within this time counts as down. */
 const PROBE_TIMEOUT_MS = 2_000;
-/** Temporary refusals, after which the same change may soon be possible. */
+/** Refusals that are temporary, so the same change may succeed if it is retried soon. */
 const TEMPORARY_REFUSALS: readonly ConfigurationRefusal[] = [
   'not_leader',
   'transferring',
@@ -38,7 +38,7 @@ interface Request {
   readonly began: boolean;
 }
 
-/** A change that has not completed yet, and the reason. */
+/** A change that has not completed yet, and the reason why it has not. */
 interface PendingChange {
   readonly why: string;
   readonly began: boolean;
@@ -55,7 +55,7 @@ const CHANGE_RESPONSE_SCHEMA = z.object({ why: z.string().optional(), began: BEG
 
 /**
  * Adds and removes members at an operator's request. Every node accepts these calls and forwards them to the leader.
- * They are idempotent, so a call whose response was lost can be retried.
+ * The calls are idempotent, so a call whose response was lost can be retried.
  */
 export class MemberChanges {
   constructor(private readonly options: MemberChangesOptions) {}
@@ -111,9 +111,9 @@ export class MemberChanges {
   }
 
   /**
-   * Probes all voters except the named one, and returns those that respond. The replica's status is not enough, since
-   * it may be two election timeouts old. A voter that has died since would be counted, and the change might never
-   * commit without it.
+   * Probes all voters except `name`, and returns the voters that respond. The replica's status is not enough, because
+   * it may be two election timeouts old. The status could list a voter that has died since, and without that voter the
+   * change might never commit.
    */
   private async liveVoters(name: string): Promise<NodeId[]> {
     const { replica, call } = this.options;
@@ -136,13 +136,13 @@ export class MemberChanges {
     return probed.filter((_, i) => responded[i]);
   }
 
-  /** Takes one step towards the change, on the leader. */
+  /** Performs the next step of the change. Runs on the leader. */
   private async stepOnLeader({ change, name, began }: Request): Promise<PendingChange | 'done'> {
     const { replica, handOver } = this.options;
     const alive = change === 'remove' ? await this.liveVoters(name) : [];
     const status = replica.status();
     const step = change === 'add' ? nextAddStep(status, name, began) : nextRemoveStep(status, name, alive);
-    // A configuration takes effect before it is committed, and until then it may still be overwritten.
+    // A configuration takes effect before it is committed, but until it is committed it may still be overwritten.
     if (step === 'done') return status.commit >= status.configurationIndex ? 'done' : PENDING_COMMIT;
     if (step === 'hand_over') {
       await handOver(0);
@@ -161,7 +161,8 @@ function pendingBecause(why: string): PendingChange {
 
 /**
  * Returns the next step for adding a member.
- * @param began whether an earlier attempt may have readmitted the node, which is then unknown until it joins
+ * @param began whether an earlier attempt may have readmitted the node. A readmitted node is not in the configuration
+ *   until it joins
  */
 function nextAddStep({ configuration }: CoreStatus, name: string, began: boolean): Step {
   const server = serverNamed(configuration, name);

@@ -1,8 +1,8 @@
 /**
  * The interface of one Raft group, and the values that pass between the APIs and the node.
  *
- * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that takes longer
- * rejects with a `NodeError`.
+ * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that
+ * takes longer than `deadlineMs` rejects with a `NodeError`.
  */
 import { type Applied } from '../raft/replica/proposal-queue';
 import { type LedgerReader } from '../ledger/reader';
@@ -20,14 +20,17 @@ export interface NodeInfo {
   readonly nodeId: string;
   /** Version of the program. */
   readonly version: string;
-  /** The raw Ed25519 key (32 bytes) that verifies this node's signatures; missing until it is loaded. */
+  /** The raw Ed25519 key (32 bytes) that verifies this node's signatures. Undefined until the key is loaded. */
   readonly publicKey?: Buffer;
 }
 
 /** How recent the state must be for a read. */
 export type Consistency =
   | { readonly level: 'LINEARIZABLE' }
-  /** At least as recent as the response that contained this consistency token, whichever node sent it. */
+  /**
+   * The state must be at least as recent as the response that contained `token`. That response may have come from any
+   * node.
+   */
   | { readonly level: 'AT_LEAST'; readonly token: string }
   /**
    * `maxStalenessMs` limits the time since this node last learned the commit index from the leader; 0 means no limit.
@@ -78,7 +81,7 @@ export interface GroupPosition {
 export interface Committed extends Applied {
   /** Name of the leader. */
   readonly leader: string;
-  /** Positions in other partitions at which cross-partition transfers of this chunk were settled. */
+  /** The log positions in other partitions at which this chunk's cross-partition transfers were settled. */
   readonly others?: readonly GroupPosition[];
 }
 
@@ -94,7 +97,10 @@ export interface LogRecordView {
   readonly offset: number;
   readonly term: number;
   readonly timestamp: number;
-  /** 0: `value` is what was produced. 1: `value` is an encoded ledger.v1.LogRecord with the command and its outcome. */
+  /**
+   * If 0, `value` is the value that a producer wrote. If 1, `value` is an encoded ledger.v1.LogRecord with the command
+   * and its outcome.
+   */
   readonly type: number;
   readonly value: Buffer;
   /** The authenticated subject that wrote the record; absent for unauthenticated writes. */
@@ -173,7 +179,7 @@ export interface StatusOptions {
 }
 
 export interface PlacementView {
-  /** Whether each partition other than 0 is on three nodes, rather than on all. */
+  /** True if each partition other than partition 0 is on three nodes. False if every partition is on all nodes. */
   readonly isSpread: boolean;
   readonly partitions: readonly PartitionView[];
 }
@@ -185,7 +191,7 @@ export interface PartitionView {
   readonly leader: string;
   /** Names of the nodes that are members of the partition. */
   readonly nodes: readonly string[];
-  /** Whether the nodes differ from those that the partition is assigned to. */
+  /** True if the partition's current nodes differ from the nodes that the partition is assigned to. */
   readonly isMoving: boolean;
 }
 
@@ -206,7 +212,7 @@ interface DiskView {
   readonly freeBytes: number;
 }
 
-/** A backup in progress. The log is not trimmed until it is closed. */
+/** A backup in progress. The log is not trimmed until the backup is closed. */
 export interface RunningBackup {
   /** Approximate size of the backup in bytes. */
   readonly expectedBytes: number;
@@ -229,7 +235,9 @@ export interface RowsRequest {
 export interface RowsResult {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
-  /** True if the result was truncated, because it has more rows than were requested or than fit into a response. */
+  /**
+   * True if the result was truncated, because it exceeded the requested number of rows or the size limit of a response.
+   */
   readonly isTruncated: boolean;
   /** Offset of the last record that the projection reflects; -1 if there is none. */
   readonly offset: number;
@@ -243,7 +251,7 @@ export interface Readiness {
   readonly ready: boolean;
   /** Explains in one sentence why the node is or is not ready. */
   readonly reason: string;
-  /** A one-sentence warning for the operator, although the node is ready. */
+  /** A one-sentence warning for the operator about a node that is ready but has a problem. */
   readonly warning?: string;
 }
 
@@ -292,18 +300,23 @@ export interface GroupPort {
   /** Returns a consistency token for `AT_LEAST` reads that must see everything up to `index`. */
   tokenFor(index: number): string;
 
-  /** Reads committed records from an offset on: at least one if it exists, and as many more as fit into `maxBytes`. */
+  /**
+   * Reads committed records, starting at offset `from`. Returns the first record if it exists, and as many further
+   * records as fit into `maxBytes`.
+   */
   readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage>;
   /** Resolves when the record at `offset` is applied here. Rejects when `signal` is aborted or the node stops. */
   waitForOffset(offset: number, signal: AbortSignal): Promise<void>;
-  /** Resolves to the offset after the cluster's last committed record, once this node can read up to that offset. */
+  /**
+   * Resolves to the offset after the cluster's last committed record. Waits until this node can read up to that offset.
+   */
   leaderOffset(deadlineMs: number): Promise<number>;
   /** Id of the group's leader as far as this node knows; empty if unknown. */
   leaderId(): string;
 
   /**
-   * Runs `work` with a replica whose state is at least as recent as `position`. If that replica is unavailable, `work` is
-   * run again with another one. Only partitions of the ledger support this.
+   * Runs `work` with a replica whose state is at least as recent as `position`. If that replica is unavailable, `work`
+   * is run again with another replica. Only partitions of the ledger support this.
    */
   withReplica?<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T>;
 
@@ -314,8 +327,8 @@ export interface GroupPort {
   /** The head as a C2SP checkpoint. */
   checkpoint?(): string | Promise<string>;
   /**
-   * Proves that the first `to` entries of the log extend the first `from`. If `to` is 0, the proof covers all applied
-   * entries and includes a new head.
+   * Proves that the first `to` entries of the log extend the first `from` entries. If `to` is 0, the proof covers all
+   * applied entries and includes a new head.
    */
   continuation?(from: number, to: number, deadlineMs: number): Promise<Continuation>;
 }
@@ -329,8 +342,9 @@ export interface ReadResult<T> {
 /** The interface for reading the ledger, or some of its accounts. */
 export interface ReadPort {
   /**
-   * Waits until the state is recent enough, and then calls `read` with one state of the ledger. If `read` looks up a
-   * transfer that is in flight, its result is dropped and it is called again when the transfer has ended.
+   * Waits until the state is recent enough, and then calls `read` with a consistent state of the ledger. If `read`
+   * looks up a transfer that is in flight, the result of `read` is discarded, and `read` is called again when the
+   * transfer has ended.
    */
   read<T>(consistency: Consistency, deadlineMs: number, read: (reader: LedgerReader) => T): Promise<ReadResult<T>>;
 }
@@ -342,8 +356,8 @@ export type WatchPort = ReadPort & Pick<GroupPort, 'waitForOffset'>;
 export interface AssignedPartition {
   readonly partition: number;
   /**
-   * The assignment's epoch. It increases each time the partition is assigned, so a member can tell if another member
-   * had it in between.
+   * The assignment's epoch. The epoch increases each time the partition is assigned, so a member can tell whether
+   * another member had the partition in between.
    */
   readonly epoch: number;
   /** Offset at which to start reading. */
@@ -353,9 +367,9 @@ export interface AssignedPartition {
 /** One member of a named consumer. The members share the partitions of a stream. */
 export interface ConsumerMembership {
   /**
-   * Resolves to this member's assignment as soon as it differs from `current`. The assignment is empty while other
-   * members have all partitions, and when this member has lost contact with the cluster. Rejects with the error that
-   * ended the membership, or when `signal` is aborted.
+   * Resolves to this member's assignment as soon as the assignment differs from `current`. The assignment is empty
+   * while other members have all partitions, and when this member has lost contact with the cluster. Rejects with the
+   * error that ended the membership, or when `signal` is aborted.
    */
   assigned(
     current: readonly AssignedPartition[] | undefined,
@@ -375,6 +389,6 @@ export interface ConsumerChange {
   readonly consumer: string;
   /** The stream's name. Empty for the default stream. */
   readonly stream: string;
-  /** The new positions in some partitions, or `delete`. */
+  /** The consumer's new positions in some partitions, or `delete` to delete the consumer. */
   readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | 'delete';
 }

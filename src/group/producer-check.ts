@@ -40,12 +40,15 @@ class UnappliedChanges {
 type RecordDecision = 'new' | 'wait' | number | WriteRefusedError;
 
 /**
- * Detects records that a producer resends, by sequence number or idempotency key. The ledger state on every node covers
- * the applied records; this class also tracks the records that the leader has appended since.
+ * Detects records that a producer resends, by sequence number or idempotency key. The ledger state on every node knows
+ * only the applied records, so this class also tracks the records that the leader has appended but not yet applied.
  */
 export class ProducerCheck implements AppendCheck {
   private term = 0;
-  /** One element per unapplied entry, followed by those for records that are about to be appended. */
+  /**
+   * One element for each entry that is not applied yet, followed by the elements for records that are about to be
+   * appended.
+   */
   private unapplied: UnappliedChanges[] = [];
 
   /**
@@ -64,7 +67,7 @@ export class ProducerCheck implements AppendCheck {
   decide(payload: Buffer, { term, appliedTerm, appliedIndex }: LogProgress): AppendDecision {
     if (term !== this.term) this.unapplied = [];
     this.term = term;
-    // Entries from earlier terms may contain the same records, so wait until all of them are applied.
+    // Entries from earlier terms may contain the same records, so wait until all those entries are applied.
     if (appliedTerm !== term) return 'wait';
     // A new group starts with the initial rules version, which does not track producers.
     if (this.machine.rulesVersion < STREAMS_VERSION) return 'wait';
@@ -122,11 +125,14 @@ export class ProducerCheck implements AppendCheck {
   }
 }
 
-/** Combines the decisions for the records of one call, which are appended atomically and at consecutive offsets. */
+/**
+ * Combines the decisions for the records of one call into one decision, because the records are appended atomically and
+ * at consecutive offsets.
+ */
 function combineDecisions(decisions: readonly RecordDecision[]): AppendDecision {
   const refusals = decisions.filter((item) => item instanceof WriteRefusedError);
-  // Report a reused key first. After PARTLY_REPEATED the records are resent one by one, and those before the conflict
-  // would be appended.
+  // Report a reused key in preference to PARTLY_REPEATED. After PARTLY_REPEATED, the records would be resent one by
+  // one, and the records before the conflict would be appended.
   const refused = refusals.find(({ reason }) => reason === 'IDEMPOTENCY_KEY_REUSED') ?? refusals[0];
   if (refused) return { refused };
   if (decisions.includes('wait')) return 'wait';

@@ -17,14 +17,14 @@ interface ProjectionFeedOptions {
   readonly log: LogStore;
   /** Reads outcome rows. See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeManager['read'];
-  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided a copy. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** Returns the error for a missing outcome. */
   readonly damageAt: (offset: number) => OutcomeDamageError;
   readonly appliedIndex: () => number;
   readonly nextOffset: () => number;
   readonly signal: ChangeSignal;
-  /** Gets batches that this node no longer has from a peer. */
+  /** Fetches batches from a peer when this node no longer has them. */
   readonly fromPeers: (fromIndex: number, maxBytes: number) => Promise<readonly FetchedBatch[]>;
 }
 
@@ -40,7 +40,7 @@ export class ProjectionFeed implements ProjectionSource {
     return { batches, commitIndex: appliedIndex(), nextOffset: this.options.nextOffset() };
   }
 
-  /** Reads batches from this node's log. Returns none if the log starts after `fromIndex`. */
+  /** Reads batches from this node's log. Returns no batches if the log starts after `fromIndex`. */
   async localBatches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     try {
       return await this.read(fromIndex, maxBytes);

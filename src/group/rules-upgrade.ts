@@ -18,9 +18,9 @@ interface RulesUpgradeOptions {
 const DEADLINE_MS = 5_000;
 
 /**
- * Runs on the leader and appends an entry that activates the newest rules version that all members support. It first
- * queries every member, including learners. If one does not respond, the upgrade waits, because that node may come back
- * with an old program. See docs/internals/upgrades.md.
+ * Runs on the leader and appends an entry that activates the newest rules version that all members support. The leader
+ * first queries every member, including learners. If a member does not respond, the upgrade waits, because that node
+ * may come back with an old program. See docs/internals/upgrades.md.
  */
 export class RulesUpgrade {
   private busy = false;
@@ -32,14 +32,18 @@ export class RulesUpgrade {
 
   constructor(private readonly options: RulesUpgradeOptions) {}
 
-  /** The lowest version that a new member must support: the active one, or the one about to be activated. */
+  /**
+   * The lowest rules version that a new member must support. This is the active version, or the version that is about
+   * to be activated.
+   */
   get required(): number {
     return Math.max(this.options.activeVersion(), this.options.replica.isLeader ? this.proposedVersion : 0);
   }
 
   /**
    * Checks the members once, and proposes at most one version. Called periodically.
-   * @param agreed a version that group 0 has activated, so that every member supports it and none has to be asked
+   * @param agreed a version that group 0 has already activated. Every member supports that version, so no member has to
+   *   be asked
    */
   async step(agreed?: number): Promise<void> {
     const { replica, rules, activeVersion, events } = this.options;
@@ -79,7 +83,7 @@ export class RulesUpgrade {
     }
   }
 
-  /** Returns the highest version that all members support, or 0 if one of them does not respond. */
+  /** Returns the highest version that all members support, or 0 if any member does not respond. */
   private async supportedByAll(servers: readonly Server[]): Promise<number> {
     const versions = await Promise.all(servers.map((server) => this.supportedBy(server)));
     const lowest = Math.min(...versions.map((response) => response.version));
@@ -99,7 +103,7 @@ export class RulesUpgrade {
     }
   }
 
-  /** Logs which members are behind, if that has changed. */
+  /** Logs which members are behind. Logs nothing if the list is the same as last time. */
   private logWaiting(behind: readonly { readonly name: string; readonly version: number }[]): void {
     const labels = behind.map(({ name, version }) => (version === 0 ? `${name} (no answer)` : `${name} (${version})`));
     const text = labels.join(', ');

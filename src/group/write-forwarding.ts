@@ -30,13 +30,13 @@ interface WriteForwardingOptions {
   readonly now: () => number;
   /** Resumes the traces of a forwarded write. Present only if the node exports traces. */
   readonly resumeTraces?: ResumeTraces | undefined;
-  /** The version of the rules that this node has applied. */
+  /** The rules version that is active in this node's applied state. */
   readonly rulesVersion: () => number;
   /** Resolves after `ms` milliseconds, or as soon as the leader changes. */
   readonly leaderChange: (ms: number) => Promise<void>;
 }
 
-/** Maximum pause before the next attempt. It ends early when there is a new leader. */
+/** Maximum pause before the next attempt. The pause ends early when there is a new leader. */
 const RETRY_MS = 25;
 
 /** Errors that guarantee that the write was not committed, so it can be retried. */
@@ -55,8 +55,8 @@ const NOT_HANDLED_REASONS: ReadonlySet<string> = new Set(['METHOD_UNKNOWN', 'GRO
 const MALFORMED_WRITE_REASON = 'FORWARDED_WRITE_MALFORMED';
 
 /**
- * Routes a write to the leader, which is this node's own replica or another node. Retries only if the previous attempt
- * was certainly not committed.
+ * Routes a write to the leader. The leader may be this node's own replica or another node. Retries only if the previous
+ * attempt was certainly not committed.
  */
 export class WriteForwarding {
   constructor(private readonly options: WriteForwardingOptions) {}
@@ -81,8 +81,8 @@ export class WriteForwarding {
 
   /**
    * Embeds the subject in the chunk before any forwarding, because the leader appends the chunk unchanged. Older rules
-   * versions don't support subjects. Checking this node's version is enough: once it has applied the newer rules, only
-   * a leader that has them in its log can commit the write.
+   * versions don't support subjects. Checking this node's version is enough: once this node has applied the newer
+   * rules, only a leader that has those rules in its log can commit the write.
    */
   private embedSubject(request: SubmitRequest): SubmitRequest {
     const { subject } = request;
@@ -128,7 +128,7 @@ export class WriteForwarding {
       } catch (error) {
         if (error instanceof WriteRefusedError) throw new NodeError(error.reason, error.message, { code: error.code });
         if (!(error instanceof ReplicaError)) throw error;
-        // STOPPING is not retried here: this node is shutting down, so the caller should use another one.
+        // STOPPING is not retried here: this node is shutting down, so the caller should use another node.
         if (NOT_COMMITTED_REASONS.has(error.reason) && error.reason !== 'STOPPING') return error.message;
         throw nodeErrorOf(error);
       }

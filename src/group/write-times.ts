@@ -1,4 +1,4 @@
-/** Upper bounds of the histogram's buckets, in seconds. Each is about twice the one before. */
+/** Upper bounds of the histogram's buckets, in seconds. Each bound is about twice the previous bound. */
 const BUCKET_BOUNDS_SECONDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] as const;
 
 /**

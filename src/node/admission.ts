@@ -65,7 +65,7 @@ export async function openNodeAdmission(
 
 /**
  * Returns the state that holds the policy and the access keys. Both are stored in the first group, so the other
- * partitions need not have caught up.
+ * partitions do not have to be caught up.
  */
 function accessState(node: ServingState, needsCredentials: () => boolean): AccessState {
   return {
@@ -90,7 +90,7 @@ async function openKeys(
 }
 
 async function openTokens(issuer: IssuerOptions, events: EventLog): Promise<IssuerTokens> {
-  // Load this module only if OIDC is configured, because it accounts for a tenth of a node's startup time.
+  // Load this module only if OIDC is configured, because loading it accounts for a tenth of a node's startup time.
   const { IssuerTokens } = await import('../security/issuer-tokens.js');
   const tokens = new IssuerTokens(issuer, events);
   try {

@@ -1,7 +1,7 @@
 import type { GroupRuntime } from '../group/group-runtime';
 import type { CatalogReader, LedgerReader } from '../ledger/reader';
 
-/** The lag of a named consumer, summed over the partitions of a stream that this node leads. */
+/** The lag of a named consumer, summed over those partitions of the stream that this node leads. */
 export interface ConsumerLag {
   /** Empty for the default stream. */
   readonly stream: string;
@@ -17,8 +17,8 @@ interface Partition {
 
 /**
  * Returns the lag of each named consumer. Only the leader knows the end of a log, so each node counts the partitions
- * that it leads, and the total lag is the sum over all nodes. Consumers of streams in which this node leads no
- * partition are omitted.
+ * that it leads, and the total lag is the sum over all nodes. A consumer is omitted if this node leads no partition of
+ * the consumer's stream.
  * @param ledgerPartitions number of partitions of the ledger
  * @param groupOf returns the state of a group if this node has a replica of it
  */

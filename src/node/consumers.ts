@@ -9,8 +9,8 @@ import { type IncomingCall, type PeerTransport } from '../raft/transport';
 const SESSION_TIMEOUT_MS = 6_000;
 
 /**
- * Creates this node's coordinator for named consumers. Members that are connected to other nodes reach it through the
- * peer transport.
+ * Creates this node's coordinator for named consumers. Consumer members that are connected to other nodes reach the
+ * coordinator through the peer transport.
  * @param ledgerPartitions number of partitions of the ledger
  */
 export function openConsumerCoordinator(

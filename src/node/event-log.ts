@@ -13,8 +13,8 @@ export function nodeLogger(config: Pick<NodeConfig, 'logLevel' | 'logFormat' | '
     hooks: { streamWrite: redactJson },
   };
   if (config.logFormat === 'json') return pino(options, pino.destination({ dest: 2, sync: false, minLength: 0 }));
-  // Write synchronously. A transport in another thread could lose the last line before an exit, which is often the most
-  // important one.
+  // Write synchronously. A transport in another thread could lose the last line before an exit, and that line is often
+  // the most important one.
   return pino({ ...options, base: null }, prettyStream());
 }
 

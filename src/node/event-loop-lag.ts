@@ -19,14 +19,14 @@ const LAG_METRICS: readonly [name: string, help: string, figure: (lags: Histogra
 ];
 
 /**
- * A sampling interval that effectively disables the event loop monitor of `collectDefaultMetrics`, which would wake an
- * idle node 100 times a second.
+ * A sampling interval that effectively disables the event loop monitor of `collectDefaultMetrics`. That monitor would
+ * otherwise wake an idle node 100 times a second.
  */
 export const NEVER_MS = 2 ** 30;
 
 /**
- * Replaces the default event loop lag metrics, which show an operator that a node is overloaded. They cover the time
- * since the last scrape. Returns a function that stops the measurement.
+ * Replaces the default metrics for event loop lag. This lag shows an operator that a node is overloaded. The new
+ * metrics cover the time since the last scrape. Returns a function that stops the measurement.
  */
 export function addEventLoopLag(registry: Registry): () => void {
   const lags = createHistogram();

@@ -46,7 +46,8 @@ import { programVersion } from './version';
 import { WebhookDispatcher } from '../webhooks/webhook-dispatcher';
 
 /**
- * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller files and other limits.
+ * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller file sizes and other
+ * limits.
  */
 export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
   /** If set, all data is kept in in-memory files of at most this total size, instead of in the data directory. */
@@ -55,8 +56,8 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
   readonly alone?: boolean;
   readonly dryRuns?: Partial<DryRunOptions>;
   /**
-   * The environment from which OpenTelemetry's variables and the archive's credentials are read. A ledger that is embedded in another program reads
-   * none.
+   * The environment from which OpenTelemetry's variables and the archive's credentials are read. A ledger that is
+   * embedded in another program reads no environment variables.
    */
   readonly environment?: NodeJS.ProcessEnv;
 }
@@ -84,7 +85,7 @@ export class LedgerNode {
   private certificates: NodeCertificates | undefined;
   private gossip: Gossip | undefined;
   private clusterEntry: ClusterEntry | undefined;
-  /** Members of other clusters that connected to this node before it had a cluster, one per cluster. */
+  /** Members of other clusters that connected to this node before it had a cluster. One member per cluster is kept. */
   private readonly callers = new Map<string, Identity>();
   private member: MemberParts | undefined;
   private group: GroupRuntime | undefined;
@@ -201,7 +202,8 @@ export class LedgerNode {
     this.startProjection(data);
     this.startArchiver();
     this.startWebhooks(group);
-    // Registered last so that the servers close first, while pending calls can still be forwarded to the next leader.
+    // The servers are registered last so that they are closed first. At that point, pending calls can still be
+    // forwarded to the next leader.
     const close = (server?: GrpcServer | HttpServer): Promise<void> | undefined => server?.close(SERVER_CLOSE_GRACE_MS);
     this.lifecycle.started('API servers', () => Promise.all([close(grpc), close(http)]).then(() => undefined));
     events.info(
@@ -219,8 +221,8 @@ export class LedgerNode {
   }
 
   /**
-   * Waits until the groups no longer need this node. Call this before `stop` if the node was removed, because some of
-   * its groups cannot commit the removal without it.
+   * Waits until the groups no longer need this node. Call this before `stop` if the node was removed, because some
+   * groups cannot commit the removal without this node's vote.
    */
   async leaveGroups(): Promise<void> {
     await this.groups?.leave(LEAVE_TIMEOUT_MS);
@@ -230,7 +232,8 @@ export class LedgerNode {
   async stop(): Promise<void> {
     this.stopping = true;
     this.stopRequest.abort();
-    // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
+    // Wait for a start that is in progress. The start ends after its current step, and that step still needs the parts
+    // that are already open.
     await this.starting?.catch(() => undefined);
     await this.archiver?.beginStop();
     const groupHandovers = this.groups?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
@@ -371,7 +374,7 @@ export class LedgerNode {
     return gossip;
   }
 
-  /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to one. */
+  /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to a cluster. */
   private async enterCluster(
     data: DataDirectory,
     joinService: JoinService,
@@ -513,7 +516,7 @@ export class LedgerNode {
     const created = createFirstLedger(group, this.config, this.events).finally(stopAddressRefresh);
     const { configuration, lastIndex } = group.replica.status();
     if (configuration.voters.length === 1 || lastIndex === 0) return created;
-    // On later starts, don't wait: the node can serve stale reads while the others are down.
+    // On later starts, don't wait: the node can serve stale reads while the other members are down.
     created.catch((error: unknown) => {
       if (!this.stopping) this.fatal(error);
     });
@@ -597,8 +600,8 @@ export class LedgerNode {
   }
 
   /**
-   * Awaits a startup step, and aborts the start if the node is stopping. The step has already registered its parts, so
-   * `stop` closes them.
+   * Awaits a startup step, and aborts the start if the node is stopping. The step has already registered the parts that
+   * it opened, so `stop` closes those parts.
    */
   private async unlessStopping<T>(step: Promise<T>): Promise<T> {
     const result = await step;

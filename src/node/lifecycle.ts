@@ -5,7 +5,7 @@ interface Part {
   readonly stop: () => Promise<void> | void;
 }
 
-/** Stops parts in reverse order of their start. Each part is stopped exactly once, even if others fail to stop. */
+/** Stops parts in reverse order of their start. Each part is stopped exactly once, even if other parts fail to stop. */
 export class Lifecycle {
   private readonly parts: Part[] = [];
   private stopping: Promise<void> | undefined;

@@ -6,7 +6,7 @@ import type { WriteTimes } from '../group/write-times';
 import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
 
-/** The source of the metrics. It is read only during a scrape, so that counting stays cheap. */
+/** The source of the metrics. The values are read only during a scrape, so that counting stays cheap. */
 export interface MetricsSource {
   groups(): readonly GroupMetrics[];
   transferResults(): ReadonlyMap<string, number>;
@@ -25,9 +25,9 @@ export interface MetricsSource {
   webhookPosts(): ReadonlyMap<string, AttemptCounts>;
   /** The expiry time of the certificates in each file. */
   certificateExpiries(): readonly CertificateExpiry[];
-  /** Number of calls refused because of the caller's identity, permissions or quotas, by reason. */
+  /** Number of calls refused because of the caller's identity, permissions or quotas, keyed by reason. */
   callsRefused(): ReadonlyMap<string, number>;
-  /** Number of dropped datagrams and messages by reason. */
+  /** Number of dropped datagrams and messages, keyed by reason. */
   gossipDropped(): ReadonlyMap<string, number>;
 }
 
@@ -187,7 +187,10 @@ export class NodeMetrics {
     );
   }
 
-  /** Adds a metric without labels. It is omitted while `read` returns undefined, because a zero would be misleading. */
+  /**
+   * Adds a metric without labels. The metric is omitted while `read` returns undefined, because a zero would be
+   * misleading.
+   */
   private addValue(name: string, help: string, read: () => number | boolean | undefined): void {
     this.add(name, help, [], () => {
       const value = read();
@@ -195,7 +198,7 @@ export class NodeMetrics {
     });
   }
 
-  /** Adds a metric with one label, whose values are the keys of a map. */
+  /** Adds a metric with one label. The label's values are the keys of the map that `read` returns. */
   private addCounts(name: string, help: string, label: string, read: () => ReadonlyMap<string, number>): void {
     this.add(name, help, [label], () => Array.from(read(), ([key, count]) => [{ [label]: key }, count]));
   }
@@ -203,7 +206,8 @@ export class NodeMetrics {
   /** Adds a metric whose samples are read at each scrape. By Prometheus convention, a counter's name ends in `_total`. */
   private add(name: string, help: string, labelNames: readonly string[], read: () => readonly Sample[]): void {
     const collect = (): void => {
-      // Drop the samples of the previous scrape, including the zero that `reset` gives a metric without labels.
+      // Drop the samples of the previous scrape. For a metric without labels, `reset` leaves a sample with the value
+      // zero, so drop that sample too.
       metric.reset();
       metric.remove({});
       for (const [labels, value] of read()) metric.inc(labels, value);

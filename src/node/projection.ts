@@ -80,13 +80,13 @@ export function projectionTarget({ database, dataDir }: Pick<NodeConfig, 'databa
 }
 
 /**
- * Feeds the projection processes and logs their status. All of them write to one database. On a Postgres server, each
- * partition has its own process, and the others continue if it fails.
+ * Feeds the projection processes and logs their status. All processes write to one database. On a Postgres server, each
+ * partition has its own process, and if one process fails, the others continue.
  */
 export class NodeProjection {
   private readonly processes: readonly ProjectionProcess[];
   private readonly partitions: readonly number[];
-  /** By partition, the group whose log is being retained for the projection. */
+  /** The groups whose logs are being retained for the projection, keyed by partition. */
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
   private readonly lastLogged = new Map<number, string>();
 
@@ -128,8 +128,10 @@ export class NodeProjection {
     await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
   }
 
-  /** Runs a statement in any running process, because each of them can read the rows of all partitions. */
-  /** Runs a user's SQL statement. Rejects with ReadRefusedError. */
+  /**
+   * Runs a user's SQL statement. Any running process will do, because every process can read the rows of all
+   * partitions. Rejects with ReadRefusedError.
+   */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
     const running = this.processes.find((process) => process.status().state === 'running');
     return (running ?? this.processOf(0)).read(request, signal);
@@ -181,7 +183,7 @@ export class NodeProjection {
     );
   }
 
-  /** Returns the partition's group, and makes it retain the entries that have not been projected yet. */
+  /** Returns the partition's group, and makes the group retain the entries that have not been projected yet. */
   private retainLog(partition: number): ProjectedGroup {
     const group = this.parts.group(partition);
     if (!group) throw new Error(`Partition ${partition} of the ledger is not open on this node yet.`);
@@ -197,7 +199,8 @@ export class NodeProjection {
   }
 
   private onStatus(status: ProjectionStatus, partition: number): void {
-    // A projection on standby never fetches, but it must still release the log of a partition that has moved here.
+    // A projection on standby never fetches batches. It must still let retention trim the log of a partition that has
+    // moved to this node.
     if (this.parts.group(partition)) this.retainLog(partition);
     else this.retainedGroups.delete(partition);
     const line = `${status.state} ${status.why}`;
@@ -219,7 +222,7 @@ const READ_ERRORS: Readonly<Record<ReadFailure, Reason>> = {
 };
 
 /**
- * Reads rows from the projection once it reflects the batches at these positions.
+ * Waits until the projection reflects the batches at `positions`, and then reads rows from the projection.
  * @throws NodeError
  */
 export async function readProjection(

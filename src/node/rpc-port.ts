@@ -22,7 +22,7 @@ export interface RpcPortOptions {
   readonly onUnreachable: (peer: string) => void;
   readonly onGone: (peer: string) => void;
   readonly onLink: (peer: string) => void;
-  /** Called when a peer has identified itself, before it is accepted or refused. */
+  /** Called when a peer has identified itself, before the peer is accepted or refused. */
   readonly onPeer: (peer: Identity) => void;
   /** Called with each client connection, before anything has been read from it. */
   readonly onClient: (socket: Socket) => void;
@@ -46,7 +46,8 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       random: systemRandom,
       log: options.events,
       dial: dialTcp,
-      // Only the dialer starts TLS here. For accepted connections, TLS is set up before the transport gets them.
+      // TLS is started here only for outgoing connections. An incoming connection has its TLS set up before the
+      // transport gets the connection.
       secure: (socket, role) =>
         peer && role === 'dialer' ? securePeer(socket, peer.material) : Promise.resolve(socket),
       admit: (hello, role, connection) => {

@@ -61,8 +61,8 @@ async function runUntilStopped(
 }
 
 /**
- * Waits until the node is removed from the cluster, and then stops it. If the node is restarted, the leader tells it
- * again that it was removed.
+ * Waits until the node is removed from the cluster, and then stops the node. If the node is restarted, the leader
+ * notifies it of the removal again.
  */
 async function stopWhenRemoved(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
   await node.untilRemoved;
@@ -93,18 +93,21 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
     };
     process.on('SIGTERM', stop);
     process.on('SIGINT', stop);
-    // A terminal sends SIGHUP when it closes. Handle it only if there is a terminal, because a handler would undo the
-    // effect of nohup.
+    // A terminal sends SIGHUP when it closes. Handle SIGHUP only if there is a terminal, because a handler would undo
+    // the effect of nohup.
     if (process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY) process.on('SIGHUP', stop);
   });
 }
 
-/** How much the heap may grow before a full garbage collection, in percent of the live data after the last one. */
+/**
+ * How much the heap may grow before a full garbage collection, as a percentage of the live data after the previous full
+ * collection.
+ */
 const HEAP_GROWING_PERCENT = 400;
 
 /**
  * Makes full garbage collections less frequent. The live heap is only about 25 MB, because tables, batches and outcomes
- * are stored outside it. By default, V8 treats short-lived batches as growth of this small heap and runs a full
+ * are stored outside the heap. By default, V8 treats short-lived batches as growth of this small heap and runs a full
  * collection every few batches, which uses a quarter of the CPU time of a fully loaded node. With this setting, full
  * collections are five times less frequent, and peak memory stays the same.
  */

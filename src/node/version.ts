@@ -2,9 +2,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorCode } from '../platform/error-text';
 
-/**
- * Returns the version from the nearest package.json above this file, which works for both the sources and the build.
- */
+/** Returns the version from the nearest package.json above this file. This works for both the sources and the build. */
 export function programVersion(): string {
   for (let dir = __dirname; ; dir = dirname(dir)) {
     try {

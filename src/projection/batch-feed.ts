@@ -5,7 +5,7 @@ import { type FetchResult, type ProjectionSource } from './source';
 const MAX_WAIT_MS = 60_000;
 
 /**
- * Prefetches the next batches while the database writes the previous ones. At most one response is buffered, which
+ * Prefetches the next batches while the database writes the previous batches. At most one response is buffered, which
  * bounds memory use.
  */
 export class BatchFeed {

@@ -3,7 +3,10 @@ import { type BoundedTable } from './database';
 
 /** Maximum total number of characters in the values of a result. */
 const MAX_CHARACTERS = 1024 * 1024;
-/** Maximum size of a result, which must fit into a gRPC message of 4 MiB even if it consists only of NULLs. */
+/**
+ * Maximum size of a result in bytes. The result must fit into a gRPC message of 4 MiB, even if the result consists only
+ * of NULLs.
+ */
 const MAX_RESULT_BYTES = 4_000_000;
 const BYTES_PER_VALUE = 8;
 /**

@@ -26,7 +26,7 @@ export class Cancellations {
     this.receiver.unref();
   }
 
-  /** The oldest unfinished read, which in the embedded Postgres is the one that is executing. */
+  /** The oldest unfinished read. In the embedded Postgres, this is the read that is currently executing. */
   get oldest(): number | undefined {
     const [number] = this.running.keys();
     return number;
@@ -47,7 +47,7 @@ export class Cancellations {
     }
   }
 
-  /** Handles queued messages synchronously, for use while the event loop is blocked. */
+  /** Handles queued messages synchronously. Use this while the event loop is blocked. */
   poll(): void {
     for (let next = receiveMessageOnPort(this.receiver); next; next = receiveMessageOnPort(this.receiver)) {
       this.receive(next.message as ControlPipeMessage);

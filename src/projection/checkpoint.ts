@@ -17,7 +17,9 @@ export interface StoredCheckpoint extends Checkpoint {
   readonly batchTime: number;
 }
 
-/** Identifies a projector: the cluster and group whose log it projects, and a display name that other nodes report. */
+/**
+ * Identifies a projector by the cluster and group whose log it projects, and by a display name that other nodes report.
+ */
 export interface ProjectorIdentity {
   readonly clusterId: string;
   readonly group: number;
@@ -30,8 +32,8 @@ export class FencedError extends Error {
 }
 
 /**
- * The first key of the projector's advisory lock: `ledg` in ASCII. It must be distinctive, because all applications in
- * a database share the advisory locks.
+ * The first key of the projector's advisory lock: `ledg` in ASCII. The key must be unlikely to be used by anyone else,
+ * because all applications in a database share the advisory locks.
  */
 const LOCK_CLASS = 0x6c656467;
 /** Behind a connection pooler, a projector counts as active for this long after it last updated the checkpoint. */
@@ -69,7 +71,8 @@ async function isLeaseAvailable(transaction: Transaction, group: number, project
   ).rows;
   if (!last) return true;
   if (last['projector'] !== projector && last['recent'] === 'true') return false;
-  // A long transaction's checkpoint update is invisible until it commits, but the row is locked in the meantime.
+  // The checkpoint update of a long transaction is invisible until the transaction commits, but the checkpoint row is
+  // locked in the meantime.
   const lockRowSql = 'SELECT FROM ledger.checkpoint WHERE partition = $1::text::integer FOR UPDATE SKIP LOCKED';
   return (await transaction.query(lockRowSql, [String(group)])).affected === 1;
 }
@@ -111,7 +114,7 @@ function checkpointOf(row: TextRow): Checkpoint {
 
 /**
  * Makes the caller the only projector that can write, by incrementing the fencing epoch. The lock alone is not enough,
- * because a projector may have lost it without noticing.
+ * because a projector may have lost the lock without noticing.
  * @throws Error if the database holds another cluster's rows
  */
 export async function claimCheckpoint(
@@ -142,8 +145,8 @@ export async function claimCheckpoint(
 }
 
 /**
- * Advances the checkpoint. Call this before writing the rows of the same transaction: the row lock makes any other
- * projector wait, after which that projector sees a different epoch or index and writes nothing.
+ * Advances the checkpoint. Call this before writing the rows of the same transaction. The lock on the checkpoint row
+ * makes any other projector wait. After the wait, that projector sees a different epoch or index and writes nothing.
  * @param to the new checkpoint, with `batchTime` in microseconds since the Unix epoch
  * @throws FencedError if the stored checkpoint is not where this projector left it
  */

@@ -1,6 +1,6 @@
 /**
- * The interface that the projection needs from Postgres, whether it is a server or embedded in this process. All values
- * are text as Postgres prints them, so that a 38-digit number is never converted to a float.
+ * The interface that the projection needs from Postgres. Postgres may be a server or may be embedded in this process.
+ * All values are text as Postgres prints them, so that a 38-digit number is never converted to a float.
  */
 
 /** One row, as a map from column name to the value's text. SQL NULL is null. */
@@ -18,11 +18,14 @@ export interface TableResult {
   readonly rows: readonly (readonly (string | null)[])[];
 }
 
-/** A user-written statement with its limits. Without the limits, it could run forever and return any amount of data. */
+/**
+ * A user-written statement with its limits. Without the limits, the statement could run forever and return any amount
+ * of data.
+ */
 export interface BoundedStatement {
   readonly sql: string;
   readonly parameters: readonly (string | null)[];
-  /** The cursor that the statement declares, if the rows come from one. */
+  /** The cursor that the statement declares, if the rows come from a cursor. */
   readonly cursor: string | undefined;
   readonly maxRows: number;
   /** The time at which the statement is cancelled, on the `performance.now()` clock. */
@@ -55,8 +58,8 @@ export interface Transaction extends Queries {
    */
   copy(table: string, columns: readonly string[], rows: readonly Buffer[]): Promise<number>;
   /**
-   * Returns the first rows of a statement. When its deadline passes or its signal is aborted, the statement is
-   * cancelled and rejects with SQLSTATE 57014. The caller must roll the transaction back afterwards.
+   * Returns the first rows of a statement. When the statement's deadline passes or its signal is aborted, the statement
+   * is cancelled and rejects with SQLSTATE 57014. The caller must roll the transaction back afterwards.
    */
   queryBounded(statement: BoundedStatement): Promise<BoundedTable>;
 }
@@ -70,7 +73,10 @@ export interface Database extends Queries {
    * locks) cannot be relied on between transactions.
    */
   readonly isPooled: boolean;
-  /** Commits if `work` resolves and rolls back if it rejects. Only one transaction may run at a time. */
+  /**
+   * Runs `work` in a transaction. Commits if `work` resolves, and rolls back if `work` rejects. Only one transaction
+   * may run at a time.
+   */
   transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T>;
   /**
    * Runs VACUUM and similar tasks if the database has no background processes. Called periodically between

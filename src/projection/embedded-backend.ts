@@ -4,11 +4,14 @@ import { join } from 'node:path';
 import type { Extension, PGlite } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
 
 const WASM_PAGE_BYTES = 64 * 1024;
-/** The byte offset of `state` in the file pg_control, and its value DB_SHUTDOWNED (catalog/pg_control.h). */
+/**
+ * The byte offset of the field `state` in the file pg_control, and the value DB_SHUTDOWNED of that field
+ * (catalog/pg_control.h).
+ */
 const STATE_POSITION = 16;
 const STATE_SHUT_DOWN = 1;
 
-/** Global variables of Postgres (miscadmin.h). The module exports the address of each. */
+/** Global variables of Postgres (miscadmin.h). The module exports the address of each variable. */
 type PostgresVariable =
   'InterruptPending' | 'QueryCancelPending' | 'InterruptHoldoffCount' | 'CritSectionCount' | 'MyLatch';
 
@@ -17,11 +20,14 @@ interface GrowableMemory {
   grow(pages: number): number;
 }
 
-/** A limit on the memory of the backend. Beyond it `malloc` fails, and Postgres reports "out of memory". */
+/**
+ * A limit on the memory of the backend. When the limit is reached, `malloc` fails, and Postgres reports "out of
+ * memory".
+ */
 export class MemoryLimit {
   maxBytes = Infinity;
 
-  /** PGlite exposes its memory only to extensions, so the limit is installed as one. */
+  /** PGlite exposes its memory only to extensions, so the limit is installed as an extension. */
   readonly extension: Extension = {
     name: 'memory limit',
     setup: (_database, { wasmMemory }: { readonly wasmMemory: GrowableMemory }) => {
@@ -36,7 +42,8 @@ export class MemoryLimit {
 }
 
 /**
- * Emulates the signals that a Postgres process would receive. Its methods may be called while the backend is running.
+ * Emulates the signals that a Postgres process would receive. The methods of this class may be called while the backend
+ * is running.
  */
 export class EmbeddedBackend {
   constructor(

@@ -33,10 +33,16 @@ const SETTINGS = {
   min_wal_size: '32MB',
 };
 
-/** An empty database created at build time, since initializing one takes seconds. The path works from src and dist. */
+/**
+ * An empty database that is created at build time, because initializing a database takes seconds. The path is valid
+ * from both src and dist.
+ */
 const EMPTY_DATABASE_ARCHIVE = join(__dirname, '..', '..', 'dist', 'projection', 'empty-postgres.tgz');
 
-/** Object identifiers (pg_type.dat) of the types in the schema. Their values are passed as text in both directions. */
+/**
+ * Object identifiers (pg_type.dat) of the types in the schema. Values of these types are passed as text in both
+ * directions.
+ */
 const TEXT_TYPE_OIDS = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
 const textParsers = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
 
@@ -58,8 +64,8 @@ export class EmbeddedDatabase implements Database {
   ) {}
 
   /**
-   * Opens the database, and erases it first if it was not closed cleanly. Rejects if another process has the directory
-   * open.
+   * Opens the database. If the database was not closed cleanly, erases it first. Rejects if another process has the
+   * directory open.
    */
   static async open(dir: string, supervisor?: StatementSupervisor): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir);
@@ -77,8 +83,8 @@ export class EmbeddedDatabase implements Database {
   }
 
   /**
-   * Returns query options that deliver each row as an array of texts. They cover every type, because a statement may
-   * return types that the schema does not use.
+   * Returns query options that deliver each row as an array of texts. The options cover every type, because a statement
+   * may return types that the schema does not use.
    */
   private async arrayRowOptions(
     queries: Pick<PGlite, 'query'>,
@@ -130,8 +136,8 @@ export class EmbeddedDatabase implements Database {
   }
 
   /**
-   * Runs a statement. An error without an SQLSTATE means that the WebAssembly runtime has failed, and marks the
-   * database as broken.
+   * Runs a statement. An error without an SQLSTATE means that the WebAssembly runtime has failed, so the database is
+   * then marked as broken.
    */
   private async runStatement<T>(statement: () => Promise<T>): Promise<T> {
     if (this.broken) throw this.broken;

@@ -13,7 +13,10 @@ import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { undefinedIfMissing } from '../platform/files';
 
-/** Contents of the `clean` marker file. A different layout needs different contents, which forces a rebuild. */
+/**
+ * Contents of the `clean` marker file. If the directory's layout changes, change this text too, so that old directories
+ * are rebuilt.
+ */
 const CLEAN_MARKER = 'closed cleanly, layout 1\n';
 const LOCK_ATTEMPTS = 3;
 
@@ -34,7 +37,8 @@ export class EmbeddedFolder {
   private static readonly openDirectories = new Set<string>();
 
   /**
-   * @param syncedStates the result of {@link collectFileStates} for `data` when all of it was last known to be durable
+   * @param syncedStates the result of {@link collectFileStates} for `data`, from the last time that all its files were
+   *   known to be durable
    */
   private constructor(
     private readonly dir: string,
@@ -93,7 +97,7 @@ export class EmbeddedFolder {
     EmbeddedFolder.openDirectories.delete(this.dir);
   }
 
-  /** Releases the directory without marking it clean, so that the next open starts with an empty database. */
+  /** Releases the directory without marking it clean, so that the database starts empty the next time it is opened. */
   async leaveDirty(): Promise<void> {
     await unlink(join(this.dir, 'lock'));
     EmbeddedFolder.openDirectories.delete(this.dir);
@@ -154,7 +158,7 @@ function readTextIfExists(path: string): Promise<string | undefined> {
 
 /**
  * Collects the inode, size and modification time of a directory and everything in it, so that only changed files are
- * synced. Postgres has about a thousand files, of which a session changes few, and syncing all of them could exceed the
+ * synced. Postgres has about a thousand files, and a session changes only a few. Syncing every file could exceed the
  * node's shutdown timeout.
  */
 function collectFileStates(dir: string, states = new Map<string, string>()): Map<string, string> {

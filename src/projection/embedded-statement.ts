@@ -1,7 +1,7 @@
 /**
  * Runs a user's statement in the embedded Postgres, which executes on the main thread. An {@link InterruptTimer}
  * cancels the statement from inside that thread. The process is never simply killed, because the database would then
- * have to be rebuilt from a log whose start may have been dropped.
+ * have to be rebuilt from the log, and the start of the log may have been dropped.
  */
 import type { PGlite, messages, protocol } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
 import { BoundedRows } from './bounded-rows';
@@ -13,14 +13,19 @@ import { INTERRUPT_INTERVAL_MS, InterruptTimer } from './interrupt-timer';
 /** Memory limit for the whole database, which needs about 200 MiB when idle. */
 const MAX_MEMORY_BYTES = 512 * 1024 * 1024;
 const SETTINGS = [
-  // Temporary files are on the same disk as the log, so they must not fill it.
+  // Temporary files are on the same disk as the log, so they must not fill that disk.
   `SET LOCAL temp_file_limit = '512MB'`,
   // An error message can quote a huge value, and the server log passes through JavaScript's heap.
   `SET LOCAL log_min_messages = 'panic'`,
 ].join(';');
-/** After this many interrupts (one second), the status reports that the statement is blocking the projection. */
+/**
+ * After this many interrupts (one second), the projection's status says that the statement is blocking the projection.
+ */
 const REPORT_AFTER_INTERRUPTS = 1_000 / INTERRUPT_INTERVAL_MS;
-/** Postgres is shut down after this many ignored cancel requests. A few of its functions never check for them. */
+/**
+ * Postgres is shut down after it has ignored this many cancel requests. A few Postgres functions never check for cancel
+ * requests.
+ */
 const MAX_CANCEL_REQUESTS = 1_000 / INTERRUPT_INTERVAL_MS;
 
 /** Services that the projection process provides to a statement that blocks its event loop. */
@@ -29,9 +34,11 @@ export interface StatementSupervisor {
   flush(): Promise<void>;
   /** Aborts the signals of the statements that the node has cancelled. */
   pollCancellations(): void;
-  /** Called repeatedly with true while the statement blocks the projection, and with false when the statement ends. */
+  /**
+   * Called repeatedly with `true` while the statement blocks the projection, and with `false` when the statement ends.
+   */
   reportBlocked(isBlocked: boolean): void;
-  /** Fails the statement with this message, exits the process immediately, and asks the node to start a new one. */
+  /** Fails the statement with this message, exits the process immediately, and asks the node to start a new process. */
   restart(message: string): void;
 }
 
@@ -115,7 +122,7 @@ export class EmbeddedStatement {
     if (this.rows.isTooLarge) return this.rows.table();
     if (this.error?.severity === 'ERROR') throw this.error;
     if (!this.error && this.completions === (this.statement.cursor === undefined ? 1 : 2)) return this.rows.table();
-    // PGlite swallows WebAssembly failures such as a stack overflow, after which the session is unusable.
+    // PGlite swallows WebAssembly failures such as a stack overflow. After such a failure, the session is unusable.
     const message =
       this.error?.message ?? 'The statement or one of its values is nested too deeply for the embedded Postgres.';
     if (this.context.backend.canShutDown) this.restart(message);

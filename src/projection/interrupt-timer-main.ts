@@ -13,7 +13,7 @@ function interrupt(): void {
     session.connectToMainThread();
   }
   const current = session;
-  // Schedule the next interrupt only after this one has been handled, so that they never pile up.
+  // Schedule the next interrupt only after this one has been handled, so that interrupts never pile up.
   current.post('Runtime.evaluate', { expression }, () => {
     if (session === current) timer = setTimeout(interrupt, intervalMs);
   });

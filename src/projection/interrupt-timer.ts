@@ -12,9 +12,10 @@ export const INTERRUPT_INTERVAL_MS = 50;
 const HANDLER_KEY = 'ledger-node.interrupt';
 
 /**
- * A timer that fires while the main thread is busy in synchronous code, like a signal. WebAssembly has no signals, and
- * its memory is not shared with other threads. However, V8 handles inspector messages even in the middle of a loop, so
- * a worker thread sends such messages. The inspector session is internal to the process and opens no port.
+ * A timer that, like a signal, fires even while the main thread is busy in synchronous code. WebAssembly has no
+ * signals, and its memory is not shared with other threads. However, V8 handles inspector messages even in the middle
+ * of a loop, so a worker thread sends such messages. The inspector session is internal to the process and opens no
+ * port.
  */
 export class InterruptTimer {
   private handler: (() => void) | undefined;

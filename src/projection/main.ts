@@ -1,6 +1,6 @@
 /**
- * Entry point of the projection process, which the node starts through {@link ProjectionProcess}. It communicates only
- * with the node and the database, and exits when the node is gone.
+ * Entry point of the projection process, which the node starts through {@link ProjectionProcess}. The process
+ * communicates only with the node and the database, and exits when the node is gone.
  */
 import { setMaxListeners } from 'node:events';
 import { readdirSync } from 'node:fs';
@@ -30,7 +30,8 @@ import { sourceOf } from './source';
 const MIN_RETRY_MS = 250;
 const MAX_RETRY_MS = 15_000;
 /**
- * Time allowed for closing the database after the node has exited. A new node must wait that long at most to open it.
+ * Time allowed for closing the database after the node has exited. A new node has to wait at most this long before it
+ * can open the database.
  */
 const ORPHAN_GRACE_MS = 30_000;
 
@@ -46,10 +47,12 @@ async function main(): Promise<void> {
     () => stop.abort(),
     (request, signal) => (service ? service.read(request, signal) : Promise.reject(notReadyError)),
   );
-  // Ctrl-C and service managers signal this process too. Ignore them, because the node decides when it exits.
+  // Ctrl-C and service managers send signals to this process too. Ignore those signals, because the node decides when
+  // this process exits.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.once('disconnect', () => stop.abort());
-  // The argument is missing if an older node is still running after this version was installed.
+  // The argument is missing if this process was started by an older node that kept running after this version was
+  // installed.
   const [, , controlPipe] = process.argv;
   if (controlPipe !== undefined) {
     exitWithNode({
@@ -138,7 +141,10 @@ function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: 
   return { service, run: (signal) => projector.run(signal).finally(() => history.close()) };
 }
 
-/** Returns migration hooks that drop the views over all partitions beforehand and recreate them afterwards. */
+/**
+ * Returns migration hooks for the views that combine all partitions. The hooks drop these views before a migration and
+ * recreate them afterwards.
+ */
 function unionViewSteps(connect: Connect, partitions: number): MigrationSteps {
   const withConnection = async (work: (database: Database) => Promise<void>): Promise<void> => {
     const database = await connect();

@@ -7,7 +7,10 @@ import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows
 import { type FetchResult, type PartitionLogs, type ProjectionStatus } from './source';
 import { messageOf } from '../platform/error-text';
 
-/** Interval between progress reports. It is short because reads may be waiting. State changes are reported at once. */
+/**
+ * Interval between progress reports. The interval is short because reads may be waiting. State changes are reported at
+ * once.
+ */
 const REPORT_INTERVAL_MS = 25;
 const BLOCKED_REASON = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
 
@@ -73,7 +76,7 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
     this.timer = setInterval(() => this.report(), REPORT_INTERVAL_MS);
   }
 
-  /** Sets the handler for history queries. Queries that arrive earlier wait until it is set. */
+  /** Sets the handler for history queries. Queries that arrive earlier wait until the handler is set. */
   setHistoryHandler(historyHandler: HistoryHandler): void {
     this.resolveHistoryHandler(historyHandler);
   }

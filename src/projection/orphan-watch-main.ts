@@ -5,7 +5,7 @@ import { workerData } from 'node:worker_threads';
 import { type ControlPipeMessage } from './cancellations';
 import { type OrphanWatchData } from './orphan-watch';
 
-/** The grace period is counted in timer ticks, not clock time, so that time spent suspended does not use it up. */
+/** The grace period is counted in timer ticks, not clock time, so that time spent suspended does not count. */
 const GRACE_TICKS = 30;
 
 const { controlPipe, graceMs, folder, cancellations } = workerData as OrphanWatchData;
@@ -24,8 +24,8 @@ function killAfterGracePeriod(): void {
   }, graceMs / GRACE_TICKS);
 }
 
-// The node writes one line per cancelled read. A socket error means that the node has exited, and is followed by a
-// `close` event.
+// The node writes one line per cancelled read. A socket error means that the node has exited. A `close` event follows
+// the error.
 let partialLine = '';
 new Socket({ fd: controlPipe, readable: true, writable: false })
   .setEncoding('ascii')

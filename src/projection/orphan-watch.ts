@@ -2,13 +2,19 @@ import { join } from 'node:path';
 import { type MessagePort, Worker } from 'node:worker_threads';
 
 export interface OrphanWatchData {
-  /** File descriptor of a pipe whose other end is held only by the node, so it closes when the node exits. */
+  /**
+   * File descriptor of the control pipe. Only the node holds the other end of the pipe, so the pipe closes when the
+   * node exits.
+   */
   readonly controlPipe: number;
-  /** Time between the node's exit and the killing of this process. */
+  /** How long after the node's exit this process is killed. */
   readonly graceMs: number;
   /** A temporary folder that is removed before the process is killed. */
   readonly folder?: string;
-  /** Receives the messages that the node writes to the pipe, and a notice when it closes. See {@link Cancellations}. */
+  /**
+   * Receives the messages that the node writes to the pipe, and a notice when the pipe closes. See
+   * {@link Cancellations}.
+   */
   readonly cancellations?: MessagePort;
 }
 

@@ -1,6 +1,9 @@
 import { ChangeSignal } from '../platform/change-signal';
 
-/** Interval between transactions of an embedded Postgres that keeps up with the log and is not being queried. */
+/**
+ * Interval between transactions in the embedded Postgres, while the projection keeps up with the log and is not being
+ * queried.
+ */
 const PACING_INTERVAL_MS = 1_000;
 /** After a query, the projection follows the log without pauses for this long, because more queries are likely. */
 const UNPACED_PERIOD_MS = 5_000;

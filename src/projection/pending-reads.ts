@@ -18,7 +18,7 @@ export class PendingReads {
 
   /**
    * Registers a read and waits for its result. Rejects with {@link ReadRefusedError}.
-   * @param send sends the read under the number that was assigned to it
+   * @param send sends the read, using the number that was assigned to the read
    */
   add(timeoutMs: number, signal: AbortSignal | undefined, send: (number: number) => void): Promise<ReadResult> {
     if (signal?.aborted) return Promise.reject(readCancelledError());

@@ -1,6 +1,6 @@
 /**
- * Connects to the Postgres server in a URL. Handles multiple hosts, TLS and authentication, and detects connection
- * poolers and standbys.
+ * Connects to the Postgres server that a URL specifies. Handles multiple hosts, TLS and authentication, and detects
+ * connection poolers and standbys.
  */
 import { isIP } from 'node:net';
 import { Client } from 'pg';
@@ -18,8 +18,8 @@ interface ConnectOptions {
 export interface PostgresConnection {
   readonly client: Client;
   /**
-   * True if the connection goes through a pooler such as PgBouncer, Supavisor or Neon's. Each transaction may then run
-   * in a different session, which other applications use before and after it.
+   * True if the connection goes through a pooler such as PgBouncer, Supavisor or Neon's pooler. Each transaction may
+   * then run in a different session, and other applications use that session before and after the transaction.
    */
   readonly isPooled: boolean;
   /** True if the server is a standby, which accepts no writes. */
@@ -34,8 +34,8 @@ const KEEP_ALIVE_DELAY_MS = 15_000;
 const getTextParser = () => (value: string) => value;
 
 /**
- * Connects to the first host that accepts writes. If none does, it returns the first reachable standby, which is enough
- * for read-only callers.
+ * Connects to the first host that accepts writes. If no host accepts writes, connects to the first reachable standby,
+ * which is enough for read-only callers.
  * @throws DatabaseLostError if no host is reachable
  */
 export async function connectToPostgres(url: string, options: ConnectOptions): Promise<PostgresConnection> {
@@ -62,8 +62,8 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
 }
 
 /**
- * Returns an error's message. A refused connection to a name with several addresses yields an AggregateError, which has
- * no message of its own.
+ * Returns an error's message. If a host name has several addresses, a refused connection causes an AggregateError,
+ * which has no message of its own.
  */
 export function errorMessageOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(errorMessageOf).join('; ');
@@ -90,8 +90,8 @@ async function connectToHost(
 }
 
 /**
- * Returns the encryption settings to try, in libpq's order. Without an `sslmode`, loopback connections try plaintext
- * first, because encryption within one machine only costs time.
+ * Returns the encryption settings to try, in the order in which libpq tries them. Without an `sslmode`, loopback
+ * connections try plaintext first, because encryption within one machine only costs time.
  */
 function encryptionAttempts(mode: SslMode | undefined, { host }: PostgresHost): readonly boolean[] {
   if (host.startsWith('/')) return [false];
@@ -131,15 +131,15 @@ function clientFor(
     keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
     types: { getTypeParser: getTextParser as never },
   });
-  // Ignore errors on an idle connection: the next query on it reports the failure.
+  // Ignore errors on an idle connection: the next query on the connection reports the failure.
   client.on('error', () => undefined);
   return client;
 }
 
 /**
  * Opens the connection and runs a first query.
- * @param timeout in milliseconds. It covers the first query too, because a pooler may accept the connection but have no
- * free session.
+ * @param timeout in milliseconds. The timeout covers the first query too, because a pooler may accept the connection
+ *   but have no free session.
  */
 async function open(client: Client, requiresChannelBinding: boolean, timeout: number): Promise<PostgresConnection> {
   const abort = (reason: string): unknown => client.connection.stream.destroy(new Error(reason));
@@ -153,7 +153,7 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
     const { pid, standby, version } = rows[0] ?? { pid: '', standby: '', version: '' };
     return {
       client,
-      // A pooler reports a made-up process id to its clients, which differs from that of the real backend.
+      // A pooler reports a made-up process id to its clients. That id differs from the process id of the real backend.
       isPooled: Number(pid) !== (client as Client & { readonly processID: number | null }).processID,
       isStandby: standby === 'true',
       serverVersion: Number(version),

@@ -15,8 +15,8 @@ import { connectToPostgres, type PostgresConnection, errorMessageOf } from './po
 import { runOnServer } from './postgres-statement';
 
 /**
- * Default timeout for a response. An ordinary statement only reaches it if the server or the network has failed; slow
- * statements pass their own timeout.
+ * Default timeout for a response. An ordinary statement reaches this timeout only if the server or the network has
+ * failed. Slow statements pass their own timeout.
  */
 const RESPONSE_TIMEOUT_MS = 120_000;
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -26,7 +26,7 @@ type Settings = Readonly<Record<string, string>>;
 
 /**
  * Settings that override the defaults of the role, the database and the server. Commits need not wait for the server's
- * disk, because rows lost in a server crash are lost together with their checkpoint and are written again from the log.
+ * disk. If rows are lost in a server crash, their checkpoint is lost too, so the rows are written again from the log.
  */
 const SETTINGS: Settings = {
   search_path: 'pg_catalog',
@@ -40,8 +40,9 @@ const VERSIONED_SETTINGS: readonly (readonly [version: number, settings: Setting
   [170_000, { transaction_timeout: '0' }],
 ];
 /**
- * Settings for a direct connection without a pooler. If a projector disappears, its advisory lock is only released when
- * the server notices, so the server sends three keep-alive probes, 5 s apart, after 15 s of silence.
+ * Settings for a direct connection without a pooler. If a projector disappears, its advisory lock is released only when
+ * the server notices that the connection is dead. So after 15 s of silence, the server sends three keep-alive probes, 5
+ * s apart.
  */
 const DIRECT_SESSION_SETTINGS: readonly (readonly [version: number, settings: Settings])[] = [
   [0, { tcp_keepalives_idle: '15', tcp_keepalives_interval: '5', tcp_keepalives_count: '3' }],
@@ -50,7 +51,7 @@ const DIRECT_SESSION_SETTINGS: readonly (readonly [version: number, settings: Se
 
 /**
  * SQLSTATEs with which a server or pooler ends the session: connection exceptions, idle timeouts and shutdowns. The
- * error's severity cannot be used to detect these cases, because its text is localized.
+ * error's severity cannot be used to detect these cases, because the severity is localized text.
  */
 const SESSION_ENDING_CODES = /^(08|57P0[1-5]$|25P0[34]$)/;
 
@@ -61,7 +62,7 @@ export interface PostgresOptions {
   readonly settings?: Settings;
   /** Connection timeout per host. */
   readonly connectTimeoutMs?: number;
-  /** Response timeout for statements that do not specify their own. */
+  /** Response timeout for statements that do not specify their own timeout. */
   readonly responseTimeoutMs?: number;
 }
 
@@ -131,7 +132,7 @@ export class PostgresDatabase implements Database {
     return this.runStandalone((transaction) => transaction.script(sql, timeoutMs));
   }
 
-  /** Like `query`, for a frequently used statement. On a direct connection it is prepared only once. */
+  /** Like `query`, but for a frequently used statement. On a direct connection, the statement is prepared only once. */
   prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
     return this.isPooled ? this.query(sql, parameters) : this.runOne(sql, parameters, name);
   }

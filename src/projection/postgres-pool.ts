@@ -9,7 +9,10 @@ interface IdleConnection {
   readonly expiry: NodeJS.Timeout;
 }
 
-/** A pool of connections for reads. It does not limit how many are in use; callers must do that. */
+/**
+ * A pool of connections for reads. The pool does not limit how many connections are in use, so callers must enforce a
+ * limit.
+ */
 export class PostgresPool {
   private readonly idle: IdleConnection[] = [];
   private isClosed = false;
@@ -21,7 +24,7 @@ export class PostgresPool {
 
   /**
    * Runs `read` on a connection from the pool.
-   * @param read must be read-only, because it is retried if a pooled connection turns out to be dead
+   * @param read must be read-only, because `read` is retried if a pooled connection turns out to be dead
    */
   async use<T>(read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
     const pooled = this.take();

@@ -1,4 +1,7 @@
-/** Runs a user's statement on a Postgres server, and cancels it there when its result is no longer wanted. */
+/**
+ * Runs a user's statement on a Postgres server. Cancels the statement on the server when the result is no longer
+ * wanted.
+ */
 import { connect, type NetConnectOpts } from 'node:net';
 import { type Client, type Connection, DatabaseError, type Submittable } from 'pg';
 import { BoundedRows, QUERY_CANCELED_CODE, StatementError } from './bounded-rows';
@@ -13,13 +16,16 @@ const CANCEL_TIMEOUT_MS = 2_000;
 const CANCEL_REQUEST_CODE = 80_877_102;
 const UNDEFINED_PARAMETER_CODE = '42P02';
 
-/** A client with the fields that a cancel request needs. The driver sets them, but its types do not declare them. */
+/**
+ * A client with the fields that a cancel request needs. The driver sets these fields, but the driver's type
+ * declarations omit them.
+ */
 type KeyedClient = Client & { readonly processID: number; readonly secretKey: number };
 
 /**
  * Runs a statement within its limits and returns its rows.
- * @param disconnect closes the connection. It is called after a cancel request, which could otherwise arrive late and
- * cancel the next statement.
+ * @param disconnect closes the connection. It is called after a cancel request, because the request could otherwise
+ *   arrive late and cancel the next statement.
  */
 export async function runOnServer(
   client: Client,
@@ -46,7 +52,8 @@ export async function runOnServer(
   const wasRunning = !query.ended.aborted;
   for (let attempt = 0; attempt < CANCEL_ATTEMPTS && !query.ended.aborted; attempt++) {
     await sendCancelRequest(client as KeyedClient);
-    // A paused connection cannot report the end of the statement, so there is no point in waiting for it.
+    // A paused connection cannot report the end of the statement, so there is no point in waiting for the statement to
+    // end.
     if (rows.isTooLarge) break;
     await sleep(CANCEL_INTERVAL_MS, query.ended);
   }
@@ -109,8 +116,8 @@ class StreamedQuery implements Submittable {
 }
 
 /**
- * Sends a cancel request on a new connection, and resolves when the server closes that connection, which is its only
- * response. If the request cannot be delivered, `statement_timeout` still ends the statement.
+ * Sends a cancel request on a new connection, and resolves when the server closes that connection. The server sends no
+ * other response. If the request cannot be delivered, `statement_timeout` still ends the statement.
  */
 function sendCancelRequest({ host, port, processID, secretKey }: KeyedClient): Promise<void> {
   const request = Buffer.alloc(16);

@@ -21,7 +21,7 @@ export interface PostgresSettings {
   /** If undefined, the driver looks the password up in `~/.pgpass`. */
   readonly password: string | undefined;
   readonly database: string;
-  /** Undefined if the URL does not specify it, in which case the default depends on the host. */
+  /** Undefined if the URL specifies no SSL mode. In that case the default depends on the host. */
   readonly sslMode: SslMode | undefined;
   /** The certificates, and how the server's certificate is verified. */
   readonly tls: ConnectionOptions;
@@ -44,7 +44,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const SCHEME_PATTERN = /^postgres(ql)?:\/\//;
 const DEFAULT_PORT = '5432';
-/** Maximum number of characters of an invalid value that an error message quotes. */
+/** An error message quotes at most this many characters of an invalid value. */
 const MAX_QUOTED_LENGTH = 40;
 
 /** The supported libpq parameters, each with the environment variable that provides its default. */
@@ -68,8 +68,8 @@ type Parameter = keyof typeof PARAMETERS;
 type ParameterLookup = (name: Parameter) => string | undefined;
 
 /**
- * Parameters that are accepted but ignored, so that a URL copied from a hosting provider or an application works. They
- * configure another driver's pool, or something that this program sets itself.
+ * Parameters that are accepted but ignored, so that a URL copied from a hosting provider or an application works. These
+ * parameters configure either another driver's connection pool or something that this program sets itself.
  */
 const IGNORED_PARAMETERS = new Set([
   'application_name',
@@ -256,7 +256,7 @@ function sslModeOf(value: ParameterLookup, ssl: string | undefined): SslMode | u
 
 /**
  * Builds the TLS options. Without a root certificate, the CAs bundled with Node.js are trusted. Anyone can get a
- * certificate from those, so in that case `verify-ca` also checks the host name.
+ * certificate from those CAs, so in that case `verify-ca` also checks the host name.
  */
 function tlsOf(mode: SslMode | undefined, value: ParameterLookup): ConnectionOptions {
   const [root, cert, key, passphrase] = [value('sslrootcert'), value('sslcert'), value('sslkey'), value('sslpassword')];

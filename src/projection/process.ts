@@ -26,11 +26,11 @@ interface ProjectionProcessOptions {
   readonly source: PartitionLogs;
   /** Called with every status report, for logs and metrics. */
   readonly onStatus?: (status: ProjectionStatus, partition: number) => void;
-  /** Called with the process's stderr output, including stack traces, after it has exited unexpectedly. */
+  /** Called with the process's stderr output, including stack traces, after the process has exited unexpectedly. */
   readonly onCrash?: (stderr: string) => void;
   /** Path of the process's entry point. Defaults to main.js next to this file. */
   readonly entry?: string;
-  /** Time that `stop` gives the process to close the database before killing it. */
+  /** How long `stop` waits for the process to close the database. After that, `stop` kills the process. */
   readonly stopTimeoutMs?: number;
 }
 
@@ -40,13 +40,17 @@ const MAX_RESTART_DELAY_MS = 30_000;
 const STOP_TIMEOUT_MS = 5_000;
 /** The process is killed after this long without a message, since a crashed WebAssembly module can loop forever. */
 const HEARTBEAT_TIMEOUT_MS = 180_000;
-/** Maximum run time of a user's statement. It is lower for the embedded Postgres, where it blocks the projection. */
+/**
+ * Maximum run time of a user's statement. The limit is lower for the embedded Postgres, because there a statement
+ * blocks the projection.
+ */
 const MAX_READ_MS = { embedded: 60_000, postgres: 600_000 };
 /** Interval between checks of the checkpoint while another node writes the projection. */
 const STANDBY_POLL_MS = 25;
 const MAX_STDERR_CHARACTERS = 4_096;
 /**
- * The child's file descriptor for the control pipe, which closes when the node exits and carries read cancellations.
+ * The child's file descriptor for the control pipe. The pipe carries read cancellations, and closes when the node
+ * exits.
  */
 const CONTROL_PIPE_FD = 4;
 /** Limit on the child's JavaScript heap, per partition. Buffers and WebAssembly memory are limited elsewhere. */
@@ -66,7 +70,10 @@ const NOT_STARTED: ProjectionStatus = {
   rowsPerSecond: 0,
 };
 
-/** Child processes that were told to stop. If the node exits before their stop timeout expires, it kills them. */
+/**
+ * Child processes that were told to stop. If the node exits before the stop timeout expires, the node kills these
+ * processes.
+ */
 const stopping = new Set<ChildProcess>();
 process.once('exit', () => {
   for (const child of stopping) child.kill('SIGKILL');
@@ -74,7 +81,7 @@ process.once('exit', () => {
 
 /**
  * The node's handle on the projection. The projection runs in a separate process, so that SQL never takes time or
- * memory away from consensus, and is restarted whenever it exits.
+ * memory away from consensus. That process is restarted whenever it exits.
  */
 export class ProjectionProcess {
   private child: ChildProcess | undefined;
@@ -105,13 +112,14 @@ export class ProjectionProcess {
     return status;
   }
 
-  /** The child's process id, or undefined if it is not running. */
+  /** The child's process id, or undefined if the child is not running. */
   get pid(): number | undefined {
     return this.child?.pid;
   }
 
   /**
-   * Runs a statement on the current projection, however far it lags. Rejects with {@link ReadRefusedError}.
+   * Runs a statement on the current projection, no matter how far the projection lags behind the log. Rejects with
+   * {@link ReadRefusedError}.
    * @param signal cancels the statement
    */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
@@ -155,7 +163,7 @@ export class ProjectionProcess {
       throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.status().why}.`);
     }
     const send = (message: ToChild): void => {
-      // During a planned restart there is no child. The query is then sent to the new one when it starts.
+      // During a planned restart there is no child. The query is then sent to the new child when that child starts.
       if (child) this.send(child, message);
     };
     this.pacer.suspendPacing();

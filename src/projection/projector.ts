@@ -20,9 +20,12 @@ interface ProjectorOptions extends SessionOptions {
 
 /** Size limit of one fetch. The node copies the batches on its main thread, which takes about a millisecond. */
 const FETCH_BYTES = 1024 * 1024;
-/** Time to wait for more records that are known to be committed. */
+/** How long to wait for further records that are known to be committed. */
 const BATCHING_WAIT_MS = 20;
-/** The longer wait during a backlog, when more records are certain to arrive and should join the open transaction. */
+/**
+ * How long to wait for further records during a backlog. This wait is longer because more records are certain to
+ * arrive, and they should be written in the open transaction.
+ */
 const BACKLOG_WAIT_MS = 1_000;
 /**
  * Time allowed for a freshly started node's commit index to reach the checkpoint. One heartbeat from the leader is
@@ -34,8 +37,8 @@ const CATCH_UP_POLL_MS = 250;
 const THROUGHPUT_WINDOW_MS = 1_000;
 
 /**
- * Follows the log and writes it to the database, starting from the checkpoint stored there. After any failure it
- * reports `paused` with the reason and resumes from the checkpoint, so no record is ever skipped.
+ * Follows the log and writes it to the database, starting from the checkpoint stored there. After any failure, the
+ * projector reports `paused` with the reason and resumes from the checkpoint, so no record is ever skipped.
  */
 export class Projector {
   private status: ProjectionStatus = {
@@ -80,7 +83,8 @@ export class Projector {
   }
 
   /**
-   * While on standby, reports the progress of the node that writes the rows, because lag and retention depend on it.
+   * While on standby, reports the progress of the node that writes the rows, because lag and retention depend on that
+   * progress.
    */
   private standBy(checkpoint: StoredCheckpoint | undefined): void {
     if (checkpoint && checkpoint.clusterId !== this.options.identity.clusterId) {
@@ -110,8 +114,8 @@ export class Projector {
   }
 
   /**
-   * Writes `first` and the batches that follow it, collecting the next records while the database writes the previous
-   * ones.
+   * Writes `first` and the batches that follow it. While the database writes one set of records, this method collects
+   * the next set.
    */
   private async writeBacklog(
     session: ProjectionSession,
@@ -152,8 +156,8 @@ export class Projector {
   }
 
   /**
-   * Waits while the node's commit index is behind the checkpoint. This is normal just after the node has started, so it
-   * does not by itself mean that the log differs from the projected one.
+   * Waits while the node's commit index is behind the checkpoint. This is normal just after the node has started, so a
+   * low commit index alone does not mean that the node's log differs from the log that was projected.
    */
   private async waitForLogToCatchUp(
     session: ProjectionSession,

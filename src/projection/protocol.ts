@@ -1,7 +1,7 @@
 /**
- * The messages between the node and the projection process. They use Node's IPC channel with advanced serialization, so
- * that buffers are sent as bytes. The process pulls batches, which provides backpressure. The node sends a bounded
- * number of history queries at a time ({@link PendingHistoryQueries}).
+ * The messages between the node and the projection process. The messages use Node's IPC channel with advanced
+ * serialization, so that buffers are sent as bytes. The process pulls batches, which provides backpressure. The node
+ * sends a bounded number of history queries at a time ({@link PendingHistoryQueries}).
  */
 import { type AsOf, type HistoryQuery } from '../ledger/history';
 import { type ProjectorIdentity } from './checkpoint';
@@ -18,7 +18,7 @@ export interface ProjectionConfig extends ProjectorIdentity {
 
 /**
  * Returns the partitions that a process projects. On a Postgres server, each partition has its own process. Only one
- * process can open the embedded database, so that process projects all of them.
+ * process can open the embedded database, so that process projects all partitions.
  */
 export function projectedPartitions({ group, partitions, target }: ProjectionConfig): number[] {
   return target.kind === 'embedded' && partitions > 1 ? Array.from({ length: partitions }, (_, i) => i) : [group];
@@ -26,18 +26,21 @@ export function projectedPartitions({ group, partitions, target }: ProjectionCon
 
 export type ToChild =
   /**
-   * The configuration, which is always the first message. Its URL may contain a password, so it is not passed in
-   * arguments or the environment.
+   * The configuration, which is always the first message. The database URL may contain a password, so the configuration
+   * is not passed in arguments or environment variables.
    */
   | ({ readonly type: 'configure' } & ProjectionConfig)
   | ({ readonly type: 'fetched'; readonly request: number } & FetchResult)
   | { readonly type: 'fetchFailed'; readonly request: number; readonly message: string }
-  /** A user's statement. The process refuses it if too many are waiting. See {@link Cancellations} for cancelling. */
+  /**
+   * A user's statement. The process refuses the statement if too many statements are waiting. See {@link Cancellations}
+   * for cancelling.
+   */
   | ({ readonly type: 'read'; readonly number: number } & ReadRequest)
   | {
       readonly type: 'ask';
       readonly request: number;
-      /** The partition to query. It is missing if an older version of the node started this process. */
+      /** The partition to query. This field is missing if an older version of the node started this process. */
       readonly group?: number;
       readonly query: HistoryQuery;
       readonly needs: AsOf;
@@ -69,9 +72,9 @@ export type FromChild =
       readonly message: string;
     }
   /**
-   * Announces a planned exit, after which the node restarts the process at once. Either the process has just created
-   * the embedded database, which leaves it with four times the memory of a fresh process, or it has shut Postgres down
-   * to stop a statement.
+   * Announces a planned exit, after which the node restarts the process at once. The process exits for one of two
+   * reasons. It has just created the embedded database and now uses four times as much memory as a fresh process, or it
+   * has shut Postgres down to stop a statement.
    */
   | { readonly type: 'startAgain' };
 

@@ -14,7 +14,10 @@ export interface ReadRequest {
 
 /** The result of a read. Values are text as Postgres prints them. */
 export interface ReadResult extends BoundedTable {
-  /** The last projected offset (-1 if there is none) and, in `index`, the last projected entry (0 if there is none). */
+  /**
+   * `offset` is the last projected offset, or -1 if there is none. `index` is the last projected entry, or 0 if there
+   * is none.
+   */
   readonly offset: number;
   readonly index: number;
   /** The last projected offset of each ledger partition. */
@@ -40,11 +43,14 @@ export class ReadRefusedError extends Error {
 }
 
 /**
- * Maximum length of an error message. Longer ones are truncated, because a Postgres error can quote a value of any
+ * Maximum length of an error message. Longer messages are truncated, because a Postgres error can quote a value of any
  * length.
  */
 const MAX_MESSAGE_LENGTH = 1_000;
-/** Statements that cannot run through a cursor. Any other statement must be a query, or DECLARE rejects it. */
+/**
+ * Statements that cannot run through a cursor. All other statements run through DECLARE, which rejects anything that is
+ * not a query.
+ */
 const NON_CURSOR_STATEMENT = /^\s*(explain|show)\b/i;
 const CURSOR_NAME = 'asked';
 
@@ -59,7 +65,8 @@ export function readCancelledError(): ReadRefusedError {
 
 interface ReadLimits {
   /**
-   * The time, on the `performance.now()` clock, at which the statement is cancelled. Aborting `signal` cancels it too.
+   * The time, on the `performance.now()` clock, at which the statement is cancelled. Aborting `signal` also cancels the
+   * statement.
    */
   readonly deadline: number;
   readonly signal: AbortSignal;
@@ -67,7 +74,7 @@ interface ReadLimits {
 }
 
 /**
- * Runs a read-only statement and returns its rows together with the checkpoint that they reflect.
+ * Runs a read-only statement and returns its rows together with the checkpoint that the rows reflect.
  * @throws ReadRefusedError
  */
 export async function readRows(database: Database, request: ReadRequest, limits: ReadLimits): Promise<ReadResult> {
@@ -86,7 +93,10 @@ export async function readRows(database: Database, request: ReadRequest, limits:
   throw new Error('The read transaction committed, but it should always roll back.');
 }
 
-/** Carries the result out of the transaction. Throwing it rolls back any settings that the statement has changed. */
+/**
+ * Carries the result out of the transaction. Throwing this error rolls back any settings that the statement has
+ * changed.
+ */
 class RollbackWithResult extends Error {
   constructor(readonly rows: ReadResult) {
     super('answered');

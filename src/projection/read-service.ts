@@ -4,7 +4,7 @@ import { PostgresPool } from './postgres-pool';
 import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
 import { SlotQueue } from './slot-queue';
 
-/** Maximum number of connections for reads, in addition to the projector's own. */
+/** Maximum number of connections for reads, in addition to the projector's own connection. */
 const MAX_CONNECTIONS = 4;
 /** Maximum number of reads that may wait for a free slot. */
 const MAX_WAITING = 64;
@@ -17,7 +17,7 @@ export interface ReadService {
   close(): Promise<void>;
 }
 
-/** Runs reads on a Postgres server, over separate connections so that they do not block the projector. */
+/** Runs reads on a Postgres server. The reads use their own connections, so that they do not block the projector. */
 export class ServerReadService implements ReadService {
   private readonly pool: PostgresPool;
   private readonly enqueue = readQueue(MAX_CONNECTIONS);
@@ -36,7 +36,7 @@ export class ServerReadService implements ReadService {
   }
 }
 
-/** Runs reads in the embedded database, alternating with the projector. */
+/** Runs reads in the embedded database. Reads take turns with the projector. */
 export class EmbeddedReadService implements ReadService {
   private readonly enqueue = readQueue(1);
 

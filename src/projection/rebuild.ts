@@ -1,4 +1,7 @@
-/** Rebuilds the whole projection from the log next to the existing one, and swaps the two at the end. */
+/**
+ * Rebuilds the whole projection from the log. The new projection is built next to the existing projection, and replaces
+ * it at the end.
+ */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { type ProjectorIdentity, tryLock } from './checkpoint';
 import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries, type Transaction } from './database';
@@ -17,7 +20,7 @@ interface RebuildOptions {
   readonly target: ProjectionTarget;
   /** The logs to project. A partition is complete when its log returns no more batches. */
   readonly source: PartitionLogs;
-  /** Called after each transaction with the number of records of the current partition written so far. */
+  /** Called after each transaction with the number of records written so far for the current partition. */
   readonly onProgress: (records: number) => void;
   /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
   readonly partOffsets?: number | undefined;
@@ -40,16 +43,16 @@ const APPLICATION_NAME = 'ledger-node rebuild';
 const POOLER_MESSAGE =
   'There is a connection pooler in front of this Postgres, which cannot hold a lock for the duration of a rebuild: ' +
   'give --database-url the address of the server itself.';
-/** Suffix of a schema in which the new tables are built while the live ones stay in use. */
+/** Suffix of the schema in which the new tables are built while the live tables stay in use. */
 const SHADOW_SUFFIX = '_rebuild';
-/** Suffix of an old schema between the swap and its removal. */
+/** Suffix that an old schema has after it was replaced, until it is dropped. */
 const REPLACED_SUFFIX = '_replaced';
 const FETCH_BYTES = 1024 * 1024;
 
 /**
  * Rebuilds the projection.
  * @throws RebuildRefusedError if a node is projecting into the database, the existing projection belongs to another
- * cluster, or views in other schemas depend on it
+ *   cluster, or views in other schemas depend on the existing projection
  */
 export async function rebuild(options: RebuildOptions): Promise<RebuildResult> {
   const { target } = options;
@@ -93,7 +96,7 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
 
 async function swapSchemas(transaction: Transaction, schemas: readonly string[]): Promise<void> {
   for (const schema of schemas) {
-    // Raise the epoch above all earlier ones, so that an old projector is fenced off.
+    // Raise the epoch above all earlier epochs, so that an old projector is fenced off.
     await transaction.script(`
       DO $switch$ BEGIN
         IF to_regclass('${schema}.checkpoint') IS NOT NULL THEN
@@ -144,7 +147,7 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   } finally {
     await database.close();
   }
-  // A crash between the two renames leaves no directory, in which case the node rebuilds it from the log.
+  // A crash between the two renames leaves no directory. In that case the node rebuilds the projection from the log.
   await rm(oldDir, { recursive: true, force: true });
   await mkdir(dir, { recursive: true });
   await rename(dir, oldDir);
@@ -210,7 +213,7 @@ async function assertNoDependentViews(live: Queries, schemas: readonly string[])
   );
 }
 
-/** Finds views in other schemas that depend on the given schemas and would be dropped with them. */
+/** Finds views in other schemas that depend on the given schemas and would be dropped together with those schemas. */
 const DEPENDENT_VIEWS_SQL = `
 SELECT string_agg(DISTINCT format('%I.%I', n.nspname, c.relname), ', ') AS names
   FROM pg_depend d

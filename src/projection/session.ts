@@ -33,8 +33,8 @@ const MAINTAIN_AFTER_TRANSACTIONS = 20_000;
 const MAINTAIN_AFTER_BALANCES = 1_000_000;
 
 /**
- * If the backlog is at least this fraction of a table part, the part is bulk-loaded and indexed afterwards, which is
- * faster.
+ * If the backlog is at least this fraction of a table part, the part is bulk-loaded first and indexed afterwards,
+ * because that is faster.
  */
 const BULK_LOAD_BACKLOG_FRACTION = 1 / 32;
 /**
@@ -43,13 +43,13 @@ const BULK_LOAD_BACKLOG_FRACTION = 1 / 32;
  */
 const RECORDS_PER_YIELD = 4096;
 
-/** Supplies a session with further change sets, and is notified of its commits. */
+/** Supplies a session with further change sets, and is notified of the session's commits. */
 export interface ChangeSetSupplier {
   /** Approximate number of committed records that are not in a change set yet. */
   backlog(): number;
   /**
-   * Builds the next change set while the previous one is being written. Returns undefined if no records are waiting. It
-   * is never called concurrently.
+   * Builds the next change set while the previous change set is being written. Returns undefined if no records are
+   * waiting. This method is never called concurrently.
    */
   next(): Promise<ChangeSet | undefined>;
   /** Called after each commit, when {@link ProjectionSession.checkpoint} has advanced. */
@@ -66,12 +66,18 @@ export interface SessionOptions {
   /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
   readonly partOffsets?: number | undefined;
   /**
-   * Opens a second connection, which builds indexes while rows are written. Omit it if only one connection is possible.
+   * Opens a second connection, which builds indexes while rows are written. Omit this option if only one connection is
+   * possible.
    */
   readonly openExtraConnection?: (() => Promise<Database>) | undefined;
-  /** Hooks that run before and after the migration, for a schema on which other views depend. */
+  /**
+   * Hooks that run before and after the migration. They are needed if views in another schema depend on this schema.
+   */
   readonly onMigration?: MigrationSteps | undefined;
-  /** The log. If it is given, the session can adopt rows written by the cluster that this one was restored from. */
+  /**
+   * The log. If it is given, the session can adopt the rows of an earlier cluster, if this cluster was restored from
+   * that cluster.
+   */
   readonly source?: ProjectionSource | undefined;
 }
 
@@ -92,9 +98,9 @@ export class ProjectionSession {
   private renewedAt = 0;
   /** The checkpoint that the current transaction has written. */
   private written: Checkpoint;
-  /** The position at which the last change set ends and the next one begins. */
+  /** The position at which the last change set ends and the next change set begins. */
   private accumulated: Checkpoint;
-  /** Settles when the last change set has been written. Reads wait for it. */
+  /** Settles when the last change set has been written. Reads wait for this promise. */
   private writing: Promise<void> = Promise.resolve();
   /**
    * The connection for reads. During a bulk load this is the open transaction, because only that transaction can see
@@ -158,7 +164,10 @@ export class ProjectionSession {
     }
   }
 
-  /** Starts a change set where the last one ended. Only one may be open, since change sets modify the account cache. */
+  /**
+   * Starts a change set where the last change set ended. Only one change set may be open at a time, because change sets
+   * modify the account cache.
+   */
   begin(): ChangeSet {
     return new ChangeSet(this.accumulated, this.group, this.caches, this.parts.end);
   }
@@ -189,9 +198,9 @@ export class ProjectionSession {
   }
 
   /**
-   * Writes a change set, and then further ones until the supplier has no more. Rows, balances and checkpoint are
+   * Writes a change set, and then further change sets until the supplier has no more. Rows, balances and checkpoint are
    * committed together. If this rejects, close the session: only the database knows whether the last commit succeeded,
-   * and the next session reads the checkpoint from there.
+   * and the next session reads the checkpoint from the database.
    */
   async write(first: ChangeSet, supplier = EMPTY_SUPPLIER): Promise<void> {
     for (let changeSet: ChangeSet | undefined = first; changeSet;) {
@@ -302,7 +311,7 @@ export class ProjectionSession {
     this.balances = 0;
   }
 
-  /** Writes the new balances. Once the database has them, unused accounts can be evicted from the cache. */
+  /** Writes the new balances. Once the database has the balances, unused accounts can be evicted from the cache. */
   private async updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<void> {
     if (balances.size > 0) {
       assertCount('ledger.balances', await updateBalances(transaction, balances), balances.size);

@@ -5,14 +5,17 @@ interface SlotQueueOptions {
   readonly abandoned: () => Error;
 }
 
-/** Limits how many queries run at once. The others wait in the order of their arrival. */
+/** Limits how many queries run at once. The other queries wait in the order of their arrival. */
 export class SlotQueue {
   private readonly waiting = new Set<() => void>();
   private running = 0;
 
   constructor(private readonly options: SlotQueueOptions) {}
 
-  /** @param createAbortSignal is only called if the query has to wait, and returns a signal that makes it leave the queue */
+  /**
+   * @param createAbortSignal is only called if the query has to wait, and returns a signal that removes the query from
+   *   the queue when it is aborted
+   */
   async run<T>(createAbortSignal: () => AbortSignal, query: () => Promise<T>): Promise<T> {
     if (this.running < this.options.maxRunning) this.running++;
     else await this.wait(createAbortSignal());

@@ -8,7 +8,7 @@ export interface FetchedBatch {
 }
 
 export interface FetchResult {
-  /** Consecutive batches, starting with the requested one. Empty if none arrived while the source waited. */
+  /** Consecutive batches, starting with the requested batch. Empty if no batch arrived while the source waited. */
   readonly batches: readonly FetchedBatch[];
   /** The node's commit index. */
   readonly commitIndex: number;
@@ -18,8 +18,8 @@ export interface FetchResult {
 
 export interface ProjectionSource {
   /**
-   * Returns committed and applied batches totalling about `maxBytes`, but at least one. If none is available yet, it
-   * waits for a while (a long poll). Rejects if neither this node nor a peer has the batches.
+   * Returns committed and applied batches totalling about `maxBytes`, but at least one batch. If no batch is available
+   * yet, waits for a while (a long poll). Rejects if neither this node nor a peer has the batches.
    */
   fetch(fromIndex: number, maxBytes: number): Promise<FetchResult>;
 }
@@ -47,5 +47,5 @@ export interface ProjectionStatus {
   readonly rowsPerSecond: number;
 }
 
-/** The pause reason of a standby projector. The projection still advances, because another node writes it. */
+/** The pause reason of a standby projector. The projection still advances, because another node writes the rows. */
 export const STANDBY_REASON = 'another node projects into this database';

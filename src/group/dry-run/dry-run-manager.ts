@@ -6,7 +6,10 @@ import { DryRunThread } from './dry-run-thread';
 
 /** Default maximum size of the state's snapshot. */
 const DEFAULT_MAX_STATE_BYTES = 1 << 30;
-/** Default memory limit of the worker thread. It covers the copied state, its indexes and the writes applied to it. */
+/**
+ * Default memory limit of the worker thread. The limit covers the copied state, the state's indexes and the writes that
+ * are applied to the copy.
+ */
 const DEFAULT_MAX_MEMORY_BYTES = 3 * (1 << 30);
 const RETRY_AFTER_MS = 2_000;
 
@@ -25,7 +28,10 @@ interface DryRunNode {
   position(): NodePosition;
 }
 
-/** Allows one dry run on a copy of the state at a time, because each copy takes as much memory as the state. */
+/**
+ * Allows only one dry run at a time, because each dry run copies the state, and the copy takes as much memory as the
+ * original.
+ */
 export class DryRunManager {
   private isBusy = false;
   private current: DryRunThread | undefined;

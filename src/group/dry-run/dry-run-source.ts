@@ -1,4 +1,4 @@
-/** The states that a large dry run copies, from this node or from others. */
+/** The partition states that a large dry run copies. Each state comes from this node or from another node. */
 import type { ArchivedRow, RowArchive } from '../../ledger/tables/row-archive';
 import { type PartitionSetup } from './dry-run-protocol';
 

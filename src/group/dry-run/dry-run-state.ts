@@ -7,7 +7,10 @@ import type { RemoteArchive } from './remote-archive';
 
 const MICROS_PER_MILLI = 1_000;
 
-/** A copy of a partition's state that applies batches like the original, but nothing is written or replicated. */
+/**
+ * A copy of a partition's state. The copy applies batches like the original does, but writes nothing to disk and
+ * replicates nothing.
+ */
 export class DryRunState {
   private readonly state: LedgerState;
   private readonly rules = new Rules();
@@ -25,8 +28,8 @@ export class DryRunState {
   }
 
   /**
-   * Prepares for the next writes. It releases expired holds, as a leader does in the background, and looks up the ids
-   * in the archive all at once, which is much faster than one at a time.
+   * Prepares for the next writes. Releases expired holds, as a leader does in the background. Also looks up all ids of
+   * the writes in the archive at once, which is much faster than looking them up one at a time.
    * @param writes a chunk with the writes, which may belong to any partition
    */
   prepare(writes: Buffer): void {
@@ -46,7 +49,10 @@ export class DryRunState {
     return rules.apply(state, { time: this.time(), baseOffset: state.nextOffset, kind: 'records' }, chunk);
   }
 
-  /** Returns the timestamp for the next batch, in microseconds. It must be later than that of the previous batch. */
+  /**
+   * Returns the timestamp for the next batch, in microseconds. Each batch must have a later timestamp than the previous
+   * batch.
+   */
   private time(): number {
     return Math.max(Date.now() * MICROS_PER_MILLI, this.tables.lastTime + 1);
   }

@@ -83,7 +83,8 @@ export class DryRunThread implements DryRun {
   }
 
   async decide(request: Buffer): Promise<Buffer> {
-    // The buffer is transferred, so it must not share its memory with other data from the socket.
+    // The buffer is transferred to the worker thread, so it must be a copy that shares no memory with other data from
+    // the socket.
     const bytes = new Uint8Array(request);
     const reply = await this.sendAndWait({ type: 'decide', request: bytes }, [bytes.buffer]);
     if (!reply) throw dryRunEnded('its thread gave no answer');

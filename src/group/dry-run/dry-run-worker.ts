@@ -100,7 +100,10 @@ class DryRunWorker {
     return this.program;
   }
 
-  /** Blocks until the node responds. If the node cannot read the archive, it terminates this thread instead. */
+  /**
+   * Blocks until the node responds. If the node cannot read the archive, the node terminates this thread instead of
+   * responding.
+   */
   private readArchive<Request extends ArchiveRequest>(
     { responses, hasResponse }: ArchiveChannel,
     partition: number,
@@ -135,8 +138,8 @@ class DryRunWorker {
 }
 
 /**
- * Converts an exception to a NodeError. Running out of off-heap memory throws instead of ending the thread, so that
- * case is recognized here.
+ * Converts an exception to a NodeError. When off-heap memory runs out, the thread is not terminated but gets an
+ * exception, which this function recognizes.
  */
 function toNodeError(error: unknown): NodeError {
   const text = errorText(error);

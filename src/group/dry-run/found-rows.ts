@@ -2,8 +2,9 @@ import type { ArchivedRow } from '../../ledger/tables/row-archive';
 import { TRANSFER_WORDS } from '../../ledger/tables/transfer-row';
 
 /**
- * Archived rows, packed for transfer to another thread. The original rows consist of many small buffers, and their
- * extras (variable-length fields) are views of large blocks, which `postMessage` would copy in full.
+ * Archived rows, packed so that they can be passed to another thread cheaply. The original rows consist of many small
+ * buffers. Their extras (variable-length fields) are views of large blocks, and `postMessage` would copy those blocks
+ * in full.
  */
 export interface FoundRows {
   readonly rows: Uint32Array<ArrayBuffer>;
@@ -30,7 +31,7 @@ export function packFound(found: readonly ArchivedRow[]): FoundRows {
   return packed;
 }
 
-/** Returns the buffers for the transfer list of `postMessage`, so that they are not copied. */
+/** Returns the buffers for the transfer list of `postMessage`, so that the buffers are moved instead of copied. */
 export function transferListOf({ rows, words, lengths, extras }: FoundRows): ArrayBuffer[] {
   return [rows.buffer, words.buffer, lengths.buffer, extras.buffer];
 }

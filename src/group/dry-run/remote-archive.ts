@@ -7,7 +7,10 @@ const ID_WORDS = 4;
 /** Sends a request to the node, and blocks until the response has arrived. */
 export type ReadArchive = <Request extends ArchiveRequest>(request: Request) => ArchiveResponses[Request['read']];
 
-/** The archived transfers of a partition, as the dry-run thread sees them. They are not copied, but read from the node. */
+/**
+ * The archived transfers of a partition, as the dry-run thread sees them. The transfers are not copied to the thread.
+ * The thread reads them from the node when it needs them.
+ */
 export class RemoteArchive implements RowArchive {
   readonly rows: number;
   readonly chain: Uint8Array;
@@ -22,7 +25,7 @@ export class RemoteArchive implements RowArchive {
   }
 
   /**
-   * Returns the rows that have these ids. It asks the node once for all ids that are not cached.
+   * Returns the rows that have these ids. All ids that are not cached are sent to the node in a single request.
    * @param ids four words per id
    */
   lookUp(ids: Uint32Array): readonly ArchivedRow[] {

@@ -2,8 +2,8 @@
  * The log tree: a Merkle tree over all applied entries and their outcomes, used for proofs. At every 256th entry it
  * also records a state check, which is a digest that nodes compare to detect divergence.
  *
- * In a snapshot, the tree precedes the ledger: u32 magic "LNHT", u32 version 1, u64 number of entries, and the hashes
- * of the tree.
+ * In a snapshot, the tree comes before the ledger and has this format: u32 magic "LNHT", u32 version 1, u64 number of
+ * entries, and the hashes of the tree.
  */
 import { createHash } from 'node:crypto';
 import type { BatchHeader } from '../../log/batch';
@@ -12,7 +12,9 @@ import { HASH_BYTES, MerkleTree, leafOf } from '../../proof/merkle-tree';
 
 /** A state check is recorded at every entry whose index is a multiple of this. */
 export const CHECK_INTERVAL_ENTRIES = 256;
-/** Number of recent state checks that are kept, so that lagging peers can still compare theirs. */
+/**
+ * Number of recent state checks that are kept, so that lagging peers can still compare their checks with this node's.
+ */
 export const CHECKS_KEPT = 64;
 
 const MAGIC = 0x5448_4e4c;
@@ -20,7 +22,7 @@ const VERSION = 1;
 const HEAD_BYTES = 16;
 const MAX_ENTRIES = 2 ** 48;
 
-/** A hash of the state after entry `index`. If it differs between nodes, one of them has diverged. */
+/** A hash of the state after entry `index`. If two nodes have different hashes, one of the nodes has diverged. */
 export interface StateCheck {
   readonly index: number;
   readonly digest: Buffer;

@@ -1,6 +1,7 @@
 /**
- * Nodes compare digests of their states, see LogTree. The state that a majority of the voters has is taken as correct.
- * A node that differs has suffered a memory error or a bug, and must stop serving requests.
+ * Nodes compare digests of their states, see LogTree. If a majority of the voters have the same state, that state is
+ * considered correct. A node with a different state has suffered a memory error or a bug, and must stop serving
+ * requests.
  */
 import { z } from 'zod';
 import type { NodeId } from '../../raft/core';
@@ -16,11 +17,14 @@ export interface StateComparisonOptions {
   readonly call: QueryMember;
   readonly nameOf: (id: NodeId) => string;
   readonly events: EventLog;
-  /** Called if this node differs from the majority. `reason` says where, in one sentence. */
+  /**
+   * Called if this node's state differs from the state of the majority. `reason` is one sentence that says where the
+   * states differ.
+   */
   readonly diverged: (reason: string) => void;
 }
 
-/** Hexadecimal digests by index. */
+/** State digests in hexadecimal, keyed by log index. */
 type Checks = ReadonlyMap<number, string>;
 
 /** Maximum number of checks accepted in a response. Peers keep fewer than this. */
@@ -48,7 +52,10 @@ export class StateComparison {
     return encodeJson({ checks: this.options.checks().map(({ index, digest }) => [index, digest.toString('hex')]) });
   }
 
-  /** Compares new state checks with those of the other voters. It is called periodically, and never rejects. */
+  /**
+   * Compares this node's new state checks with the checks of the other voters. This method is called periodically, and
+   * never rejects.
+   */
   async step(): Promise<void> {
     const local = this.options.checks();
     if (this.busy || (local.at(-1)?.index ?? 0) <= this.lastComparedIndex) return;
@@ -100,8 +107,8 @@ export class StateComparison {
   }
 
   /**
-   * Compares the digests at one index. Returns false if too few voters have reported one; the index is then compared
-   * again later.
+   * Compares the digests at one index. Returns false if too few voters have reported a digest. In that case the
+   * comparison is repeated later.
    */
   private compareAt(index: number, local: string, checksByVoter: ReadonlyMap<NodeId, Checks>, voters: number): boolean {
     const digests = new Map<string, NodeId[]>();

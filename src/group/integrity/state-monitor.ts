@@ -34,7 +34,7 @@ export class StateMonitor {
     if (this.quarantine.reason === undefined || !this.options.replica.isLeader) return;
     try {
       // A quarantined node can still be elected leader, because it still votes and stores the log. So it has to give up
-      // leadership each time.
+      // leadership each time it is elected.
       await this.options.handOver();
     } catch (error) {
       this.options.events.warn(

@@ -33,7 +33,10 @@ interface LocatedRecord extends FetchedBatch {
   readonly record: number;
 }
 
-/** Maximum number of waiting calls, because a proof may have to read 128 batches. */
+/**
+ * Maximum number of calls that may wait for a proof. The queue is limited because one proof may have to read 128
+ * batches.
+ */
 const MAX_WAITING = 16;
 const READ_BYTES = 4 << 20;
 /** Number of blocks whose leaves are cached, at about 12 KB each. A cache miss reads up to 128 batches. */
@@ -50,7 +53,7 @@ export class TransferProofs {
 
   constructor(private readonly options: TransferProofsOptions) {}
 
-  /** The signed head over all applied entries. */
+  /** Returns the signed head of the log, which covers all applied entries. */
   head(): SignedHead {
     const { group, key, clusterId, nodeId, nextOffset, nowMicros, tree } = this.options;
     const { size } = tree();
@@ -78,8 +81,8 @@ export class TransferProofs {
   }
 
   /**
-   * Proves that the first `to` entries of the log extend the first `from`. Rejects with NodeError.
-   * @param to 0 to cover all applied entries and include a new head for them
+   * Proves that the first `to` entries of the log extend the first `from` entries. Rejects with NodeError.
+   * @param to if 0, the proof covers all applied entries and includes a new head
    */
   continuation(from: number, to: number): Promise<Continuation> {
     return this.enqueue(() => this.buildConsistencyProof(from, to));
@@ -109,7 +112,8 @@ export class TransferProofs {
     const { tree } = this.options;
     const blockOf = (index: number): number => Math.floor((index - 1) / BLOCK_LEAVES);
     const blocks = new Map<number, Buffer[]>();
-    // Loop, because the last block of the tree may become complete during a read, and its leaves are then needed too.
+    // This is a loop because the tree's last block may become complete during a read. The leaves of that block must
+    // then be read too.
     for (;;) {
       const missing = records.find(({ index }) => tree().leavesNeeded(index - 1) && !blocks.has(blockOf(index)));
       if (missing === undefined) break;
@@ -124,8 +128,8 @@ export class TransferProofs {
   }
 
   /**
-   * Reduces a proof to a signed excerpt with a single record. The batch may come from a peer, so the node verifies it
-   * against its own tree before signing.
+   * Reduces a proof to a signed excerpt with a single record. The batch may come from a peer, so the node verifies the
+   * batch against its own log tree before signing.
    */
   private excerptOf(proof: TransferProof): TransferProof {
     const { id, head } = proof;
@@ -138,7 +142,8 @@ export class TransferProofs {
     const { tree } = this.options;
     if (Math.max(from, to) > tree().size) throw headBeyondLog(Math.max(from, to), tree().size);
     const blocks = new Map<number, Buffer[]>();
-    // Loop, because the last block of the tree may become complete during a read, and its leaves are then needed too.
+    // This is a loop because the tree's last block may become complete during a read. The leaves of that block must
+    // then be read too.
     for (;;) {
       const missing = [...tree().blocksSplitBy(from, to)].find((block) => !blocks.has(block));
       if (missing === undefined) break;

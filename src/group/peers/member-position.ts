@@ -1,6 +1,6 @@
 /**
- * The call with which a node that has no replica of a group queries a member's log position. Request and response are
- * JSON.
+ * A node that has no replica of a group uses this call to ask a member of the group for its log position. The request
+ * and the response are JSON.
  */
 import { z } from 'zod';
 import type { RecordReader } from '../storage/record-reader';
@@ -27,7 +27,7 @@ const POSITION_QUERY_SCHEMA = z.object({
 export type PositionQuery = Readonly<z.infer<typeof POSITION_QUERY_SCHEMA>>;
 
 export const MEMBER_POSITION_SCHEMA = z.object({
-  /** Id of the leader according to the member; empty if it knows of none. */
+  /** Id of the leader according to the member; empty if the member knows no leader. */
   leader: z.string(),
   appliedIndex: z.int(),
   /** Offset of the first record that the member still has. */
@@ -36,7 +36,7 @@ export const MEMBER_POSITION_SCHEMA = z.object({
   nextOffset: z.int(),
   /** Ids of the members in the last committed configuration. */
   members: z.array(z.string()).readonly(),
-  /** Names of these members. */
+  /** Names of the members in the last committed configuration. */
   names: z.array(z.string()).readonly(),
 });
 
@@ -50,7 +50,10 @@ interface QueriedGroup {
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
 }
 
-/** Waits as the query requires, and returns the position of the local replica. Rejects with NodeError. */
+/**
+ * Waits until the local replica meets the conditions in the query, and then returns the replica's position. Rejects
+ * with NodeError.
+ */
 export async function localPosition(
   group: QueriedGroup,
   { consistency, offset = -1 }: PositionQuery,

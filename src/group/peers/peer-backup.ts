@@ -1,6 +1,6 @@
 /**
- * Backup of a group that has no replica on the node that got the request. That node fetches the backup from a member,
- * piece by piece.
+ * Backs up a group when the node that got the backup request has no replica of the group. That node fetches the backup
+ * from a member of the group, piece by piece.
  */
 import { z } from 'zod';
 import type { Scheduler } from '../../platform/environment';
@@ -33,8 +33,8 @@ interface OutgoingBackup {
 }
 
 /**
- * Sends backups to peers (PEER_CALLS.backup). A request without a backup number starts a backup. A request with one
- * gets the next piece of that backup; an empty piece marks the end.
+ * Sends backups to peers (PEER_CALLS.backup). A request without a backup number starts a backup. A request with a
+ * backup number gets the next piece of that backup; an empty piece marks the end.
  */
 export class BackupSender {
   private current: OutgoingBackup | undefined;
@@ -93,7 +93,7 @@ export class BackupSender {
   }
 }
 
-/** Starts a backup on the first member that can make one. Rejects with NodeError if none can. */
+/** Starts a backup on the first member that is able to make a backup. Rejects with NodeError if no member is. */
 export async function backupFromMember(
   members: readonly NodeId[],
   call: CallMember,

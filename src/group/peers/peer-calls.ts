@@ -1,5 +1,6 @@
 /**
- * The calls between nodes and the encoding of their bodies. Frequent ones are binary, the others are JSON.
+ * The calls between nodes and the encoding of their bodies. Frequent calls have binary bodies, and the other calls use
+ * JSON.
  */
 import { z } from 'zod';
 import { ChunkFormatError, countRecords } from '../../log/chunk';
@@ -22,15 +23,18 @@ export const PEER_CALLS = {
   adopt: 2,
   /** Tells a node why it can't join. Accepted only by a node that is looking for a cluster. */
   refuse: 3,
-  /** Forwards a write to the leader. Other nodes refuse it. */
+  /** Forwards a write to the leader. A node that is not the leader refuses this call. */
   submit: 4,
   /** Gets committed records that the calling node no longer has. */
   records: 5,
   /** Asks the leader to hand leadership over. */
   transferLeadership: 6,
-  /** Gets committed batches and their outcomes, for a projection that needs older ones than the calling node has. */
+  /**
+   * Gets committed batches and their outcomes. A node uses this call when its projection needs batches that are older
+   * than the node's log.
+   */
   batches: 7,
-  /** These three send a snapshot in chunks, see SnapshotTransfer. */
+  /** The next three calls send a snapshot in chunks, see SnapshotTransfer. */
   snapshotBegin: 8,
   snapshotChunk: 9,
   snapshotFinish: 10,
@@ -42,7 +46,7 @@ export const PEER_CALLS = {
   changeMember: 13,
   /** Tells a node that it was removed from the cluster. */
   removed: 14,
-  /** These three send a file that belongs to a snapshot. */
+  /** The next three calls send a file that belongs to a snapshot. */
   attachmentBegin: 15,
   attachmentChunk: 16,
   attachmentFinish: 17,
@@ -59,9 +63,9 @@ export const PEER_CALLS = {
   position: 24,
   /** Gets a backup of a group from a member, see peer-backup.ts. */
   backup: 27,
-  /** Asks a node for the members of named consumers that it serves. */
+  /** Asks a node which members of named consumers the node is serving. */
   consumerMembers: 30,
-  /** Like `submit`, with the traces that the write belongs to. Older versions don't support it. */
+  /** Like `submit`, but also carries the traces that the write belongs to. Older versions don't support this call. */
   submitTraced: 31,
   /** Asks the leader of group 0 to reset or delete a named consumer. Supported by nodes that know rules version 4. */
   consumerChange: 40,
@@ -99,7 +103,7 @@ export function encodeSubmit(request: SubmitRequest): Buffer {
   return body;
 }
 
-/** Decodes a forwarded write. It also validates the chunk, because a malformed one would stay in the log forever. */
+/** Decodes a forwarded write. Also validates the chunk, because a malformed chunk would stay in the log forever. */
 export function decodeSubmit(body: Buffer): SubmitRequest {
   requireBytes(body, 0, SUBMIT_HEADER_BYTES);
   const type = body.readUInt8(0);
@@ -157,7 +161,7 @@ const POSITION_BYTES = 12;
 /**
  * Encodes the response to a forwarded write: u64 index, term, base offset, time; u16 leader name length; u16 flags;
  * leader name; outcome rows. With HAS_OTHERS, the positions in other groups come before the rows: u32 count, then u32
- * group and u64 index of each.
+ * group and u64 index for each position.
  */
 export function encodeCommitted(committed: Committed): Buffer {
   const leader = Buffer.from(committed.leader, 'utf8');
@@ -224,8 +228,8 @@ const KEY_FLAG = 0x8000;
 
 /**
  * Encodes a page of records: u64 first offset, u64 next offset, u32 count; each record: u64 offset, term, timestamp,
- * u16 type, u16 subject length, u32 length, value, subject. With KEY_FLAG in the type, u16 key length and the key
- * follow.
+ * u16 type, u16 subject length, u32 length, value, subject. If KEY_FLAG is set in the type, the subject is followed by
+ * a u16 key length and the key.
  */
 export function encodeRecordPage(page: RecordPage): Buffer {
   const parts: Buffer[] = [Buffer.allocUnsafe(PAGE_HEADER_BYTES)];

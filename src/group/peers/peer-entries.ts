@@ -1,9 +1,10 @@
 /**
- * Raw log entries for a peer that repairs its log: batches as they are on disk, committed or not.
+ * Sends raw log entries to a peer that is repairing its log. The entries are batches as they are stored on disk, and
+ * need not be committed.
  *
  * The request is JSON with the first and the last index. The response starts with three u64: the first index, last
  * index and commit index of the responder's log. The batches follow, starting at the requested index. If the log
- * doesn't have that entry, there are none.
+ * doesn't have the entry at that index, the response contains no batches.
  */
 import { z } from 'zod';
 import { BatchFormatError, readHeader, verifyBatch } from '../../log/batch';
@@ -48,8 +49,8 @@ export async function serveEntries(log: LogStore, commit: number, body: Buffer):
 }
 
 /**
- * Returns the highest known commit index. A node that has just started has not heard it from a leader yet, so the
- * commit index stored in the newest batch serves as a lower bound.
+ * Returns the highest known commit index. A node that has just started has not received the commit index from a leader
+ * yet, so the commit index stored in the newest batch serves as a lower bound.
  */
 async function knownCommit(log: LogStore, commit: number): Promise<number> {
   const last = log.lastIndex < log.firstIndex ? undefined : (await readRange(log, log.lastIndex, log.lastIndex))[0];

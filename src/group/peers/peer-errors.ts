@@ -1,10 +1,13 @@
-/** Converts errors on their way from one node to another. */
+/** Converts errors that are passed from one node to another. */
 import { isReason } from '../../errors/catalogue';
 import { NodeError } from '../../errors/node-error';
 import { ReplicaError, WriteRefusedError } from '../../raft/replica/errors';
 import { CallError } from '../../raft/transport';
 
-/** Rethrows an error of a peer call's handler so that the caller learns its reason. Unexpected errors stay as they are. */
+/**
+ * Rethrows an error from the handler of a peer call as a CallError, so that the calling node learns the reason.
+ * Unexpected errors are rethrown unchanged.
+ */
 export function throwAsCallError(error: unknown): never {
   if (error instanceof ReplicaError) throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
   if (error instanceof NodeError || error instanceof WriteRefusedError) {

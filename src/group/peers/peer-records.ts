@@ -32,8 +32,8 @@ const RECORDS_REQUEST_SCHEMA = z.object({ from: z.int(), maxBytes: z.int() });
 const BATCHES_REQUEST_SCHEMA = z.object({ fromIndex: z.int(), maxBytes: z.int() });
 
 /**
- * Fetches older records from peers and serves them to peers. A node may lack such records because it got a snapshot
- * when it joined, or retains less of the log than other nodes.
+ * Fetches old records from peers, and serves this node's records to peers. A node may lack old records because it got a
+ * snapshot when it joined, or because it retains less of the log than other nodes.
  */
 export class PeerRecords {
   constructor(private readonly options: PeerRecordsOptions) {}
@@ -72,8 +72,8 @@ export class PeerRecords {
     const parts: Buffer[] = [];
     let bytes = 0;
     for (const { batch, outcomes } of batches) {
-      // The response must fit into a frame. Outcomes count too, because for small records they are larger than the
-      // batch.
+      // The response must fit into a frame. The size includes the outcomes, because the outcomes of small records are
+      // larger than the batch itself.
       if (bytes > 0 && bytes + batch.length + outcomes.length > MAX_PEER_BYTES) break;
       parts.push(batch, outcomes);
       bytes += batch.length + outcomes.length;
@@ -105,8 +105,8 @@ export class PeerRecords {
 }
 
 /**
- * Decodes a peer's response with batches. The header of each batch contains its length and the number of outcome rows
- * that follow it.
+ * Decodes a peer's response with batches. The header of each batch contains the batch's length and the number of
+ * outcome rows that follow the batch.
  */
 function decodeBatches(body: Buffer, fromIndex: number): FetchedBatch[] {
   const found: FetchedBatch[] = [];

@@ -15,12 +15,13 @@ export interface ReplicaRequest {
   readonly name: CallName;
   readonly args: readonly unknown[];
   /**
-   * The replica first applies its log up to this index, so that the calling node never sees an older state than before.
+   * The replica first applies its log up to this index, so that the calling node never sees a state that is older than
+   * one it has already seen.
    */
   readonly minIndex: number;
 }
 
-/** The setup state that a write checks before it uses a partition. Neither value ever decreases. */
+/** The parts of a partition's setup that a write checks before it uses the partition. Neither value ever decreases. */
 export interface SetupProgress {
   readonly rulesVersion: number;
   readonly hasLedgers: boolean;
@@ -70,8 +71,8 @@ export async function serveReplicaCall(
 }
 
 /**
- * Passes on a refusal by the replica, such as a refused proof. Any other failure becomes NOT_READY, because another
- * replica may succeed.
+ * Converts the error of a replica call. If the replica refused the call, for example a request for a proof, the refusal
+ * is passed on. Any other failure becomes NOT_READY, because another replica may succeed.
  */
 export function replicaCallError(error: unknown, partition: number): NodeError {
   if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;

@@ -31,7 +31,7 @@ export interface RemoteGroupOptions {
   readonly members: () => readonly NodeId[];
   /** Returns the local replica of the group, if one has been opened in the meantime. */
   readonly local: () => GroupRuntime | undefined;
-  /** Returns the local replica even if it does not serve reads, because it may still be the leader. */
+  /** Returns the local replica even if it does not serve reads. Such a replica may still be the leader. */
   readonly open: () => GroupRuntime | undefined;
   /** Throws a NodeError if this node is not serving requests. */
   readonly assertRunning: () => void;
@@ -45,7 +45,10 @@ export interface RemoteGroupOptions {
 
 const QUERY_TIMEOUT_MS = 1_000;
 const RETRY_DELAY_MS = 25;
-/** The fraction of the remaining time that each member gets to respond, so that a hung member cannot use it all. */
+/**
+ * The fraction of the remaining time that each member gets to respond, so that a hung member cannot use up all the
+ * time.
+ */
 const ATTEMPT_FRACTION = 1 / 3;
 /** How long a member waits for the next record before it responds. */
 const LONG_POLL_MS = 10_000;
@@ -65,7 +68,7 @@ const UNKNOWN_POSITION: MemberPosition = {
   names: [],
 };
 
-/** Proxy for a group of which this node has no open replica. Calls go to the group's members. */
+/** Proxy for a group that has no open replica on this node. The proxy sends calls to the group's members. */
 export class RemoteGroup implements GroupPort {
   /** The most recent position that a member reported. */
   protected lastPosition = UNKNOWN_POSITION;
@@ -206,7 +209,7 @@ export class RemoteGroup implements GroupPort {
     }
     const { leader } = this.lastPosition;
     if (leader !== '' && leader !== previousLeader) return;
-    // Wait out the interval, so that a group without a leader is not polled in a tight loop.
+    // Wait for the rest of the interval, so that a group without a leader is not polled in a tight loop.
     await this.positionChanged.next(Math.max(1, ms - (this.now() - startedAt)));
   }
 

@@ -26,12 +26,14 @@ const CALL_TIMEOUT_MS = 10_000;
 const REFRESH_TIMEOUT_MS = 2_000;
 
 /**
- * A partition of the ledger that this node does not hold. It behaves like a replica that has applied the log up to the
- * highest index that this node has heard of: every answer comes from a state that is at least that recent.
+ * A partition of the ledger that this node does not hold. This class tracks the partition's highest log index that this
+ * node has heard of, and behaves like a replica that has applied the log up to that index. Every answer comes from a
+ * state that is at least that recent.
  */
 export class RemotePartition extends RemoteGroup {
   /**
-   * This node's replica while it is catching up or being removed. It is kept until its last position has been recorded.
+   * This node's own replica of the partition, while the replica is catching up or being removed. The reference is kept
+   * until the replica's last position has been recorded.
    */
   private lastOpen: GroupRuntime | undefined;
   private isRefreshing = false;
@@ -58,12 +60,15 @@ export class RemotePartition extends RemoteGroup {
     );
   }
 
-  /** A reader that throws a NodeError when it is asked about accounts or transfers. Use `withReplica` for those. */
+  /**
+   * A reader that throws a NodeError when it is asked about accounts or transfers. Use `withReplica` to read accounts
+   * and transfers.
+   */
   override get reader(): LedgerReader {
     return this.unavailableReader;
   }
 
-  /** The highest index that another member has reported. A local replica must reach it before it serves reads. */
+  /** The highest index that another member has reported. A local replica must reach this index before serving reads. */
   get reportedIndex(): number {
     return this.lastPosition.appliedIndex;
   }

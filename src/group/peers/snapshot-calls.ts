@@ -35,7 +35,9 @@ export function snapshotTransfer(
   });
 }
 
-/** First entry that a peer needs after the snapshot at `index`; undefined when it has caught up. */
+/**
+ * Returns the first entry that the peer needs after the snapshot at `index`, or undefined if the peer has caught up.
+ */
 function firstIndexNeededBy({ peers, commit }: CoreStatus, to: NodeId, index: number): number | undefined {
   const peer = peers.find(({ id }) => id === to);
   if (!peer || peer.match >= commit) return undefined;

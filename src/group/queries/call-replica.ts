@@ -1,4 +1,4 @@
-/** Everything that a node can ask of a replica of a ledger partition, through PEER_CALLS.replica or directly. */
+/** The calls that a node can make to a replica of a ledger partition, either through PEER_CALLS.replica or directly. */
 import { type ArchivedRow } from '../../ledger/tables/row-archive';
 import { type FetchResult } from '../../projection/source';
 import { type Continuation } from '../../proof/consistency-proof';
@@ -48,9 +48,12 @@ export interface ReplicaInterface {
   /** Keeps the backup from timing out while the caller reads the backups of other partitions. */
   keepBackup(number: number): void;
   backupEnd(number: number, deadlineMs: number): Promise<LogEnd>;
-  /** Resolves to the first entries of the range. */
+  /** Resolves to the first few entries of the range that `from` and `to` specify. */
   backupEntries(number: number, from: number, to: number): Promise<readonly Buffer[]>;
-  /** Resolves to the next piece of the backup that ends at `end`, or to undefined after the last one. */
+  /**
+   * Resolves to the next piece of the backup, or to undefined after the last piece. `end` is the log position at which
+   * the backup ends.
+   */
   backupPiece(number: number, end: LogEnd): Promise<Buffer | undefined>;
   backupBytes(): number;
   endBackup(number: number): void;

@@ -17,7 +17,8 @@ import { type AnswerOf, type ArgumentsOf, type ChartData, type QueryName } from 
 export interface AnswerSource {
   /**
    * Returns the answer to a query. If the answer is not known yet, the source records the query and returns the
-   * placeholder, so that the caller can continue with its other queries. It throws if there is no placeholder.
+   * placeholder, so that the caller can continue with its other queries. If the answer is not known and there is no
+   * placeholder, the source throws.
    */
   answer<Name extends QueryName>(
     name: Name,
@@ -124,8 +125,8 @@ function chartOf(data: ChartData | undefined): StoredChart | undefined {
 }
 
 /**
- * A view of the transfers in flight that copies all of them with one query. They change with every batch, so a query
- * for a single transfer would be outdated by the time it is answered.
+ * A view of the transfers in flight. The view fetches all these transfers with one query. The transfers change with
+ * every batch, so a query for a single transfer would be outdated by the time it is answered.
  */
 class QueryInFlight implements InFlightView {
   private indexed: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;

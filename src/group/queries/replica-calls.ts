@@ -44,16 +44,20 @@ interface OutgoingBackup {
 
 const MAX_RECORDINGS = 256;
 const RECORDING_IDLE_MS = 5_000;
-/** Maximum size of a recording, as its number of queries times its number of states. It bounds work and memory. */
+/**
+ * Maximum size of a recording, measured as the number of queries times the number of states. The limit bounds work and
+ * memory.
+ */
 const MAX_RECORDED_ANSWERS = 500_000;
 const MAX_RECORDED_VERSIONS = 2_000;
 const MAX_COPIES = 4;
-/** The idle timeout of a state copy for a dry run. It exceeds the maximum duration of a dry run. */
+/** The idle timeout of a state copy for a dry run. The timeout is longer than the maximum duration of a dry run. */
 const COPY_IDLE_MS = 11 * 60_000;
 const BACKUP_IDLE_MS = 60_000;
 const BACKUP_PIECE_BYTES = 1 << 20;
 /**
- * Maximum batch bytes per response. It leaves space in the frame for outcomes, which can be larger than their batch.
+ * Maximum batch bytes per response. The limit leaves space in the frame for outcomes, which can be larger than their
+ * batch.
  */
 const MAX_FETCHED_BYTES = 4 << 20;
 
@@ -212,7 +216,8 @@ export class ReplicaCalls implements ReplicaInterface {
   }
 
   /**
-   * Adds the new state to the active recordings. Must be called after each applied entry, before the next is applied.
+   * Adds the new state to the active recordings. Must be called after each applied entry, before the next entry is
+   * applied.
    */
   onApplied(): void {
     if (this.#recordings.size === 0) return;
@@ -240,7 +245,7 @@ export class ReplicaCalls implements ReplicaInterface {
   }
 }
 
-/** Merges and splits the parts of a backup into pieces of BACKUP_PIECE_BYTES, except for the last one. */
+/** Merges and splits the parts of a backup into pieces of BACKUP_PIECE_BYTES. The last piece may be smaller. */
 async function* inSmallPieces(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
   let waiting: Buffer[] = [];
   let bytes = 0;

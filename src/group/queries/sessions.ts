@@ -15,7 +15,7 @@ interface SessionsOptions<T> {
 
 const RETRY_AFTER_MS = 200;
 
-/** State that a replica keeps between the calls of another node. */
+/** State that a replica keeps for another node from one call to the next. */
 export class Sessions<T> {
   private readonly open = new Map<number, { readonly value: T; cancelTimer: () => void }>();
   private lastNumber: number | undefined;

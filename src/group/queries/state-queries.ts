@@ -1,6 +1,7 @@
 /**
- * The questions that a node can ask a replica about the state of a ledger partition. A query is a JSON array of a name
- * and arguments, and this text is also the key of its answer. All queries of a script are answered from one state.
+ * The questions that a node can ask a replica about the state of a ledger partition. A query is a JSON array that
+ * contains a name and arguments. The query's JSON text is also the key under which the answer is stored. All queries of
+ * a script are answered from the same state.
  */
 import { type StoredChart } from '../../ledger/accounting/accounting-table';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
@@ -59,11 +60,11 @@ export type ChartData = Pick<StoredChart, 'strict' | 'entries' | 'revision' | 'l
 
 export type Answers = ReadonlyMap<string, unknown>;
 
-/** Queries, and optionally a dry run with further queries after each of its chunks. */
+/** A list of queries and, optionally, a dry run. Each chunk of the dry run may be followed by further queries. */
 export interface Script {
   readonly queries: readonly string[];
   readonly steps: readonly { readonly chunk: Buffer; readonly queries: readonly string[] }[];
-  /** Whether the answers include the balance of every account in them, which saves a round trip. */
+  /** If true, the answers also include the balance of every account that they mention. This saves a round trip. */
   readonly withBalances: boolean;
 }
 
@@ -72,7 +73,7 @@ export interface ScriptAnswers extends StateVersion {
   readonly steps: readonly { readonly outcomes: Buffer; readonly answers: Answers }[];
 }
 
-/** Identifies a state of a partition, and the records of other partitions that it depends on. */
+/** Identifies a state of a partition, and the records of other partitions that this state depends on. */
 export interface StateVersion {
   readonly appliedIndex: number;
   readonly nextOffset: number;
@@ -80,8 +81,8 @@ export interface StateVersion {
 }
 
 /**
- * The first offset of the records in a remote dry run. No real log reaches it. Later steps refer to earlier ones by
- * offset, so the offsets must not change when the script is run again on a newer state.
+ * The first offset of the records in a remote dry run. No real log reaches this offset. Later steps refer to earlier
+ * steps by offset, so the offsets must not change when the script is run again on a newer state.
  */
 const DRY_RUN_BASE_OFFSET = 2 ** 46;
 const IN_FLIGHT_QUERY = queryOf('inFlight');
@@ -96,7 +97,7 @@ interface QueriedMachine {
 }
 
 /**
- * Answers a script's queries from one state, and runs its dry-run steps.
+ * Answers a script's queries from one state, and runs the script's dry-run steps.
  * @param time the time of the dry run's records
  */
 export function runScript(
@@ -142,7 +143,8 @@ function answerAll(reader: LedgerReader, queries: readonly string[], withBalance
 }
 
 /**
- * Returns the accounts in an answer. A full page is skipped, because a filtered list needs only a few of its balances.
+ * Returns the accounts that an answer mentions. A full page of accounts is skipped, because a filtered list needs the
+ * balances of only a few accounts on the page.
  */
 function accountsIn(name: QueryName, args: readonly unknown[], answer: unknown): readonly AccountView[] {
   if (name === 'account' || name === 'accountByHandle') return [answer as AccountView];

@@ -1,7 +1,7 @@
 /**
- * Encodes the plain data that replica calls exchange: u32 length of a JSON text, that text, and the bytes that it refers
- * to. Everything that JSON lacks is written as an array that starts with a tag. Arrays are tagged too, so no user's
- * text can be mistaken for a tag.
+ * Encodes the plain data that replica calls exchange. The format is the u32 length of a JSON text, the text itself, and
+ * then the binary data that the text refers to. A value that JSON cannot represent is written as an array that starts
+ * with a tag. Ordinary arrays are tagged too, so that a user's text can never be mistaken for a tag.
  */
 import { messageOf } from '../../platform/error-text';
 import { PeerBodyError } from '../peers/peer-calls';

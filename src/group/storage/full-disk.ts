@@ -17,7 +17,8 @@ interface FullDiskHandoverOptions {
 
 /**
  * Transfers leadership when the leader's disk is full, because such a leader can't accept writes. The new leader is the
- * most up-to-date voter with free disk space. If there is none, this node stays leader, so that reads still work.
+ * most up-to-date voter with free disk space. If there is no such voter, this node stays leader, so that reads still
+ * work.
  */
 export class FullDiskHandover {
   private busy = false;
@@ -29,7 +30,10 @@ export class FullDiskHandover {
     return encodeJson({ full: this.options.space.full });
   }
 
-  /** Transfers leadership if this node leads and its disk is full. It is called periodically, and never rejects. */
+  /**
+   * Transfers leadership if this node is the leader and its disk is full. This method is called periodically, and never
+   * rejects.
+   */
   async step(): Promise<void> {
     const { space, replica, events } = this.options;
     if (this.busy || !space.full || !replica.isLeader) return;
@@ -62,8 +66,8 @@ export class FullDiskHandover {
   }
 
   /**
-   * Asks a voter whether it has free disk space. Resolves to false if it does not respond, or runs a version that lacks
-   * this call.
+   * Asks a voter whether it has free disk space. Resolves to false if the voter does not respond, or runs a version
+   * that lacks this call.
    */
   private async hasFreeSpace(voter: NodeId): Promise<boolean> {
     try {

@@ -9,17 +9,18 @@ import type { OutcomeManager } from './outcome-manager';
 export interface GroupHistory {
   /** No record before this offset is in the archive. */
   readonly firstOffset: number;
-  /** Returns about `maxBytes` of entries, or none if the archive begins after `fromIndex`. */
+  /** Returns about `maxBytes` of entries, or no entries if the archive begins after `fromIndex`. */
   batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]>;
   /**
-   * Returns the index of the entry that contains the record at `offset`, or undefined if the archive begins after it.
+   * Returns the index of the entry that contains the record at `offset`, or undefined if the archive begins after that
+   * record.
    */
   indexOfOffset(offset: number): Promise<number | undefined>;
 }
 
 /** The interface through which a group uses the archive. See src/archive. */
 export interface GroupArchive {
-  /** The last entry that is known to be archived. Retention keeps everything after it. */
+  /** The last entry that is known to be archived. Retention keeps everything after that entry. */
   readonly archivedIndex: () => number;
   readonly history: GroupHistory;
 }
@@ -36,14 +37,18 @@ export interface RecordSource {
 
 const RETRY_AFTER_MS = 5_000;
 
-/** Turns a failed read from the archive into the error for a caller, who is not told where the archive is. */
+/**
+ * Converts a failed read from the archive into an error for the caller. The error does not reveal where the archive is.
+ */
 export function archiveUnavailable(cause: unknown): never {
   const message =
     'This part of the log is only in the archive, which cannot be read now; the log of the node says why.';
   throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
 }
 
-/** Presents the archived entries before the local log as a source for one read. */
+/**
+ * Returns a `RecordSource` for the archived entries that come before the local log. The source is meant for one read.
+ */
 export function archivedRecords(history: GroupHistory, local: Pick<LogStore, 'firstIndex'>): RecordSource {
   const outcomesOf = new Map<Buffer | undefined, Buffer>();
   return {

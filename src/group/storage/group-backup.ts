@@ -29,7 +29,7 @@ export interface GroupBackupOptions {
   readonly snapshotter: Pick<Snapshotter, 'holdLog'>;
   /** Reads outcome rows. See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeManager['read'];
-  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided a copy. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** The offset after the last applied record. */
   readonly nextOffset: () => number;
@@ -38,7 +38,7 @@ export interface GroupBackupOptions {
 const PART_BYTES = 1024 * 1024;
 const RETRY_AFTER_MS = 5_000;
 
-/** The last entry of a backup, and the offset after its records. */
+/** The last entry of a backup, and the offset that follows the entry's last record. */
 type BackupEnd = Pick<BackupHeader, 'lastIndex' | 'nextOffset'>;
 
 /** A backup that is ready to start. The log is not trimmed until the backup is closed. */
@@ -52,13 +52,17 @@ export interface PreparedBackup {
   entries(from: number, to: number): AsyncIterable<readonly Buffer[]>;
   /**
    * Starts the backup.
-   * @param end must not be before the backup's snapshot, which was applied before the first call of `end`
+   * @param end must not be earlier than the backup's snapshot. The snapshot was applied before the first call of the
+   *   `end` method
    */
   run(end: BackupEnd): RunningBackup;
   close(): Promise<void>;
 }
 
-/** Makes backups of a running group, one at a time. The log is not trimmed during a backup, which reads all of it. */
+/**
+ * Makes backups of a running group, one at a time. The log is not trimmed during a backup, because the backup reads the
+ * whole log.
+ */
 export class GroupBackup {
   private running = false;
 
@@ -83,7 +87,7 @@ export class GroupBackup {
     }
   }
 
-  /** Pins the log and opens the newest snapshot. Rejects with NodeError. */
+  /** Prevents the log from being trimmed, and opens the newest snapshot. Rejects with NodeError. */
   async prepare(): Promise<PreparedBackup> {
     if (this.running) {
       const message = 'This node is already making a backup; wait until it is done, or ask another node.';
@@ -211,7 +215,7 @@ function headerOf({ meta, bytes }: SnapshotReader): BackupHeader['snapshot'] {
   return { index, term, bytes, attachments };
 }
 
-/** Reads outcomes and repairs corrupt ones, since a backup can't be restored without them. */
+/** Reads outcomes and repairs any that are corrupt, because a backup can't be restored without its outcomes. */
 async function readVerifiedOutcomes(
   { readOutcomes, repairOutcomes }: GroupBackupOptions,
   offset: number,
@@ -232,8 +236,8 @@ async function readVerifiedOutcomes(
 }
 
 /**
- * Converts a LogRangeError into a retryable NodeError. It occurs when a snapshot from the leader replaces this node's
- * log during the backup.
+ * Converts a LogRangeError into a retryable NodeError. The LogRangeError occurs when a snapshot from the leader
+ * replaces this node's log during the backup.
  */
 async function* withNodeErrors(bytes: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
   try {

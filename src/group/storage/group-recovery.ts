@@ -47,7 +47,7 @@ export interface GroupRecoveryOptions {
 }
 
 /**
- * Segment settings for stream logs. They start with small segments, because a node may have a thousand stream
+ * Segment settings for stream logs. These logs start with small segments, because a node may have a thousand stream
  * partitions, many of them nearly empty.
  */
 const STREAM_LOG_OPTIONS = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
@@ -56,14 +56,18 @@ const WEEK_MS = 7 * 24 * 3_600_000;
 
 /**
  * Opens the log at startup, even if part of it was lost. Corruption is repaired with entries from peers. If that is
- * impossible, the corrupt segments are quarantined, and the node continues with the rest of the log and a loss mark
- * that records how much it may have lost. docs/internals/stable-storage.md explains why that is safe.
+ * impossible, the corrupt segments are quarantined, and the node continues with the rest of the log. The node also
+ * stores a loss mark, which records how much of the log may have been lost. docs/internals/stable-storage.md explains
+ * why that is safe.
  */
 export class GroupRecovery {
   private readonly dir: string;
   /** The location (file and position) that was last repaired with entries from peers. */
   private lastPeerRepair: string | undefined;
-  /** Locations for which a local repair was attempted. If one is still corrupt, peers are needed. */
+  /**
+   * Locations for which a local repair was attempted. If such a location is still corrupt, it has to be repaired with
+   * entries from peers.
+   */
   private readonly locallyRepaired = new Set<string>();
 
   constructor(
@@ -87,7 +91,7 @@ export class GroupRecovery {
   }
 
   /**
-   * Quarantines the whole log, because there is no usable snapshot that it continues. The leader will resend
+   * Quarantines the whole log, because the log does not continue from any usable snapshot. The leader will resend
    * everything.
    * @returns false if there is no other node to get the data from
    */
@@ -96,20 +100,24 @@ export class GroupRecovery {
     if (!peers || peers.alone()) return false;
     const mark = await this.markLoss();
     const setAside = await quarantineSegments({ ...this.location, fromIndex: 1, lostIndex: mark.index });
-    // Clear the configuration. Under a configuration that is older than the lost log, this node could elect itself.
+    // Clear the configuration. If this node kept a configuration that is older than the lost log, the node could elect
+    // itself.
     await data.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
     events.warn({ why, setAside, mark }, 'this node starts over and will resync everything from the leader');
     return true;
   }
 
-  /** The last entry that this node may have acknowledged and no longer has, according to the log and the stable store. */
+  /**
+   * Returns the last entry that this node may have acknowledged but no longer has, according to the log and the stable
+   * store.
+   */
   async possibleLoss(log: SegmentedLog): Promise<LogPosition | undefined> {
     const { group, data } = this.options;
     const { stable } = data;
     const storedMark = stable.lossMark(group);
     const { lostAcknowledged } = log.recovery;
     const known = lostAcknowledged === undefined || (storedMark && storedMark.index >= lostAcknowledged);
-    // The term of a lost entry is unknown, but it can't be above the stored one.
+    // The term of a lost entry is unknown, but can't be higher than the stored term.
     const newMark = known ? undefined : { index: lostAcknowledged, term: this.hardState.term };
     const mark = laterPosition(laterPosition(storedMark, newMark), stable.logEnd(group));
     if (!mark || isAtLeastAsUpToDate({ index: log.lastIndex, term: log.lastTerm }, mark)) {
@@ -151,8 +159,8 @@ export class GroupRecovery {
     const mark = await this.markLoss();
     const fromIndex = firstIndexOf(basename(damage.file)) ?? 1;
     const setAside = await quarantineSegments({ ...this.location, fromIndex, lostIndex: mark.index });
-    // The remaining log may end before a configuration change, and under the initial configuration this node could
-    // elect itself.
+    // The remaining log may end before a configuration change. This node would then fall back to the initial
+    // configuration, and could elect itself.
     const pointer = data.stable.snapshot(group);
     if (pointer?.index === 0) {
       await data.stable.saveSnapshot(group, { ...pointer, configuration: EMPTY_CONFIGURATION });
@@ -184,7 +192,8 @@ export class GroupRecovery {
 
   /**
    * Persists the highest position that this node may have acknowledged. Must be called before anything is quarantined.
-   * The position consists of the stored term and the highest index in the log, the snapshot pointer and earlier marks.
+   * The position consists of the stored term and the highest index that occurs in the log, in the snapshot pointer or
+   * in an earlier loss mark.
    */
   private async markLoss(): Promise<LogPosition> {
     const { group, data } = this.options;
@@ -202,8 +211,9 @@ export class GroupRecovery {
 }
 
 /**
- * Returns the age at which a segment is rolled over. Without age-based retention it is one week. Otherwise a node with
- * little traffic would write to one segment for years, and only finished segments are scrubbed or dropped by size.
+ * Returns the age at which a segment is rolled over. Without age-based retention, the age is one week. An age limit is
+ * needed because a node with little traffic would otherwise write to one segment for years, and only finished segments
+ * are scrubbed or dropped by size-based retention.
  * @param retentionAge in milliseconds
  * @returns the age in microseconds
  */

@@ -23,12 +23,12 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly config: GroupRecoveryOptions['config'] & {
     readonly dataDir: string;
     readonly snapshotBytes: number;
-    /** Size limit of the log. It may change while the group runs. */
+    /** Size limit of the log. The limit may change while the group runs. */
     readonly retentionBytes?: number | undefined;
   };
   /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
   readonly rules?: Rules | undefined;
-  /** Options of the id store. Tests use smaller runs, and no worker thread on a simulated disk. */
+  /** Options of the id store. Tests use smaller runs. Tests on a simulated disk also use no worker thread. */
   readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker'> | undefined;
   /** Schedules the outcome store's periodic work. See OutcomeStoreOptions. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
@@ -53,9 +53,9 @@ export class GroupStorage {
     readonly hardState: HardState,
     /** The snapshot that the state was restored from. */
     readonly snapshotMeta: SnapshotMeta,
-    /** The configurations in the log after that snapshot. */
+    /** The configurations in the log after the snapshot that the state was restored from. */
     readonly configurations: readonly ConfigurationAt[],
-    /** The last entry that this node may have acknowledged and no longer has. */
+    /** The last entry that this node may have acknowledged but no longer has. */
     readonly mayHaveLost: LogPosition | undefined,
   ) {
     this.space = options.space;
@@ -139,7 +139,8 @@ export class GroupStorage {
   }
 
   /**
-   * Deletes the loss mark, once this node has the lost entries again or it is certain that they were never committed.
+   * Deletes the loss mark. Call this when this node has the lost entries again, or when it is certain that those
+   * entries were never committed.
    */
   async clearRecordedLoss(): Promise<void> {
     const { group, data } = this.options;
@@ -161,8 +162,8 @@ export class GroupStorage {
   }
 
   /**
-   * Persists the end position of the log. If the tail is missing at the next startup, the log alone may not reveal
-   * that.
+   * Persists the end position of the log. The next startup uses this position to detect a missing tail, which the log
+   * alone may not reveal.
    */
   private async saveLogEnd(): Promise<void> {
     const { group, data } = this.options;
@@ -172,7 +173,8 @@ export class GroupStorage {
     try {
       await data.stable.saveLogEnd(group, { index, term });
     } catch (error) {
-      // The previous value remains. It is an earlier end of the same log, so it is still a valid lower bound.
+      // The previously saved position stays on disk. That position is an earlier end of the same log, so it is still a
+      // valid lower bound.
       if (!isOutOfSpace(error)) throw error;
     }
   }
@@ -215,8 +217,8 @@ function isOutOfSpace(error: unknown): boolean {
 }
 
 /**
- * Restores the newest snapshot. If none is usable, returns the error instead of throwing it, since the node may be able
- * to resync from its peers.
+ * Restores the newest snapshot. If no snapshot is usable, returns the error instead of throwing it, since the node may
+ * be able to resync from its peers.
  */
 async function restoreState(snapshotter: Snapshotter, dataDir: string): Promise<SnapshotMeta | NoUsableSnapshotError> {
   try {
@@ -229,7 +231,8 @@ async function restoreState(snapshotter: Snapshotter, dataDir: string): Promise<
 
 /**
  * Reads the configurations in the log after the snapshot. Also checks that this program supports every rules version
- * that the log activates. Otherwise the node would start, and then exit as soon as it applies that entry.
+ * that the log activates. Without this check, the node would start, and then exit as soon as it applied an entry with
+ * an unsupported version.
  */
 async function readConfigurations(
   log: SegmentedLog,

@@ -11,9 +11,12 @@ import { type CallMember, PEER_CALLS, PeerBodyError } from '../peers/peer-calls'
 
 /** Access to the peers that may have the entries that this node has lost. */
 export interface RepairPeers {
-  /** Ids of the other known members. Those that are probably alive come first. */
+  /** Ids of the other known members. Members that are probably alive come first. */
   readonly peers: () => readonly NodeId[];
-  /** True if no other member was ever known, from disk or from gossip, so waiting for one is pointless. */
+  /**
+   * True if this node has never learned of another member, either from disk or from gossip. In that case, waiting for a
+   * peer is pointless.
+   */
   readonly alone: () => boolean;
   readonly call: CallMember;
   /** Sleeps for `ms` milliseconds. Rejects if the node is stopped. */
@@ -32,14 +35,18 @@ interface LogRepairOptions {
 const CALL_TIMEOUT_MS = 3_000;
 const BACKOFF_MS = { min: 100, max: 2_000 };
 /**
- * Number of rounds with at least one response after which the repair gives up. Several are needed, because an entry may
- * only be known as committed once the peers have elected a leader, and a peer that is down now may respond later.
+ * The repair gives up after this many rounds in which at least one peer responded. Several rounds are needed for two
+ * reasons: the peers may not know that an entry is committed until they have elected a leader, and a peer that is down
+ * now may respond later.
  */
 const MAX_ANSWERED_ROUNDS = 8;
-/** Maximum number of entries that are fetched for one repair. No segment has more. */
+/** Maximum number of entries that are fetched for one repair. No segment has more entries than this. */
 const MAX_ENTRIES = 1_000_000;
 
-/** Repairs one corrupt location in a closed log with entries from peers. Waits until a peer responds. */
+/**
+ * Repairs one corrupt location in a log, using entries from peers. The log must be closed. The repair waits until a
+ * peer responds.
+ */
 export class LogRepair {
   constructor(private readonly options: LogRepairOptions) {}
 
@@ -90,7 +97,7 @@ export class LogRepair {
   /** Repairs the damage with one peer's entries. Resolves to false if that peer does not have the missing entries. */
   private async repairWith(fetched: FetchedEntries, damage: LogDamage): Promise<boolean> {
     const { dir, files, group } = this.options;
-    // Fetch the preceding entry too. If the segment header is corrupt, it is rebuilt from that entry.
+    // Fetch the preceding entry too. If the segment header is corrupt, the header is rebuilt from that entry.
     let [from, to] = [Math.max(1, damage.fromIndex - 1), damage.toIndex];
     for (;;) {
       if (!(await fetched.fetch(from, to, damage.fromIndex))) return false;
@@ -107,7 +114,7 @@ export class LogRepair {
         });
         return true;
       } catch (error) {
-        // The segment is corrupt at another location as well, so fetch those entries next.
+        // The segment is corrupt at another location as well, so fetch the entries for that location next.
         if (!(error instanceof LogDamageError) || fetched.get(error.damage.fromIndex)) throw error;
         [from, to] = [error.damage.fromIndex, error.damage.toIndex];
       }

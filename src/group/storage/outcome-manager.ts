@@ -25,8 +25,8 @@ export class OutcomeDamageError extends Error {
 }
 
 /**
- * Runs a read of the log, and repeats it after each repair of a damaged outcome. Resolves to undefined if the log is
- * damaged or no peer can repair the outcome.
+ * Runs a read of the log, and repeats the read after each repair of a damaged outcome. Resolves to undefined if the log
+ * is damaged or no peer can repair the outcome.
  */
 export async function readWithRepair<T>(
   read: () => Promise<T>,
@@ -53,7 +53,7 @@ interface OutcomeManagerOptions {
   readonly events: EventLog;
 }
 
-/** Reads and verifies outcomes, and replaces corrupt ones with a peer's copy. */
+/** Reads and verifies outcomes, and replaces corrupt outcomes with a peer's copy. */
 export class OutcomeManager {
   /** Repairs in progress, by batch index, so that concurrent readers share one repair. */
   private readonly repairs = new Map<number, Promise<boolean>>();
@@ -61,14 +61,14 @@ export class OutcomeManager {
   constructor(private readonly options: OutcomeManagerOptions) {}
 
   /**
-   * Returns `count` rows starting at `offset`, with zeros for missing ones. Rejects with OutcomeDamageError if a row is
-   * corrupt, and with LogRangeError if the log has dropped the records.
+   * Returns `count` rows starting at `offset`, with zeros in place of missing rows. Rejects with OutcomeDamageError if
+   * a row is corrupt, and with LogRangeError if the log has dropped the records.
    * @param batches the batches that contain the records
    */
   async read(offset: number, count: number, batches: readonly Buffer[]): Promise<Buffer> {
     const { log, outcomes } = this.options;
     const rows = await readExpandedRows(offset, count, batches, (from, records) => outcomes.read(from, records));
-    // The rows of dropped records read as zeros, which must not be mistaken for corruption.
+    // The rows of dropped records contain only zeros. These zeros must not be mistaken for corruption.
     if (offset < log.firstOffset) {
       throw new LogRangeError('compacted', `Record ${offset} was dropped: the log begins with ${log.firstOffset}.`);
     }
@@ -136,7 +136,10 @@ function areOutcomesValid(rows: Buffer, { baseOffset, count }: BatchHeader): boo
   return rows.length === count * OUTCOME_ROW_BYTES && firstCorruptOutcome(rows, baseOffset) < 0;
 }
 
-/** Returns the position in the batch of the first ledger record that has no outcome; -1 if all have one. */
+/**
+ * Returns the position in the batch of the first ledger record that has no outcome, or -1 if every ledger record has an
+ * outcome.
+ */
 export function firstMissingOutcome(batch: Buffer, rows: Buffer): number {
   let ordinal = 0;
   for (const chunk of chunksOf(batch)) {

@@ -1,7 +1,7 @@
 /**
- * Compact storage of outcomes. Most packed transfers are plain: they succeed exactly as submitted, between accounts of
- * one ledger, so their outcomes can be derived from the log. If all transfers of a large chunk are plain, only the
- * first outcome row is stored, with the flag FOR_CHUNK.
+ * Compact storage of outcomes. A packed transfer is called plain if it succeeds exactly as submitted and both accounts
+ * belong to the same ledger. Most packed transfers are plain, and their outcomes can be derived from the log. If all
+ * transfers of a large chunk are plain, only the first outcome row is stored, with the flag FOR_CHUNK.
  */
 import {
   PLAIN_OK_WORD,
@@ -18,8 +18,8 @@ import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 
 /**
- * Minimum chunk size for compact storage. For smaller chunks, writing all rows along with the next chunk's is faster
- * than a separate write.
+ * Minimum number of rows in a chunk for compact storage. For a smaller chunk, it is faster to write all rows together
+ * with the rows of the next chunk than to make a separate write.
  */
 const MIN_ROWS = 256;
 /** Byte offset of the flags in a packed row. */
@@ -64,9 +64,9 @@ export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] 
 }
 
 /**
- * Reads stored rows, and reconstructs those that compact storage omitted.
+ * Reads stored rows, and reconstructs the rows that compact storage omitted.
  * @param batches all batches that have records in this range
- * @param read returns stored rows, with zeros for missing ones
+ * @param read returns stored rows, with zeros in place of missing rows
  */
 export async function readExpandedRows(
   offset: number,
@@ -91,7 +91,7 @@ export async function readExpandedRows(
   return rows;
 }
 
-/** Returns the stored rows of a batch whose records are all in plain chunks, and undefined for any other batch. */
+/** Returns the stored rows of a batch if all its records are in plain chunks. Returns undefined for any other batch. */
 export async function readPlainRows(
   batch: Buffer,
   readRow: (offset: number) => Promise<Buffer>,
@@ -107,7 +107,9 @@ export async function readPlainRows(
   return stored;
 }
 
-/** The chunks of packed rows that are large enough to be stored as one row. */
+/**
+ * Returns the chunks of packed rows that are large enough for compact storage, which stores one outcome row per chunk.
+ */
 function packedChunks(batch: Buffer): readonly PackedChunk[] {
   const { kind, baseOffset, count } = readHeader(batch);
   if (kind !== BatchKind.Records || count < MIN_ROWS) return [];
@@ -121,7 +123,10 @@ function packedChunks(batch: Buffer): readonly PackedChunk[] {
   return found;
 }
 
-/** Returns the chunks of a batch, or none if it is malformed. That error is reported when the records are read. */
+/**
+ * Returns the chunks of a batch, or no chunks if the batch is malformed. A malformed batch is reported later, when its
+ * records are read.
+ */
 export function chunksOf(batch: Buffer): readonly Chunk[] {
   return chunksIfValid(payloadOf(batch));
 }

@@ -18,9 +18,9 @@ import { decidedRecord } from '../../ledger/splits/leg-records';
 
 interface RecordReaderOptions extends RecordSource {
   readonly log: LogStore;
-  /** The entries in the archive, if there is one. */
+  /** The entries in the archive, if an archive is configured. */
   readonly history?: GroupHistory | undefined;
-  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided a copy. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** Returns the error for a missing outcome. */
   readonly damageAt: (offset: number) => OutcomeDamageError;
@@ -30,11 +30,14 @@ interface RecordReaderOptions extends RecordSource {
   readonly appliedIndex: () => number;
   /** The offset after the last applied record. */
   readonly nextOffset: () => number;
-  /** Gets records that this node no longer has from a peer. Resolves to undefined if no peer has them. */
+  /** Fetches records from a peer when this node no longer has them. Resolves to undefined if no peer has them. */
   readonly fromPeers: (from: number, maxBytes: number, deadlineMs: number) => Promise<RecordPage | undefined>;
 }
 
-/** Bytes charged per record in addition to its value, so that a page of empty values has a limited size too. */
+/**
+ * Number of bytes that each record counts towards the page size, in addition to its value. This limits the size of a
+ * page of empty values too.
+ */
 const RECORD_OVERHEAD_BYTES = 32;
 const RETRY_AFTER_MS = 500;
 
@@ -47,7 +50,10 @@ export class RecordReader {
     return Math.min(this.options.log.firstOffset, this.options.history?.firstOffset ?? Infinity);
   }
 
-  /** Reads the records from `from` on, from this node's log, a peer or the archive. Rejects with NodeError. */
+  /**
+   * Reads records starting at offset `from`. The records come from this node's log, from a peer or from the archive.
+   * Rejects with NodeError.
+   */
   async page(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
     const nextOffset = this.options.nextOffset();
     if (from >= nextOffset) return { records: [], firstOffset: this.firstOffset, nextOffset };
@@ -58,7 +64,8 @@ export class RecordReader {
     if (found) return found;
     const { firstOffset } = this;
     if (from < firstOffset) return { records: [], firstOffset, nextOffset };
-    // Fail instead of returning an empty page, which would make a client that tails the log retry in a tight loop.
+    // Fail instead of returning an empty page. An empty page would make a client that tails the log retry in a tight
+    // loop.
     throw new NodeError(
       'NOT_READY',
       `The records from offset ${from} on exist, but neither this node nor a peer that answers can read them now; try again.`,
@@ -84,8 +91,8 @@ export class RecordReader {
   }
 
   /**
-   * Reads records from the archive. Resolves to undefined unless the local log has dropped `from` and the archive has
-   * it.
+   * Reads records from the archive. The archive is used only if it has the record at `from` and the local log has
+   * dropped that record. Otherwise resolves to undefined.
    */
   private async readArchived(from: number, maxBytes: number): Promise<RecordPage | undefined> {
     const { history, log } = this.options;

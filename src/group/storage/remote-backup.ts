@@ -11,7 +11,8 @@ export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number)
   const number = await call('prepareBackup', [], deadlineMs);
   const notifyLeader = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
     call(name, [number], CALL_TIMEOUT_MS).catch((error: unknown) => {
-      // A failed call can be ignored: the replica ends an idle backup by itself, and the next read then reports that.
+      // A failed call can be ignored. The replica ends an idle backup by itself, and the next read then reports that
+      // the backup has ended.
       if (!(error instanceof NodeError)) throw error;
     });
   const keepAliveTimer = setInterval(() => void notifyLeader('keepBackup'), KEEP_INTERVAL_MS).unref();

@@ -106,8 +106,8 @@ export class StorageMaintenance {
   }
 
   /**
-   * Creates the reserve file. Once is enough, because it is deleted only at startup. It is not needed while the log is
-   * smaller than the reserve.
+   * Creates the reserve file. Creating it once is enough, because the file is deleted only at startup. The file is not
+   * needed while the log is smaller than the reserve.
    */
   private createReserveFile(): void {
     const { log, space, ensureReserveFile, events } = this.options;

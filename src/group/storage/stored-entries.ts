@@ -14,13 +14,13 @@ export interface StoredEntry {
 interface StoredEntrySources {
   readonly log: Pick<LogStore, 'read'>;
   readonly outcomes: Pick<OutcomeStore, 'read'>;
-  /** Verifies and repairs outcomes, and gets entries that this node lacks from elsewhere. */
+  /** The source that verifies and repairs outcomes. It also fetches entries from elsewhere if this node lacks them. */
   readonly feed: ProjectionSource;
 }
 
 /**
  * Reads about `maxBytes` of applied entries. The outcomes of plain packed transfers stay in their compact form, because
- * expanding them would be a third of the cost of archiving.
+ * expanding them would account for a third of the cost of archiving.
  */
 export async function readStoredEntries(
   sources: StoredEntrySources,

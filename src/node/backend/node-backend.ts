@@ -23,7 +23,7 @@ interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
 }
 
 /**
- * Composes the three interfaces that the APIs call. Until the node is serving, these interfaces refuse calls with an
+ * Combines the three interfaces that the APIs call. Until the node is serving, these interfaces refuse calls with an
  * error that says why.
  */
 export class NodeBackend implements Backend {
@@ -64,7 +64,7 @@ export class NodeBackend implements Backend {
   }
 }
 
-/** Captures the state of every partition for a dry run. If one capture fails, the others are released. */
+/** Captures the state of every partition for a dry run. If one capture fails, the other captures are released. */
 async function dryRunSources(state: ServingState, deadlineMs: number): Promise<readonly AnyDryRunSource[]> {
   const capture = async (partition: number): Promise<AnyDryRunSource> =>
     state.remotePartition(partition)?.withReplica(deadlineMs, remoteDryRunSource) ??

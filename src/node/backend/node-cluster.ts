@@ -29,7 +29,7 @@ export interface NodeClusterOptions {
 const LEADER_POLL_INTERVAL_MS = 20;
 const REMOVAL_POLL_INTERVAL_MS = 250;
 
-/** Answers questions about the cluster, and carries out the operations of an operator. */
+/** Answers questions about the cluster, and carries out the operations that an operator requests. */
 export class NodeCluster implements Cluster {
   constructor(
     private readonly state: ServingState,

@@ -29,8 +29,8 @@ export interface MemberParts {
 export interface ServingStateOptions {
   readonly info: () => NodeInfo;
   /**
-   * Returns the node's parts, or undefined until it belongs to a cluster. The APIs already listen before that, and
-   * refuse calls with an explanation.
+   * Returns the node's parts, or undefined if the node does not belong to a cluster yet. The APIs are already listening
+   * at that stage, and refuse calls with an explanation.
    */
   readonly parts: () => MemberParts | undefined;
   /** The state that readers see before a group is open. */
@@ -41,15 +41,16 @@ const LEADER_POLL_INTERVAL_MS = 20;
 const LEARN_COMMIT_TIMEOUT_MS = 2_000;
 
 /**
- * Tracks whether the node is starting, serving or stopping, and gives access to its groups only while it is serving.
+ * Tracks whether the node is starting, serving or stopping, and gives access to the node's groups only while the node
+ * is serving.
  */
 export class ServingState implements PartitionSource {
   private readonly localPorts = new Map<number, LocalGroup>();
   private isOpen = false;
   private isStopping = false;
   /**
-   * The state in which this node first applied everything that was committed. The reference is weak, because a snapshot
-   * may replace the state.
+   * The state object that was current when this node first caught up with everything that was committed. The reference
+   * is weak, because a snapshot may replace the state.
    */
   private caughtUpState: WeakRef<LedgerReader> | undefined;
 
@@ -147,7 +148,7 @@ export class ServingState implements PartitionSource {
   port(group: number): GroupPort {
     if (group === FIRST_GROUP) return this.partitionPort(group);
     const { first, others, partitionCount } = this.running();
-    // A partition of the ledger exists even if this node has not replayed the catalog that far.
+    // A ledger partition exists even if this node has not yet replayed the catalog entry for that partition.
     if (group < partitionCount) return this.remotePartition(group) ?? this.partitionPort(this.openPartition(group).id);
     if (!others || !first.machine.reader.catalog.group(group)) throw groupNotFound(group);
     return others.get(group) ? this.localPort(group) : others.remotePort(group);
@@ -155,8 +156,9 @@ export class ServingState implements PartitionSource {
 
   /**
    * Returns the port for the steps of cross-partition transfers. A joining node receives the partitions one at a time,
-   * so it may lead one partition while it still lacks another. Only this node can drive that partition's transfers, so
-   * it forwards their steps to other nodes.
+   * so it may lead one partition while it still lacks another. Only the leader of a partition can drive that
+   * partition's transfers, so this node forwards the steps that belong to the missing partition to the nodes that have
+   * it.
    */
   stepPort(partition: number): Pick<GroupPort, 'submit'> {
     const { others, partitionCount } = this.running();
@@ -164,12 +166,15 @@ export class ServingState implements PartitionSource {
     return isNotOpenYet && others ? others.remotePort(partition) : this.port(partition);
   }
 
-  /** Whether this node has caught up with group 0 since it started, and since a snapshot last replaced its state. */
+  /**
+   * Whether this node has caught up with group 0. The node must catch up after it starts, and again each time a
+   * snapshot replaces its state.
+   */
   hasCaughtUp(): boolean {
     return this.caughtUpState?.deref() === this.reader(FIRST_GROUP);
   }
 
-  /** The term in which this node leads group 0, or 0 if it does not. */
+  /** The term in which this node leads group 0, or 0 if this node is not the leader. */
   leaderTerm(): number {
     const replica = this.parts?.first.replica;
     return replica?.isLeader === true ? replica.term : 0;

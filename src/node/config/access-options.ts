@@ -8,7 +8,7 @@ type AccessFlags = Readonly<
   Partial<Record<'acl-model-file' | 'acl-policy-file' | (typeof OIDC_FLAGS)[number], string | undefined>>
 >;
 
-/** Returns the policy files, or undefined if none is configured. */
+/** Returns the policy files, or undefined if no policy file is configured. */
 export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
   const [model, policy] = [flags['acl-model-file'], flags['acl-policy-file']];
   if (policy !== undefined) return { policy, model };
@@ -17,7 +17,8 @@ export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
 }
 
 /**
- * Returns the settings of the identity provider whose access tokens are accepted, or undefined if none is configured.
+ * Returns the settings of the identity provider whose access tokens are accepted, or undefined if no provider is
+ * configured.
  */
 export function issuerOf(flags: AccessFlags): IssuerOptions | undefined {
   const [issuer, audience, keys] = [flags['oidc-issuer'], flags['oidc-audience'], flags['oidc-keys']];

@@ -1,4 +1,7 @@
-/** The options that limit callers' resource use. Each limit has one flag per caller and one for the whole node. */
+/**
+ * The options that limit callers' resource use. Each limit has two flags: one sets the limit per caller, and the other
+ * sets the limit for the whole node.
+ */
 import { DEFAULT_QUOTAS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../service/limits/quotas';
 import { OptionError, parseSize } from './units';
 

@@ -71,7 +71,7 @@ function parseQuota(text: string): number {
 export function parseDatabase(text: string): DatabaseConfig {
   if (text === 'off') return { kind: 'off' };
   if (!/^postgres(ql)?:\/\/./.test(text)) {
-    // Redact generously, because in an unknown notation the password could be anywhere.
+    // Redact more than may be necessary, because in an unknown notation the password could be anywhere.
     const redacted = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
     throw new OptionError(
       `"${redacted}" is not a database: write postgres://user@host:port/name, or off${socketHint(text)}`,
@@ -122,7 +122,7 @@ const optionalText = z.string().min(1).optional();
 const optionalAddress = schemaFromParser(parseAddress).optional();
 const sizeSchema = boundedSchema(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes');
 
-/** Parses the options, whose keys are the flags in camel case. option-table.ts describes each of them. */
+/** Parses the options. The keys are the flag names in camel case. option-table.ts describes each option. */
 const OPTIONS_SCHEMA = z.object({
   bootstrap: switchSchema,
   bootstrapExpect: boundedSchema(parseInteger, 1, 64, 'nodes').optional(),
@@ -180,7 +180,10 @@ const TEXT_OPTIONS_SCHEMA = z.record(z.string(), optionalText);
 /** The unparsed options by flag name: strings as written, and booleans for switches. */
 export type RawOptions = Readonly<Record<string, string | boolean>>;
 
-/** Validates each option and their combination. Throws an `OptionError` that names the invalid option. */
+/**
+ * Validates each option, and checks that the options are valid together. Throws an `OptionError` that names the invalid
+ * option.
+ */
 export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
   const config = resolveOptions(raw, isTerminal);
   checkCombination(config, raw);
@@ -216,7 +219,9 @@ function resolveOptions(raw: RawOptions, isTerminal: boolean) {
     quotas: quotaOverridesOf(texts),
     serverTls: serverTlsOf(texts),
     peerTls: peerTlsOf(texts),
-    /** Undefined if no policy file is configured. The cluster's own policy then applies, if it has one. */
+    /**
+     * Undefined if no policy file is configured. The cluster's own policy then applies, if the cluster has a policy.
+     */
     policyFiles: policyFilesOf(texts),
     issuer: issuerOf(texts),
     webhookTargets: webhookAllow,

@@ -11,7 +11,7 @@ const byName = new Map(OPTIONS.map((option) => [option.name, option]));
 /**
  * Merges all sources of settings. In order of precedence, they are flags, the environment, the configuration file and
  * the defaults. If an option is unknown, has the wrong type or is not implemented, throws an `OptionError` that says
- * where it was set.
+ * where the option was set.
  */
 export function mergeSources(
   flags: RawOptions,
@@ -63,7 +63,7 @@ function readEnvironment(environment: Readonly<Record<string, string | undefined
 
 /**
  * Whether an environment variable was set by Kubernetes for a Service. Kubernetes gives every pod environment variables
- * for the Services in its namespace. Those of a Service named `ledger-node` look like this program's options:
+ * for the Services in its namespace. The variables for a Service named `ledger-node` look like this program's options:
  * LEDGER_NODE_SERVICE_HOST, LEDGER_NODE_PORT=tcp://10.96.0.7:8300, LEDGER_NODE_HTTP_PORT_8000_TCP_ADDR.
  */
 function isServiceLink(variable: string, text = ''): boolean {

@@ -42,7 +42,7 @@ interface ExposureConfig {
   readonly insecure: boolean;
 }
 
-/** Requires a node without TLS to listen only on loopback, unless --insecure is set. */
+/** Checks that a node without TLS listens only on loopback addresses. The check does not apply if --insecure is set. */
 export function checkExposure(config: ExposureConfig): void {
   const { bindAddr, httpAddr, insecure, nodeName, peerTls, rpcAddr, serverTls } = config;
   if (insecure) return;

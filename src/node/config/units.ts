@@ -42,8 +42,8 @@ export function parseDuration(text: string): number {
 }
 
 /**
- * Parses a range such as `300ms-600ms` or `300-600ms` into `[low, high]` in milliseconds. A single duration gives the
- * range from that duration to twice that duration.
+ * Parses a range such as `300ms-600ms` or `300-600ms` into `[low, high]` in milliseconds. If the text is a single
+ * duration, `low` is that duration and `high` is twice as long.
  */
 export function parseDurationRange(text: string): readonly [number, number] {
   const parts = text.split(/\s*[-–]\s*/);

@@ -6,11 +6,11 @@ import { VOTE_RECORD_SCHEMA, type VoteRecord } from '../membership/bootstrap-vot
 
 /**
  * The file that stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted,
- * because a bootstrap member that missed the decision may ask for it much later.
+ * because a bootstrap member that missed the decision may ask for the vote much later.
  */
 export const BOOTSTRAP_VOTE_FILE = 'founding.json';
 
-/** Returns the vote, undefined if this node never voted, or an error message if the file is corrupt. */
+/** Returns the vote. Returns undefined if this node never voted, and an error message if the file is corrupt. */
 export async function loadVote(files: FileSystem, dataDir: string): Promise<VoteRecord | string | undefined> {
   const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
   if (!(await files.exists(path))) return undefined;

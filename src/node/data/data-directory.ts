@@ -28,8 +28,8 @@ export const FIRST_GROUP = 0;
 const VOTE_FILE = 'vote';
 
 /**
- * The data directory of a node, including its identity: the cluster id, the node name, and a node id that changes when
- * the disk is replaced.
+ * The data directory of a node, including the node's identity. The identity consists of the cluster id, the node name,
+ * and a node id that changes when the disk is replaced.
  */
 export class DataDirectory {
   private constructor(
@@ -75,7 +75,7 @@ export class DataDirectory {
     return directory;
   }
 
-  /** Wraps a stable store that is already open and needs no lock, such as one on a simulated disk. */
+  /** Wraps a stable store that is already open and needs no lock, such as a store on a simulated disk. */
   static wrap(path: string, files: FileSystem, stable: StableStore): DataDirectory {
     return new DataDirectory(path, files, stable, { release: () => undefined }, undefined);
   }
@@ -107,7 +107,7 @@ export class DataDirectory {
     this.voteRecord = record;
   }
 
-  /** The bootstrap plan that this node's cluster was created from, if this node voted for it. */
+  /** The bootstrap plan that this node's cluster was created from, if this node voted for that plan. */
   get founding(): BootstrapPlan | undefined {
     const founding = this.voteRecord?.accepted?.founding;
     return founding?.clusterId === this.clusterId ? founding : undefined;
@@ -140,8 +140,8 @@ export class DataDirectory {
   }
 
   /**
-   * Creates the storage for a group other than the first. `configuration` is the group's initial configuration, or the
-   * empty one for a member that joins later. It is safe to call again after a crash.
+   * Creates the storage for a group other than the first. `configuration` is the group's initial configuration, or an
+   * empty configuration if this node joins the group later. This method is safe to call again after a crash.
    */
   async createGroup(group: number, configuration: Configuration): Promise<void> {
     if (!this.stable.groups().includes(group)) await this.stable.createGroup(group);
@@ -208,8 +208,8 @@ export class DataDirectory {
 /** Durably records that this node belongs to the cluster. The leader then sends the log and the configuration. */
 export async function joinCluster(stable: StableStore, { clusterId, partitions }: Adoption): Promise<void> {
   if (!stable.groups().includes(FIRST_GROUP)) await stable.createGroup(FIRST_GROUP);
-  // A bootstrap that was interrupted by a crash leaves a configuration with this node as the only voter. Clear it, or
-  // the node would elect itself in the cluster that it joins.
+  // A bootstrap that was interrupted by a crash leaves a configuration with this node as the only voter. Clear that
+  // configuration. Otherwise the node would elect itself in the cluster that it joins.
   if (stable.snapshot(FIRST_GROUP)) {
     await stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
   }
@@ -236,7 +236,10 @@ async function loadBootstrapVote(
   return undefined;
 }
 
-/** Returns true if the flags tell a node without a cluster how to bootstrap or join one. */
+/**
+ * Returns true if the flags say how to bootstrap or join a cluster. A node needs these flags only while it has no
+ * cluster.
+ */
 function canBootstrapOrJoin(config: NodeConfig): boolean {
   return config.bootstrap || config.bootstrapExpect !== undefined || config.startJoinAddrs.length > 0;
 }

@@ -1,9 +1,10 @@
 /**
- * The Ed25519 key with which a node signs log heads. It is created on the first start and stored in `node.key` in the
- * data directory (PEM, PKCS #8), readable only by its owner, because anyone who has it can sign in this node's name.
+ * The Ed25519 key with which a node signs log heads. The key is created on the first start and stored in `node.key` in
+ * the data directory (PEM, PKCS #8). Only the file's owner can read the file, because anyone who has the key can sign
+ * in this node's name.
  *
  * The file also contains the public key, to detect corruption: almost any bit pattern is a valid private key, and a
- * corrupt one would produce signatures that cannot be verified.
+ * corrupt key would produce signatures that cannot be verified.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { open, readFile, rename, stat } from 'node:fs/promises';
@@ -86,8 +87,8 @@ function parsePrivateKey(pem: string): KeyObject | undefined {
 }
 
 /**
- * Generates a key and syncs it to disk before it is used. If a crash lost the key, its signatures could not be
- * verified.
+ * Generates a key and syncs it to disk before it is used. If a crash lost the key, the signatures made with that key
+ * could not be verified.
  */
 async function makeKey(dataDir: string, path: string): Promise<KeyObject> {
   const { privateKey } = generateKeyPairSync('ed25519');

@@ -30,9 +30,10 @@ export interface StableDirectoryOptions {
 }
 
 /**
- * Opens the stable store of a data directory. If its votes or identity are lost, the node continues under a new node id
- * with the same name, log and snapshots, and the cluster replaces the old member with it. If there is no such cluster,
- * or its id is uncertain, startup fails with an error that names the corrupt file and position.
+ * Opens the stable store of a data directory. If the stored votes or identity are lost, the node continues under a new
+ * node id but keeps its name, log and snapshots. The cluster then replaces the old member with the new one. If there is
+ * no cluster that can do this, or if the cluster's id is uncertain, startup fails with an error that names the corrupt
+ * file and position.
  */
 export async function openStable(options: StableDirectoryOptions): Promise<StableStore> {
   const { config, files, events } = options;
@@ -116,7 +117,7 @@ function firstDoubtfulVote(store: StableStore): Extract<VoteState, { kind: 'doub
   return undefined;
 }
 
-/** Returns true if other members are known. Without them, no leader could replace this node's old identity. */
+/** Returns true if other members are known. Without other members, no leader could replace this node's old identity. */
 function knowsPeers(store: StableStore, { startJoinAddrs }: Pick<NodeConfig, 'startJoinAddrs'>): boolean {
   if (startJoinAddrs.length > 0 || store.knownPeers().length > 0) return true;
   const ownId = store.identity?.nodeId;

@@ -49,7 +49,8 @@ export class CatalogWatch {
       while (!this.isStopped && catalog() === lastCatalog && lastCatalog.revision === revision) {
         const remainingMs = deadline - this.now();
         await Promise.race([appliedSignal.next(remainingMs), this.stopped.next(remainingMs)]);
-        // Skip the last few milliseconds, because waiting for them would wake an idle node one more time.
+        // Don't wait for the last few milliseconds before the deadline, because that would wake an idle node one more
+        // time.
         if (this.isStopped || deadline - this.now() < THROTTLE_MS) break;
         if (catalog() === lastCatalog && lastCatalog.revision === revision) await this.stopped.next(THROTTLE_MS);
       }

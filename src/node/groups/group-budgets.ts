@@ -11,8 +11,8 @@ export const IDLE_CACHE_BYTES = 64 << 10;
 const QUEUE_BYTES = 64 << 20;
 
 /**
- * Returns the per-log size limit at which several logs fit into `maxBytes` together. Logs below the limit keep
- * everything, and the larger ones all get the same size.
+ * Computes a size limit per log, such that all logs together fit into `maxBytes`. Logs below the limit keep everything,
+ * and all larger logs are cut to the limit.
  */
 export function fairShare(sizes: readonly number[], maxBytes: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);
@@ -37,7 +37,7 @@ export class GroupBudgets {
     this.logBytes = retentionBytes;
   }
 
-  /** The size beyond which a group drops its oldest segments. */
+  /** When a group's log exceeds this size, the group drops its oldest segments. */
   get groupLogBytes(): number | undefined {
     return this.logBytes;
   }

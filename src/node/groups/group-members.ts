@@ -10,7 +10,7 @@ export interface MembersView {
   readonly servers: readonly Server[];
   /** Whether a learner has nearly all committed entries. */
   readonly caughtUp: (id: NodeId) => boolean;
-  /** Whether a member may become a voter. All others stay learners. */
+  /** Whether a member may become a voter. All other members stay learners. */
   readonly mayVote: (id: NodeId) => boolean;
 }
 
@@ -39,8 +39,9 @@ export function nextMemberChange(view: MembersView): MemberChange | undefined {
 }
 
 /**
- * Makes a learner a voter. If it replaces a voter that has left the cluster, the two swap places in one change. Otherwise
- * the group would have four voters for a moment, one of them gone, and would lose its majority if the new one failed too.
+ * Makes a learner a voter. If the learner replaces a voter that has left the cluster, the two swap places in one
+ * change. Otherwise the group would briefly have four voters, including the one that has left, and would lose its
+ * majority if the new voter failed too.
  */
 function promotionOf(learner: NodeId, { self, configuration, targetMembers, servers }: MembersView): MemberChange {
   const hasLeft = (id: NodeId): boolean =>
@@ -51,8 +52,8 @@ function promotionOf(learner: NodeId, { self, configuration, targetMembers, serv
 }
 
 /**
- * Turns the voters that may no longer vote into learners, once all nodes that may vote have become voters. The leader
- * keeps its vote until it has handed over leadership.
+ * Demotes voters to learners if they are no longer allowed to vote. Demotion starts only after all nodes that are
+ * allowed to vote have become voters. The leader keeps its vote until it has handed over leadership.
  */
 function nextDemotion({ self, configuration, servers, mayVote }: MembersView): MemberChange | undefined {
   const voters = configuration.voters.filter((id) => id === self || mayVote(id));

@@ -13,7 +13,8 @@ interface Round<T> {
 
 /**
  * Notifies all groups of an event concerning a peer, a few groups at a time. A node that fails may have led a thousand
- * groups. If they all held elections at once, they would delay the ledger's election, even though it started first.
+ * groups. If all those groups held elections at once, they would delay the ledger's election, even though the ledger's
+ * election started first.
  */
 export class GroupNotifier<T> {
   private readonly rounds = new Map<string, Round<T>>();
@@ -27,7 +28,8 @@ export class GroupNotifier<T> {
 
   /**
    * Calls `notify` for every group.
-   * @param event identifies the event; repetitions during a round are merged into one further round
+   * @param event identifies the event. If the event happens again during a round of notifications, one more round
+   *   follows, however many repetitions there were
    */
   notify(event: string, notify: (group: T) => void): void {
     if (this.isStopped) return;

@@ -24,7 +24,7 @@ export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly No
 /**
  * Chooses the initial members of each unplaced group: the nodes with the fewest groups.
  * @param nodes all members of the cluster
- * @param alive the nodes that are reachable now. Unreachable nodes are used only if too few are reachable
+ * @param alive the nodes that are reachable now. Unreachable nodes are used only if too few nodes are reachable
  */
 export function firstPlacements(
   groups: readonly PlacedGroup[],
@@ -47,9 +47,10 @@ export function firstPlacements(
 }
 
 /**
- * Places every ledger partition except partition 0 on all members. Returns the placements of all unplaced partitions
- * or, if there are none, the next membership change.
- * @param voters the cluster's voters. They are a partition's initial members, since all initial members vote
+ * Places every ledger partition except partition 0 on all members. Returns the placements of all unplaced partitions.
+ * If every partition is already placed, returns the next membership change.
+ * @param voters the cluster's voters. Only these nodes become a partition's initial members, because every initial
+ *   member is a voter
  */
 export function ledgerPlacements(
   groups: readonly PlacedGroup[],
@@ -76,8 +77,9 @@ export function ledgerPlacements(
 }
 
 /**
- * Places every ledger partition except partition 0 on REPLICAS nodes. They are balanced separately from the streams,
- * which do far less work. Returns the placements of all unplaced partitions or, if there are none, the next move.
+ * Places every ledger partition except partition 0 on REPLICAS nodes. Ledger partitions are balanced separately from
+ * streams, because streams do far less work. Returns the placements of all unplaced partitions. If every partition is
+ * already placed, returns the next move.
  * @param groups the ledger partitions, in the order in which they are considered
  * @param nodes members of the cluster that may hold groups
  */
@@ -88,15 +90,16 @@ export function spreadPlacements(
 ): readonly Placement[] {
   const first = firstPlacements(groups, nodes, alive);
   if (first.length > 0) return first;
-  // A partition that has lost a member comes first, because other moves may be waiting for that node.
+  // A partition that has lost a member comes first, because other moves may be waiting for the lost node.
   const hasLostMember = groups.some(({ members }) => members.some((id) => !nodes.includes(id)));
   const move = (hasLostMember ? undefined : shrinkingMove(groups, nodes, alive)) ?? nextMove(groups, nodes, alive);
   return move ? [move] : [];
 }
 
 /**
- * Returns a move that shrinks a group with too many members to REPLICAS. It prefers to keep live members, and among
- * those the least loaded. Only groups with at most REPLICAS members count as load.
+ * Returns a move that shrinks a group with too many members to REPLICAS members. The move prefers to keep live members,
+ * and among the live members it prefers the least loaded. A node's load counts only the groups that have at most
+ * REPLICAS members.
  */
 function shrinkingMove(
   groups: readonly PlacedGroup[],
@@ -119,7 +122,7 @@ function shrinkingMove(
  * Returns the next group that should change its members, so that each group has REPLICAS members in the cluster and the
  * groups are spread evenly across the nodes. One member changes at a time.
  * @param nodes members of the cluster that may hold groups
- * @param alive the nodes that are reachable now. Only these are given new groups
+ * @param alive the nodes that are reachable now. Only these nodes are given new groups
  */
 export function nextMove(
   groups: readonly PlacedGroup[],

@@ -18,17 +18,20 @@ import type { Replica } from '../../raft/replica/replica';
 interface GroupPlacerOptions {
   /** The replica of group 0. */
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
-  /** Returns the catalog. Don't cache the result, because installing a snapshot replaces it. */
+  /** Returns the catalog. Don't cache the result, because installing a snapshot replaces the catalog. */
   readonly catalog: () => CatalogReader;
   /** Returns the members of the cluster, all of which replicate group 0. */
   readonly members: () => readonly NodeId[];
-  /** Returns the members that may host streams, and ledger partitions that are not on all nodes. */
+  /**
+   * Returns the members that may host streams. These members may also host ledger partitions, if the partitions are not
+   * placed on all nodes.
+   */
   readonly nodes: () => readonly NodeId[];
   /** Returns the members that are alive according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
   /** Returns the number of ledger partitions, each of which has a group. */
   readonly partitions: () => number;
-  /** Whether the ledger partitions are on REPLICAS nodes each, rather than on all. */
+  /** True if each ledger partition is on REPLICAS nodes. False if each is on all nodes. */
   readonly isSpread: () => boolean;
   /** Resolves to a group's current members, or to undefined if they are not known yet. */
   readonly membersOf: (group: number) => Promise<readonly NodeId[] | undefined>;
@@ -40,10 +43,10 @@ const TIMEOUT_MS = 5_000;
 const MAX_PLACEMENTS_PER_ENTRY = 1_024;
 
 /**
- * Decides which nodes host which groups. It is active only on the leader of group 0. It assigns the initial members of
- * new groups and, when nodes join, moves one member of one group at a time. A group that has permanently lost a member
- * gets a replacement without waiting for other moves. Each group's own leader then carries out the change; see
- * LedGroups.
+ * Decides which nodes host which groups. The placer is active only on the leader of group 0. It assigns the initial
+ * members of new groups. When nodes join, it moves groups to them, one member of one group at a time. A group that has
+ * permanently lost a member gets a replacement without waiting for other moves. Each group's own leader then carries
+ * out the change; see LedGroups.
  */
 export class GroupPlacer {
   private busy = false;
@@ -76,7 +79,7 @@ export class GroupPlacer {
     }
   }
 
-  /** Returns the initial placements of new groups or, if there are none, a single move. */
+  /** Returns the initial placements of new groups. If there are no new groups, returns a single move. */
   private nextPlacements(): readonly Placement[] {
     const { catalog, nodes, alive } = this.options;
     const ledgerChanges = this.nextLedgerPlacements();
@@ -127,8 +130,8 @@ export class GroupPlacer {
     const [next] = placements;
     if (!next) return false;
     if (this.membersBefore(next).length === 0) return true;
-    // A member has left permanently. Don't wait for an earlier move, which may have targeted that same node and never
-    // finish.
+    // A member has left permanently. Don't wait for an earlier move. If the earlier move targeted the node that has
+    // left, that move will never finish.
     if (this.hasLostMember(next)) return this.isResponsive(next.group);
     return (await this.isSettled(this.lastMovedGroup ?? next.group)) && this.isSettled(next.group);
   }

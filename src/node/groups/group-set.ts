@@ -9,7 +9,7 @@ interface GroupSetOptions {
   readonly data: Pick<DataDirectory, 'stable' | 'nodeId' | 'createGroup' | 'emptyGroup' | 'isEmptyGroup'>;
   /**
    * Returns the catalog in this node's applied state of group 0. Don't cache the result, because installing a snapshot
-   * replaces it.
+   * replaces the catalog.
    */
   readonly catalog: () => CatalogReader;
   /** The members of the cluster. */
@@ -37,12 +37,12 @@ const RETRY_DELAY_MS = 5_000;
 const LEAVE_RETRY_DELAY_MS = 1_000;
 
 /**
- * The groups that this node hosts, other than group 0. They are determined by the catalog in this node's state of group
- * 0.
+ * The groups that this node hosts, other than group 0. The catalog in this node's state of group 0 determines which
+ * groups these are.
  *
  * After a restart, that state may be older than the groups on disk. A group is therefore deleted only if the catalog
- * shows that it once existed, and created only once the catalog is up to date. A group that has moved to other nodes is
- * kept until its members confirm the move.
+ * shows that the group once existed. A group is created only when the catalog is up to date. A group that has moved to
+ * other nodes is kept until its members confirm the move.
  */
 export class GroupSet {
   private readonly running = new Map<number, GroupRuntime>();
@@ -157,14 +157,14 @@ export class GroupSet {
     await this.start(group);
   }
 
-  /** Frees the group's disk space once it has moved to other nodes. */
+  /** Frees the group's disk space after the group has moved to other nodes. */
   private async leave(group: number): Promise<void> {
     const { data, hasLeft, now, events } = this.options;
     this.retryAt.set(group, now() + LEAVE_RETRY_DELAY_MS);
     if (!(await hasLeft(group))) return;
     await this.close(group);
-    // Check again: this node may have been re-added and acknowledged entries before the group was closed. Now that it
-    // is closed, it cannot acknowledge any more.
+    // Check again: this node may have been re-added and acknowledged entries before the group was closed. Now that the
+    // group is closed, this node cannot acknowledge any more entries.
     if (!(await hasLeft(group))) return;
     await data.emptyGroup(group);
     this.emptiedGroups.add(group);
@@ -183,13 +183,14 @@ export class GroupSet {
     const runtime = this.running.get(group);
     await runtime?.stop();
     this.running.delete(group);
-    // Wake the readers that are waiting for the group's next record, so that they notice that it is gone.
+    // Wake the readers that are waiting for the group's next record, so that they notice that the group is gone.
     runtime?.appliedSignal.notify();
   }
 
   /**
-   * Returns the configuration with which this node creates a group. All initial members start with the same one. A
-   * member that joins later starts with an empty one, and gets the real one from the leader.
+   * Returns the configuration with which this node creates a group. All initial members start with the same
+   * configuration. A member that joins later starts with an empty configuration, and gets the real configuration from
+   * the leader.
    */
   private firstConfiguration({ members, isBootstrap }: CatalogPartition): Configuration {
     if (!isBootstrap) return EMPTY_CONFIGURATION;

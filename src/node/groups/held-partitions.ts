@@ -26,7 +26,7 @@ export class HeldPartitions {
   private mayLackPartitions = false;
   private assigned: readonly boolean[] = [];
   private readonly remotes: RemotePartition[] = [];
-  /** The replicas whose own configuration has listed this node. */
+  /** The local replicas whose configuration has listed this node as a member at some point. */
   private readonly joined = new WeakSet<GroupRuntime>();
 
   constructor(private readonly options: HeldPartitionsOptions) {}
@@ -38,7 +38,7 @@ export class HeldPartitions {
     return true;
   }
 
-  /** Returns the port to other nodes if this node does not serve the partition itself. */
+  /** If this node does not serve the partition itself, returns the port that reaches the partition on other nodes. */
   remotePartition(partition: number): RemotePartition | undefined {
     const mayBeElsewhere = this.mayLackPartitions && partition > 0 && partition < this.options.count;
     return mayBeElsewhere && !this.serving(partition) ? this.remote(partition) : undefined;

@@ -18,7 +18,7 @@ interface LedGroupsOptions {
   readonly catalog: () => CatalogReader;
   /** Returns the configuration of group 0, which lists the members of the cluster. */
   readonly configuration: () => Configuration;
-  /** Whether the ledger partitions are on REPLICAS nodes each, rather than on all. */
+  /** True if each ledger partition is on REPLICAS nodes. False if each is on all nodes. */
   readonly isSpread: () => boolean;
   /** Resolves when this node has applied every entry of group 0 that was committed before the call. */
   readonly caughtUp: () => Promise<void>;
@@ -29,8 +29,8 @@ interface LedGroupsOptions {
 /** Maximum lag, in entries, at which a learner is promoted or a voter can take over leadership. */
 const CAUGHT_UP_LAG = 64;
 /**
- * Interval between the membership changes of a move. A move needs several, so they don't wait for the next one-second
- * step.
+ * Interval between the membership changes of a move. A move needs several changes, so the changes don't wait for the
+ * next one-second step.
  */
 const CHANGE_INTERVAL_MS = 50;
 const MAX_CHANGE_STEPS = 20;
@@ -74,7 +74,7 @@ export class LedGroups {
     return [...this.options.groups()].filter(({ replica }) => replica.isLeader);
   }
 
-  /** Makes the next membership change in each group that needs one. Resolves to true if any group did. */
+  /** Makes the next membership change in each group that needs one. Resolves to true if any group needed a change. */
   private async changeMembers(): Promise<boolean> {
     const changing = this.led().filter((group) => this.nextChange(group) !== undefined);
     if (changing.length === 0) return false;
@@ -82,7 +82,7 @@ export class LedGroups {
     await this.options.caughtUp();
     for (const group of changing) {
       const change = group.replica.isLeader ? this.nextChange(group) : undefined;
-      // Look up the name first, because the group may no longer know it after the change.
+      // Look up the node's name first, because the group may no longer know the name after the change.
       const node = change && this.nameOf(group, change);
       const refusal = change && group.replica.changeConfiguration(change);
       if (change && refusal === undefined) {
@@ -148,8 +148,8 @@ export class LedGroups {
 
   /**
    * Asks group leaders that are no longer in the cluster to hand over leadership. A node that was removed while it was
-   * unreachable may never learn of its removal. It no longer receives the catalog, so its group would keep its old
-   * members forever.
+   * unreachable may never learn of its removal. Such a node no longer receives the catalog, so the group that it leads
+   * would keep its old members forever.
    */
   private async replaceRemovedLeaders(): Promise<void> {
     const { groups, configuration, caughtUp, self } = this.options;

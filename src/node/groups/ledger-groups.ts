@@ -55,8 +55,8 @@ export class LedgerGroups {
   }
 
   /**
-   * Wraps the leader's write function so that it also completes cross-partition transfers, if the group is a ledger
-   * partition.
+   * If the group is a ledger partition, wraps the leader's write function so that the function also completes
+   * cross-partition transfers.
    */
   wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
     const { time = systemCrossTransferClock } = this.options;
@@ -76,8 +76,8 @@ export class LedgerGroups {
 
   /**
    * Copies missing ledgers from partition 0 to the other partitions, because a node may have stopped after creating a
-   * ledger only there. Runs on the leader of partition 0 or, if that node may lack partitions, on each partition's own
-   * leader. Never rejects.
+   * ledger only in partition 0. Runs on the leader of partition 0. If that leader may not hold every partition, runs on
+   * each partition's own leader instead. Never rejects.
    */
   private async copyLedgers(): Promise<void> {
     const { count, group, port, events } = this.options;

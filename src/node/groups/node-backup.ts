@@ -8,7 +8,7 @@ import { consistentCut, dependentEntry, type DependentEntry, type PartitionEnd }
 const RETRY_DELAY_MS = 100;
 
 interface BackedUpNode {
-  /** The partitions of the ledger. The first one contains the catalog. */
+  /** The partitions of the ledger. The first partition contains the catalog. */
   readonly ledger: readonly [
     Pick<GroupRuntime, 'backup' | 'machine'>,
     ...{ readonly backup: Pick<GroupBackup, 'prepare'> }[],
@@ -66,8 +66,9 @@ function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[
 }
 
 /**
- * Starts the backup of a stream's group, which is not closed while the backup runs. Retries, because the group may have
- * only just been created or may be moving to another node. Resolves to undefined if the stream has been deleted.
+ * Starts the backup of a stream's group. The group is not closed while the backup runs. A failed start is retried,
+ * because the group may have only just been created or may be moving to another node. Resolves to undefined if the
+ * stream has been deleted.
  */
 async function streamBackup(
   { ledger, get, remoteBackup }: BackedUpNode,
@@ -88,7 +89,7 @@ async function streamBackup(
   return undefined;
 }
 
-/** Starts one backup per partition. Together they end at a consistent cut. */
+/** Starts one backup per partition. The end positions of these backups form a consistent cut. */
 async function ledgerBackups(
   partitions: readonly Pick<GroupBackup, 'prepare'>[],
   deadlineMs: number,
@@ -109,7 +110,7 @@ async function ledgerBackups(
 
 /**
  * Finds a consistent cut that lies between two sets of log ends, `from` and `to`.
- * @param from the earlier ends; no entry up to them depends on an entry after `to`
+ * @param from the earlier log ends. No entry up to `from` depends on an entry after `to`
  */
 async function findConsistentEnds(
   prepared: readonly PreparedBackup[],

@@ -32,7 +32,7 @@ interface NodeGroupsOptions {
   readonly alive: () => ReadonlySet<NodeId>;
   /** Returns true if a member of the cluster may host streams. */
   readonly canHostStreams: (server: Server) => boolean;
-  /** Limit for the logs of all these groups together, or undefined for no limit. */
+  /** Size limit for the logs of all groups other than group 0 together, or undefined for no limit. */
   readonly retentionBytes: number | undefined;
   /** Throws a NodeError if this node is not serving calls. */
   readonly assertRunning: () => void;
@@ -96,8 +96,8 @@ export class NodeGroups {
       alive,
       isSpread: () => this.isSpread,
       membersOf: (group) => this.membersOf(group),
-      // Place the other partitions only once this rules version is active, because older versions would answer calls
-      // for any group with the state of group 0.
+      // Place the other partitions only after ACCESS_CONTROL_VERSION is active, because older programs would answer
+      // calls for any group with the state of group 0.
       partitions: () => (first.machine.rulesVersion >= ACCESS_CONTROL_VERSION ? data.partitions : 1),
       events,
     });
@@ -131,12 +131,12 @@ export class NodeGroups {
     });
   }
 
-  /** Whether the ledger partitions are on REPLICAS nodes each, rather than on all. */
+  /** True if each ledger partition is on REPLICAS nodes. False if each is on all nodes. */
   get isSpread(): boolean {
     return this.options.first.machine.reader.replication()?.replicas === REPLICAS;
   }
 
-  /** The members of these groups, some of which may have left the cluster. */
+  /** The members of all groups other than group 0. Some of these members may have left the cluster. */
   get servers(): readonly Server[] {
     return this.members;
   }
@@ -213,9 +213,9 @@ export class NodeGroups {
   }
 
   /**
-   * Keeps a node that was removed from the cluster running until no group needs it any more, or until the deadline. A
-   * group with two voters needs both of them to commit the removal of one. A partition that is not on all nodes may
-   * need this node too, because its other members may be removed at the same time.
+   * Keeps this node running after it was removed from the cluster, until no group needs the node any more or the
+   * deadline passes. A group with two voters needs both voters to commit the removal of either one. A partition that is
+   * not on all nodes may need this node too, because the partition's other members may be removed at the same time.
    */
   async leave(deadlineMs: number): Promise<void> {
     const { clock } = this.environment;
@@ -225,8 +225,8 @@ export class NodeGroups {
       (this.isSpread && id < this.options.data.partitions);
     for (const group of [...this.set.all()].filter(isNeeded)) {
       while (clock.monotonicMs() < deadline && !(await this.hasLeft(group.id))) {
-        // Hand over leadership, because this node's catalog is no longer updated and cannot tell it who the members
-        // should be.
+        // Hand over leadership. This node's catalog is no longer updated, so this node cannot know which members the
+        // group should have.
         if (group.replica.isLeader) await group.leadership.handOver('', QUERY_TIMEOUT_MS).catch(ignoreNodeError);
         await group.leaderSignal.next(LEAVE_POLL_INTERVAL_MS);
       }
@@ -234,8 +234,9 @@ export class NodeGroups {
   }
 
   /**
-   * Among the partitions that are not on all nodes, returns one that would lose its majority without the given node,
-   * because another of its members is down or was removed and has not been replaced yet.
+   * Returns a partition that would lose its majority without the node `id`. That happens if another member of the
+   * partition is down, or was removed and has not been replaced yet. Only partitions that are not on all nodes are
+   * considered.
    */
   async partitionThatNeeds(id: NodeId): Promise<number | undefined> {
     const { first, data, alive } = this.options;
@@ -270,8 +271,9 @@ export class NodeGroups {
   }
 
   /**
-   * Whether the group lists neither this node's id nor its name. The name matters because a node that has lost its
-   * votes keeps its log but gets a new id. Until that id is added, only the name identifies the node in the group.
+   * Returns true if the group lists neither this node's id nor this node's name. The name matters because a node that
+   * loses its stored votes gets a new id, although the node keeps its log. Until the new id is added to the group, only
+   * the name identifies the node in the group.
    */
   private async hasLeft(group: number): Promise<boolean> {
     const { nodeId, nodeName } = this.options.data;
@@ -329,11 +331,11 @@ export class NodeGroups {
     void this.led.step();
     const members = new Map<NodeId, Server>();
     for (const { id, machine, replica, rulesUpgrade } of this.set.all()) {
-      // Group 0 activates new rules first. Until it has, polling the members of each group would only keep quiescent
-      // groups awake.
+      // Group 0 activates new rules first. Until group 0 has done so, polling the members of each group would only keep
+      // quiescent groups awake.
       const { rulesVersion } = this.options.first.machine;
-      // Writes wait until all ledger partitions have the same rules version, so ledger partitions upgrade even if a
-      // member is down.
+      // Ledger partitions upgrade even if a member is down, because writes wait until all ledger partitions have the
+      // same rules version.
       if (machine.rulesVersion < rulesVersion)
         void rulesUpgrade.step(id < this.options.data.partitions ? rulesVersion : undefined);
       for (const server of replica.status().configuration.servers)
@@ -348,8 +350,8 @@ export class NodeGroups {
     const opened = await GroupRuntime.open({
       ...options,
       livePeers: () => this.peersIn(group),
-      // Ignore these members' addresses. The configuration may still list a lost disk's id at the address of its
-      // replacement. See PeerAddresses.
+      // Ignore these members' addresses. After a disk was replaced, the configuration may still list the old node id at
+      // the address that the new node uses. See PeerAddresses.
       onMember: () => undefined,
       config: {
         ...options.config,
@@ -370,7 +372,7 @@ export class NodeGroups {
   }
 }
 
-/** Swallows a NodeError, for callers that retry anyway. */
+/** Ignores a NodeError. Meant for callers that retry anyway. */
 function ignoreNodeError(error: unknown): void {
   if (!(error instanceof NodeError)) throw error;
 }

@@ -23,7 +23,10 @@ export function isClusterId(text: string): boolean {
   return CLUSTER_ID.test(text);
 }
 
-/** Returns the initial configuration. The first MAX_VOTERS servers by name are voters, and the others are learners. */
+/**
+ * Returns the initial configuration. With the servers sorted by name, the first MAX_VOTERS are voters and the rest are
+ * learners.
+ */
 export function firstConfiguration(servers: readonly Server[]): Configuration {
   const ids = [...servers].sort((a, b) => (a.name < b.name ? -1 : 1)).map(({ id }) => id);
   return { voters: ids.slice(0, MAX_VOTERS), votersOutgoing: [], learners: ids.slice(MAX_VOTERS), servers };

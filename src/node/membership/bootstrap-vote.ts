@@ -6,7 +6,7 @@ import { BOOTSTRAP_PLAN_SCHEMA, type BootstrapPlan } from './bootstrap-plan';
 /*
  * Nodes that bootstrap a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos
  * Made Simple, 2001) to agree on the cluster's id and initial members. The validation of the flags ensures that any two
- * quorums overlap, so the nodes can never decide on two clusters, whichever of them are paused or restarted.
+ * quorums overlap. So the nodes can never decide on two different clusters, even if some nodes are paused or restarted.
  */
 
 /** A Paxos ballot number, which identifies and orders attempts. */
@@ -44,8 +44,8 @@ export class BootstrapVote {
   ) {}
 
   /**
-   * Returns a new ballot. This node first stores a promise for the ballot, so that it cannot use the same one again
-   * after a crash.
+   * Returns a new ballot. This node first stores a promise for the ballot, so that the node cannot use the same ballot
+   * again after a crash.
    */
   newBallot(proposer: NodeId, afterRound: number): Promise<Ballot> {
     return this.serialized(async () => {
@@ -79,7 +79,7 @@ export class BootstrapVote {
     this.record = record;
   }
 
-  /** Handles requests one by one, since each depends on what the previous one has stored. */
+  /** Handles requests one at a time, because each request depends on what the previous request has stored. */
   private serialized<T>(work: () => Promise<T>): Promise<T> {
     const result = this.queue.then(work);
     this.queue = result.catch(() => undefined);

@@ -19,7 +19,7 @@ import { Neighbours } from './neighbours';
 
 export interface ClusterEntryOptions {
   readonly config: NodeConfig;
-  /** If true, no other node can know this one, so it bootstraps a cluster without searching first. */
+  /** If true, no other node can know about this node, so this node bootstraps a cluster without searching first. */
   readonly alone: boolean;
   readonly data: Pick<DataDirectory, 'nodeId' | 'beginCluster' | 'leaveCluster' | 'vote' | 'saveVote'>;
   readonly rpcAddr: string;
@@ -49,14 +49,15 @@ const SEARCH_MS = 3_000;
 const RESPONSE_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 20;
 const POLLS_BETWEEN_PINGS = 10;
-/** Maximum number of refused clusters that are remembered, so that each is logged once. */
+/** Maximum number of refused clusters that are remembered, so that each refusal is logged only once. */
 const MAX_REFUSED_CLUSTERS = 64;
 /** Delay before the first warning that the node is still waiting. A leader normally adds a node within a second. */
 const FIRST_REMINDER_MS = 3_000;
 const REMINDER_INTERVAL_MS = 10_000;
 
 /**
- * Decides how a new node gets its cluster: it either bootstraps one, alone or with others, or joins an existing one.
+ * Decides how a new node gets a cluster. The node either bootstraps a new cluster, alone or with other nodes, or joins
+ * an existing cluster.
  */
 export class ClusterEntry {
   private readonly neighbours: Neighbours;
@@ -78,20 +79,27 @@ export class ClusterEntry {
     });
   }
 
-  /** How this node may bootstrap a cluster, or undefined if it may not. Other nodes query this. */
+  /**
+   * How this node may bootstrap a cluster, or undefined if it is not allowed to bootstrap. Other nodes query this
+   * value.
+   */
   get begins(): BootstrapMode | undefined {
     const { bootstrap, bootstrapExpect } = this.options.config;
     return bootstrap ? 'alone' : bootstrapExpect;
   }
 
-  /** Resolves when this node belongs to a cluster. Rejects with StartupError if it can neither begin nor join one. */
+  /**
+   * Resolves when this node belongs to a cluster. Rejects with StartupError if the node can neither bootstrap nor join
+   * a cluster.
+   */
   async enter(): Promise<void> {
     const { joinService, stopSignal, events } = this.options;
     const entered = new AbortController();
     const signal = AbortSignal.any([stopSignal, entered.signal]);
     const adoption = joinService.waitForAdoption((clusterId) => this.joinRefusal(clusterId));
     const stopLogging = this.logWhileWaiting();
-    // After a stop, the wait below never ends, so clear the timer or it would keep the process alive.
+    // When the node is stopped, the wait below never ends. Clear the timer in that case, so that the timer does not
+    // keep the process alive.
     stopSignal.addEventListener('abort', stopLogging, { once: true });
     try {
       const { clusterId } = await Promise.race([adoption, this.bootstrapOrSearch(signal).then(() => adoption)]);
@@ -192,8 +200,8 @@ export class ClusterEntry {
     const { config, gossip, transport, data, joinService, random, events, rulesVersion } = this.options;
     const jointBootstrap = new JointBootstrap({
       self: this.self,
-      // Without the flag, this only checks whether the cluster was already created with this node as a bootstrap
-      // member.
+      // Without `--bootstrap-expect`, this only checks whether the cluster was already created with this node as a
+      // bootstrap member.
       expected: config.bootstrapExpect ?? Infinity,
       addresses: config.startJoinAddrs.length,
       partitions: config.partitions,
@@ -226,8 +234,8 @@ export class ClusterEntry {
   }
 
   /**
-   * Returns the reason why this node must not join the cluster, or undefined if it may. Unrelated clusters may also try
-   * to add this node if one of their former members had its address.
+   * Returns the reason why this node must not join the cluster, or undefined if the node may join. The check is needed
+   * because an unrelated cluster may try to add this node, if a former member of that cluster had this node's address.
    */
   private async joinRefusal(clusterId: string): Promise<string | undefined> {
     const { config, now } = this.options;

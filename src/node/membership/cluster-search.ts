@@ -10,7 +10,7 @@ export type SearchResult =
   | { readonly kind: 'no_cluster' }
   /** A cluster has a member with this node's name, so this node is that member and has lost its disk. */
   | { readonly kind: 'former_cluster'; readonly clusterId: string }
-  /** There is a cluster at a join address, and it has no member with this node's name. */
+  /** There is a cluster at a join address, and that cluster has no member with this node's name. */
   | { readonly kind: 'cluster_at_address'; readonly answer: AddressAnswer };
 
 export interface ClusterSearchOptions {
@@ -29,14 +29,15 @@ const ROUND_INTERVAL_MS = 50;
 const ROUNDS_BETWEEN_PINGS = 5;
 /** If this process was paused for longer than this, another node may have bootstrapped a cluster in the meantime. */
 export const MAX_PAUSE_MS = 500;
-/** Minimum number of polling rounds after such a pause. */
+/** Minimum number of polling rounds after a pause that was longer than MAX_PAUSE_MS. */
 const ROUNDS_AFTER_PAUSE = 20;
 /** Maximum number of extra rounds to wait for nodes that have not responded yet. */
 const MAX_EXTRA_ROUNDS = 100;
 
 /**
- * Finds out whether a cluster has a member with this node's name. A first node has no join addresses to query, but the
- * members of a cluster try to reach a lost member several times a second, so it is enough to wait for them.
+ * Finds out whether a cluster has a member with this node's name. The first node of a cluster has no join addresses to
+ * query. However, the members of a cluster try to reach a lost member several times a second, so it is enough to wait
+ * for them to connect.
  *
  * The duration is counted in polling rounds rather than by the clock. The search therefore takes longer on a busy
  * machine, where the other nodes are also slow, and time during which this process is paused does not count.
@@ -62,7 +63,10 @@ export async function searchForCluster(options: ClusterSearchOptions): Promise<S
   return unconfirmed === undefined ? { kind: 'no_cluster' } : resultForUnconfirmed(options, unconfirmed);
 }
 
-/** Returns true if some node has not responded yet. It may know this node, or may be bootstrapping a cluster itself. */
+/**
+ * Returns true if some node has not responded yet. Such a node may know this node, or may be bootstrapping a cluster
+ * itself.
+ */
 function isAwaitingResponses(options: ClusterSearchOptions): boolean {
   const hasSilentNeighbour = options.neighbours
     .all()

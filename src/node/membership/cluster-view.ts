@@ -16,7 +16,7 @@ export interface ClusterViewOptions {
 export class ClusterView {
   constructor(private readonly options: ClusterViewOptions) {}
 
-  /** The members that can be called now. */
+  /** Returns the members that can be called now. */
   servers(): ServerView[] {
     const leader = this.options.leaderId();
     return this.members()

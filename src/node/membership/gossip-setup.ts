@@ -11,8 +11,8 @@ export interface TagSource {
 
 /**
  * Returns the tags that this node gossips.
- * @param rulesVersion the newest rules version that this program supports. It is only informative, because the leader
- * checks the version over RPC.
+ * @param rulesVersion the newest rules version that this program supports. This value is for information only, because
+ *   the leader checks the version over RPC.
  */
 export function gossipTags(config: NodeConfig, source: TagSource, rpcAddr: string, rulesVersion: number): Tags {
   return {

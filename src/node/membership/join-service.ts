@@ -24,8 +24,8 @@ export interface NodeIdentity {
 }
 
 /**
- * Resolves to the reason why this node must not join a cluster, or to undefined if it may. A rejection aborts the
- * node's startup.
+ * Resolves to the reason why this node must not join a cluster, or to undefined if the node may join. If the promise
+ * rejects, that aborts the node's startup.
  */
 export type JoinCheck = (clusterId: string) => Promise<string | undefined>;
 
@@ -42,7 +42,7 @@ interface PendingJoin {
 
 export interface JoinServiceOptions {
   readonly identity: () => NodeIdentity;
-  /** Makes the membership durable. The leader gets its response only afterward. */
+  /** Makes the membership durable. This node responds to the leader only after that. */
   readonly save: (adoption: Adoption) => Promise<void>;
   /** Called when this node was removed from its cluster. */
   readonly onRemoved?: () => void;
@@ -51,8 +51,8 @@ export interface JoinServiceOptions {
 }
 
 /**
- * Handles the peer calls that concern this node's membership. A leader that discovers a node without a cluster asks it
- * to identify itself, and then adopts or refuses it.
+ * Handles the peer calls that concern this node's membership. When a leader discovers a node that has no cluster, the
+ * leader asks the node to identify itself, and then adopts or refuses the node.
  */
 export class JoinService {
   private waiting: PendingJoin | undefined;
@@ -70,8 +70,8 @@ export class JoinService {
   }
 
   /**
-   * Resolves when this node belongs to a cluster, because a leader adopted it or `enter` was called. Rejects with StartupError if
-   * the cluster refuses this node.
+   * Resolves when this node belongs to a cluster, because a leader adopted the node or because `enter` was called.
+   * Rejects with StartupError if the cluster refuses this node.
    */
   waitForAdoption(joinRefusal: JoinCheck = () => Promise.resolve(undefined)): Promise<Adoption> {
     return new Promise((resolve, reject) => {
@@ -80,8 +80,9 @@ export class JoinService {
   }
 
   /**
-   * Enters a cluster, using `save` to make that durable. Returns false if this node has already entered one or is not
-   * waiting for one. Every way of entering a cluster goes through this method, so that a node can never enter two.
+   * Makes this node a member of a cluster, and calls `save` to make the membership durable. Returns false if this node
+   * already belongs to a cluster or is not waiting to join one. Both joining and bootstrapping go through this method,
+   * so that a node can never end up in two clusters.
    */
   async enter(adoption: Adoption, save: () => Promise<void>): Promise<boolean> {
     const { waiting } = this;
@@ -145,8 +146,8 @@ export class JoinService {
   }
 
   /**
-   * Checks that the calling cluster is the one that this node was configured to join. Any cluster can call, but no
-   * other may adopt or refuse this node.
+   * Checks that the calling cluster is the one that this node was configured to join. Any cluster can call, but only
+   * the configured cluster may adopt or refuse this node.
    */
   private async checkClusterAllowed(clusterId: string): Promise<void> {
     if (!this.waiting) throw this.notJoiningError();

@@ -30,7 +30,7 @@ export interface JointBootstrapOptions {
   readonly gossip: Pick<Gossip, 'gossipAddr' | 'joinAddresses' | 'askJoinAddresses'>;
   readonly neighbours: Neighbours;
   readonly callAddress: (address: string, method: number, body: Buffer) => Promise<Buffer>;
-  /** Makes this node a member of the new cluster, unless it already belongs to one. */
+  /** Makes this node a member of the new cluster, unless it already belongs to a cluster. */
   readonly enter: (founding: BootstrapPlan) => Promise<void>;
   readonly random: Random;
   readonly events: EventLog;
@@ -38,8 +38,8 @@ export interface JointBootstrapOptions {
 
 const POLL_INTERVAL_MS = 200;
 /**
- * Number of polls during which only the first node by name proposes. After that the others propose too, in case the
- * first node cannot reach all of them.
+ * Number of polls during which only the node whose name sorts first proposes a cluster. After that, the other nodes
+ * propose too, in case the first node cannot reach all of them.
  */
 const POLLS_FOR_FIRST_NODE = 25;
 
@@ -118,8 +118,8 @@ export class JointBootstrap {
   }
 
   /**
-   * Whether this node's own address is among the join addresses. If not, it cannot be a bootstrap member and joins
-   * later.
+   * Whether this node's own address is among the join addresses. If not, this node cannot be a bootstrap member and
+   * joins later.
    */
   private isListed(): boolean {
     const { gossip, addresses, expected } = this.options;
@@ -154,7 +154,10 @@ export class JointBootstrap {
     await this.announce(decided, peers);
   }
 
-  /** Announces the decision. A bootstrap member that misses this call finds the cluster at its join addresses. */
+  /**
+   * Announces the cluster that the nodes agreed on. A bootstrap member that misses this call finds the cluster at its
+   * join addresses.
+   */
   private async announce(founding: BootstrapPlan, peers: readonly Server[]): Promise<void> {
     const calls = peers.map((server) => this.call(server, PEER_CALLS.bootstrapped, { founding }));
     for (const call of await Promise.allSettled(calls)) {
@@ -168,7 +171,7 @@ export class JointBootstrap {
   }
 
   /**
-   * If the cluster was already created with this node as a bootstrap member, enters it with the initial configuration.
+   * Joins an existing cluster if this node is one of its bootstrap members, using the cluster's initial configuration.
    */
   private async enterExistingCluster(): Promise<void> {
     for (const { introduction } of this.options.neighbours.all()) {
@@ -191,7 +194,9 @@ export class JointBootstrap {
     return callAddress(to.rpcAddr, method, encodeJson({ nodeId: to.id, expected, ...fields }));
   }
 
-  /** Decodes a call, and refuses it if it is meant for another node or for a different `--bootstrap-expect` value. */
+  /**
+   * Decodes a call, and refuses it if the call is meant for another node or for a different `--bootstrap-expect` value.
+   */
   private decode<T>(schema: z.ZodType<T>, body: Buffer): T {
     const fields = decodeJson(body);
     const { self, expected, neighbours } = this.options;

@@ -24,15 +24,15 @@ export interface MembershipLoopOptions {
 }
 
 /**
- * Interval between steps. It matches that of other maintenance tasks, so that an idle node wakes only once for all of
- * them.
+ * Interval between steps. Other maintenance tasks use the same interval, so that an idle node wakes only once for all
+ * tasks.
  */
 const STEP_INTERVAL_MS = 250;
 const CALL_TIMEOUT_MS = 2_000;
-/** Number of steps between checks of whether all members support a newer rules version. */
+/** How often, in steps, to check whether all members support a newer rules version. */
 const STEPS_PER_RULES_CHECK = 4;
 
-/** Keeps peer addresses up to date. On the leader, it also runs the MembershipManager. */
+/** Keeps peer addresses up to date. On the leader, this loop also runs the MembershipManager. */
 export class MembershipLoop {
   private readonly manager: MembershipManager;
   private stopTimer: (() => void) | undefined;
@@ -68,7 +68,7 @@ export class MembershipLoop {
   private step(): void {
     const { data, group, addresses, gossip, otherServers } = this.options;
     const { servers } = group.replica.status().configuration;
-    // Group 0's configuration comes last so that it takes precedence, because it has the newest addresses.
+    // Group 0's configuration has the newest addresses. It comes last in the list so that it takes precedence.
     const knownServers = otherServers ? [...otherServers(), ...servers] : servers;
     addresses.refresh(knownServers, gossip.members(), data.clusterId);
     this.rememberPeers();

@@ -25,7 +25,7 @@ export interface MembershipManagerOptions {
 
 /** Maximum lag, in entries, at which a learner is promoted. */
 const CAUGHT_UP_LAG = 64;
-/** Delay after a failed attempt to add a node, so that the node does not block the others. */
+/** Delay after a failed attempt to add a node, so that the node does not block other nodes. */
 const RETRY_DELAY_MS = 1_000;
 /** Maximum number of nodes in each of the maps below. */
 const MAX_TRACKED_NODES = 1_024;
@@ -135,7 +135,8 @@ export class MembershipManager {
     }
     const required = requiredRules();
     if (rulesVersion < required) {
-      // A node that already has this cluster's id keeps running after the refusal, so it must not block the others.
+      // A node that already has this cluster's id keeps running after the refusal, so postpone that node to keep it
+      // from blocking other nodes.
       this.postpone(candidate.nodeId);
       return this.refuse(candidate, unsupportedRulesMessage(required, rulesVersion), required);
     }
@@ -153,7 +154,10 @@ export class MembershipManager {
     });
   }
 
-  /** Checks the node's version again before promoting it, because it may have been downgraded since it was added. */
+  /**
+   * Checks the node's version again before promoting the node, because the node may have been downgraded since it was
+   * added.
+   */
   private async promote(id: string): Promise<void> {
     const server = this.options.replica.status().configuration.servers.find((known) => known.id === id);
     if (!server) return;
@@ -173,9 +177,9 @@ export class MembershipManager {
   }
 
   /**
-   * Refuses a node whose name is taken. A refusal makes that node exit, and gossip alone is not enough evidence,
-   * because it briefly lists a killed member as alive. The existing member is therefore called directly. If it does not
-   * respond, the new node keeps waiting.
+   * Refuses a node whose name is taken. A refusal makes that node exit, so the leader must be sure that the existing
+   * member is alive. Gossip is not enough evidence, because gossip briefly lists a killed member as alive. The existing
+   * member is therefore called directly. If the member does not respond, the new node keeps waiting.
    */
   private async refuseDuplicateName(candidate: Candidate, nameOwner: Server, reason: string): Promise<void> {
     if (nameOwner.id !== this.options.replica.id && (await this.identify(nameOwner.rpcAddr)).nodeId !== nameOwner.id) {
@@ -185,9 +189,9 @@ export class MembershipManager {
   }
 
   /**
-   * Logs each refused node once, but notifies it every time, because it may have missed the call.
-   * @param requiredRules the required rules version, if the node does not support it. Version 0.1.0 reads only the
-   * reason.
+   * Logs each refused node once, but notifies the node every time, because the node may have missed an earlier call.
+   * @param requiredRules the required rules version, if the node does not support that version. Version 0.1.0 reads
+   *   only the reason.
    */
   private async refuse(candidate: Candidate, reason: string, requiredRules?: number): Promise<void> {
     if (!this.refused.has(candidate.nodeId)) {

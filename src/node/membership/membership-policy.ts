@@ -26,13 +26,16 @@ export interface MembershipView {
 }
 
 export type MembershipAction =
-  /** Add the node as a learner. `replaces` is the old id of a member with the same name that lost its disk. */
+  /** Add the node as a learner. `replaces` is the old id of a member that has the same name and has lost its disk. */
   | { readonly kind: 'add'; readonly candidate: Candidate; readonly replaces: NodeId | undefined }
   | { readonly kind: 'promote'; readonly id: NodeId }
   | { readonly kind: 'update_address'; readonly id: NodeId; readonly rpcAddr: string }
-  /** Notify a node of its removal, which it may not know about. */
+  /** Tell a node that it was removed, because the node may not know yet. */
   | { readonly kind: 'tell_removed'; readonly candidate: Candidate }
-  /** Tell the node that its name is taken, provided that `nameOwner`, the member with that name, responds. */
+  /**
+   * Tell the node that its name is taken, but only if `nameOwner` responds. `nameOwner` is the member that has the
+   * name.
+   */
   | {
       readonly kind: 'refuse';
       readonly candidate: Candidate;
@@ -63,7 +66,7 @@ export function nextMembershipAction(view: MembershipView): MembershipAction | u
 }
 
 function actionForNewNode(view: MembershipView, candidate: Candidate): MembershipAction | undefined {
-  // The node belongs to another cluster. Gossip should already have dropped it.
+  // The node belongs to another cluster. Gossip should already have dropped the node.
   if (candidate.clusterId !== '' && candidate.clusterId !== view.clusterId) return undefined;
   if (view.configuration.removed?.some(({ id }) => id === candidate.nodeId)) return { kind: 'tell_removed', candidate };
   const nameOwner = view.configuration.servers.find((member) => member.name === candidate.name);
@@ -76,7 +79,7 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
       'names are unique: choose another --node-name, or stop the other node first';
     return { kind: 'refuse', candidate, nameOwner: { ...nameOwner, rpcAddr }, reason };
   }
-  // The member may still be alive. It must not lose its vote only because gossip cannot reach it.
+  // The member may still be alive. The member must not lose its vote just because gossip cannot reach it.
   if (gossipMember?.suspect === true || view.respondedRecently(nameOwner.id)) return undefined;
   return { kind: 'add', candidate, replaces: nameOwner.id };
 }

@@ -20,11 +20,15 @@ export interface Neighbour {
 }
 
 /**
- * Whether a cluster has a member with this node's name (`knows`) or not (`stranger`). Undefined until that is certain.
+ * `knows` if a cluster has a member with this node's name, and `stranger` if it has no such member. Undefined until the
+ * answer is certain.
  */
 export type MembershipStatus = 'knows' | 'stranger' | undefined;
 
-/** Used by a node without a cluster to track the nodes that it sees through gossip, and their introductions. */
+/**
+ * Tracks the nodes that this node sees through gossip, and their introductions. Used only while this node has no
+ * cluster.
+ */
 export class Neighbours {
   private readonly introductions = new Map<NodeId, Introduction>();
   private readonly inFlight = new Set<NodeId>();
@@ -50,7 +54,7 @@ export class Neighbours {
 
   /**
    * Returns whether the cluster has a member with this node's name. The result is `stranger` only after all live
-   * members have responded, because some of them may lag behind.
+   * members have responded, because some members may lag behind.
    */
   membershipIn(clusterId: string): MembershipStatus {
     const answers = this.all()
@@ -67,7 +71,7 @@ export class Neighbours {
     return this.all().some(({ introduction }) => introduction?.knowsAsker === true);
   }
 
-  /** Returns a member's introduction, unless it dates from before that member joined a cluster. */
+  /** Returns a member's introduction, unless the member sent the introduction before it joined a cluster. */
   private introductionOf({ tags }: GossipMember): Introduction | undefined {
     const introduction = this.introductions.get(tags.nodeId);
     return introduction?.clusterId === tags.clusterId ? introduction : undefined;

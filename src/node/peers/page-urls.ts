@@ -9,7 +9,7 @@ import { newestMembers } from '../membership/newest-members';
 
 interface PageUrlsOptions extends Omit<NeighboursOptions, 'self'> {
   readonly self: NodeId;
-  /** The URL of this node's console, or undefined if other machines cannot reach it. */
+  /** The URL of this node's console, or undefined if other machines cannot reach the console. */
   readonly ownUrl: string | undefined;
   readonly clusterId: string;
 }
@@ -73,7 +73,7 @@ function parseOrigin(field: unknown): string | undefined {
 type Addresses = Pick<NodeConfig, 'httpAddr' | 'advertiseHttpAddr' | 'rpcAddr' | 'advertiseRpcAddr' | 'serverTls'>;
 
 /**
- * Returns the URL at which other machines can reach this node's console, or undefined if they cannot.
+ * Returns the URL at which other machines can reach this node's console, or undefined if they cannot reach the console.
  * @param port the port that the HTTP server is listening on
  */
 export function ownPageUrl(config: Addresses, port: number): string | undefined {
@@ -81,7 +81,7 @@ export function ownPageUrl(config: Addresses, port: number): string | undefined 
   if (!httpAddr) return undefined;
   const rpcHost = (config.advertiseRpcAddr ?? config.rpcAddr).host;
   const host = isWildcard(httpAddr.host) ? rpcHost : httpAddr.host;
-  // A browser on another machine would resolve a loopback address to that machine instead.
+  // In a browser on another machine, a loopback address would point to that other machine, not to this node.
   if (!advertiseHttpAddr && isLoopback(host) && !isLoopback(rpcHost)) return undefined;
   const address = formatAddress(advertiseHttpAddr ?? { host, port });
   const url = `${serverTls ? 'https' : 'http'}://${address}`;

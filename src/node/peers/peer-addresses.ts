@@ -8,8 +8,8 @@ import { newestMembers } from '../membership/newest-members';
  * new node with an empty log to find the leader.
  *
  * Former peers are removed. Otherwise this node would keep dialing the old id of a replaced disk at its old address.
- * The node now at that address, often the one with the new disk, would treat each attempt as a newer connection and
- * close the working one.
+ * The node that now has that address is often the node with the new disk. That node would treat each attempt as a newer
+ * connection, and would close the connection that works.
  */
 export class PeerAddresses {
   private readonly addressesByNode = new Map<NodeId, string>();
@@ -19,7 +19,7 @@ export class PeerAddresses {
     private readonly transport: Pick<PeerTransport, 'setAddress' | 'removePeer'>,
   ) {}
 
-  /** Sets an address from the log, unless one is already known from gossip. */
+  /** Sets an address from the log, unless an address is already known from gossip. */
   addIfUnknown(server: Server): void {
     if (!this.addressesByNode.has(server.id)) this.set(server.id, server.rpcAddr);
   }

@@ -18,7 +18,10 @@ export interface RepairPeersOptions {
   readonly stopSignal: AbortSignal;
 }
 
-/** Returns the peers that a node knows before it has opened its log, from the stored configuration and from gossip. */
+/**
+ * Returns the peers that a node knows before it has opened its log. They come from the stored configuration and from
+ * gossip.
+ */
 export function repairPeers(options: RepairPeersOptions): RepairPeers {
   const { group, config, data, gossip, addresses, transport, stopSignal } = options;
   const storedServers = (): readonly Server[] =>
@@ -29,8 +32,8 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
       .flatMap(({ tags }) => (tags.nodeId === data.nodeId ? [] : [tags.nodeId]));
   return {
     peers: () => {
-      // Only group 0 needs its addresses set here. The other groups open after it is running, and all their members are
-      // also members of group 0.
+      // Only group 0 needs its addresses set here. The other groups open after group 0 is running, and all their
+      // members are also members of group 0.
       if (group === FIRST_GROUP) addresses.refresh(storedServers(), gossip(), data.clusterId);
       return [...new Set([...alivePeers(), ...storedServers().map(({ id }) => id)])];
     },

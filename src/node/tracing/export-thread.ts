@@ -15,7 +15,8 @@ function post(message: FromExportThread): void {
 }
 
 /**
- * Reports a warning. Quoted text is redacted, because errors about a header quote its value, which may be a credential.
+ * Reports a warning. Quoted text is redacted, because an error about a header quotes the header's value, and that value
+ * may be a credential.
  */
 function warn(text: string): void {
   post({ kind: 'warning', text: text.replace(/".*"/s, '"…"') });
@@ -70,7 +71,7 @@ function readableSpan(span: Span, resource: Resource): ReadableSpan {
 }
 
 /**
- * Converts a time to OpenTelemetry's format. It is rounded to microseconds, because a double cannot represent the
+ * Converts a time to OpenTelemetry's format. The time is rounded to microseconds, because a double cannot represent the
  * current time more precisely.
  */
 function hrTime(timeMs: number): HrTime {

@@ -13,8 +13,8 @@ interface SpanRef {
 }
 
 /**
- * Creates a span for each call that its caller has sampled. The node that performs the write adds two child spans, one
- * for replication and one for applying the write to the ledger.
+ * Creates a span for each call that the caller has marked as sampled. The node that performs the write adds two child
+ * spans, one for replication and one for applying the write to the ledger.
  */
 export class NodeTracer implements CallTracer {
   constructor(
@@ -35,7 +35,10 @@ export class NodeTracer implements CallTracer {
     return { ...this.writeTraceFor(calls.map(({ place: ref }) => ref)), end };
   }
 
-  /** Continues the traces of a write that another node has forwarded. Returns undefined if none of them was sampled. */
+  /**
+   * Continues the traces of a write that another node has forwarded. Returns undefined if none of the traces was
+   * sampled.
+   */
   readonly resume = (parents: readonly string[]): WriteTrace | undefined => {
     const refs = parseSampledParents(parents);
     return refs.length === 0 ? undefined : this.writeTraceFor(refs);

@@ -1,6 +1,6 @@
 /**
- * Reads the standard `OTEL_*` variables. They are often set for a whole machine or namespace, so an invalid value
- * causes a warning and never an error, as OpenTelemetry's SDK configuration specification requires.
+ * Reads the standard `OTEL_*` variables. These variables are often set for a whole machine or namespace, so an invalid
+ * value causes a warning and never an error. OpenTelemetry's SDK configuration specification requires this too.
  */
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -10,7 +10,7 @@ export type OtlpProtocol = (typeof PROTOCOLS)[number];
 
 export interface OtlpSettings {
   readonly protocol: OtlpProtocol;
-  /** Where spans are sent, including the path. */
+  /** The URL to which spans are sent, including the path. */
   readonly url: string;
   readonly batching: {
     readonly scheduledDelayMillis: number;
@@ -41,7 +41,8 @@ export function otlpSettings(
   const endpointName = variableFor('ENDPOINT', variables);
   if (endpoint === undefined && (endpointName === undefined || isTurnedOff(variables))) return undefined;
   let protocol = protocolOf(variables, warn);
-  // The protocol in the environment applies to the environment's collector, not to the one given by the flag.
+  // A protocol that is set in the environment applies only to the collector that the environment names. It does not
+  // apply to a collector that `--otlp-endpoint` names.
   if (protocol === 'grpc' && endpoint !== undefined && endpointName !== undefined) protocol = 'http/json';
   const url =
     endpoint === undefined
@@ -56,8 +57,8 @@ export function otlpSettings(
 }
 
 /**
- * Returns the name of the variable that provides a setting. The variable for traces takes precedence over the one for
- * all signals.
+ * Returns the name of the variable that provides a setting. The variable for traces takes precedence over the general
+ * variable for all telemetry signals.
  */
 function variableFor(setting: string, variables: Environment): string | undefined {
   return [`OTEL_EXPORTER_OTLP_TRACES_${setting}`, `OTEL_EXPORTER_OTLP_${setting}`].find((name) => name in variables);
@@ -93,7 +94,7 @@ function urlOf(text: string, protocol: OtlpProtocol, isBase: boolean): string | 
   return url.href;
 }
 
-/** Validates the batch settings, because the SDK does not, and loops forever with a batch size of 0. */
+/** Validates the batch settings. The SDK does not validate them, and loops forever if the batch size is 0. */
 function batchingOf(variables: Environment, warn: (message: string) => void): OtlpSettings['batching'] {
   const readCount = (name: string, fallback: number, min: number, max: number): number => {
     const value = Number(variables[name] ?? fallback);

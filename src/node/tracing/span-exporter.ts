@@ -21,8 +21,8 @@ const MAX_HEAP_MB = 256;
 const FLUSH_TIMEOUT_MS = 3_000;
 
 /**
- * Passes spans to OpenTelemetry's exporter, which runs in a worker thread. That way, loading it and encoding spans do
- * not delay consensus, a failure cannot crash the node, and retries can be aborted.
+ * Passes spans to OpenTelemetry's exporter, which runs in a worker thread. The thread has three benefits: loading the
+ * exporter and encoding spans do not delay consensus, a failure cannot crash the node, and retries can be aborted.
  */
 export class SpanExporter {
   private readonly worker: Worker;

@@ -1,6 +1,7 @@
 /**
  * A restored or recovered cluster has a new id, but its log begins with the old cluster's log. The new cluster adopts
- * the old cluster's rows if they provably come from that shared log, and removes the rows that its own log lacks.
+ * the old cluster's rows if they provably come from that shared log, and removes the rows for records that the new
+ * cluster's log lacks.
  */
 import { BatchKind, type BatchHeader, NO_HASH } from '../../log/batch';
 import { type ProjectorIdentity, readCheckpoint, type StoredCheckpoint } from '../checkpoint';
@@ -48,7 +49,7 @@ export async function adoptRows(
 
 /**
  * Finds the last log entry that this cluster shares with the projected rows.
- * @returns the entry to which the rows must be rewound, or undefined if the log contains everything in the rows
+ * @returns the entry to which the rows must be rewound, or undefined if the log contains every entry that was projected
  */
 async function findLastSharedEntry(
   database: Queries,
@@ -61,11 +62,12 @@ async function findLastSharedEntry(
     return undefined;
   }
   const restoredAt = await log.first(commitIndex, ({ time }) => time > stored.batchTime);
-  // Rows written after the restore belong to a cluster that kept running, so they must not be adopted.
+  // If rows were written after the restore, they belong to a cluster that kept running, so they must not be adopted.
   if (restoredAt === 1 || restoredAt > commitIndex || !(await isRestoreEntry(log, restoredAt))) {
     throw new Error('This cluster was not restored from that one after the last of these rows was written.');
   }
-  // A partition without records has no batch to compare, but also no rows to lose. Project it again from the start.
+  // A partition without records has no batch to compare, but it also has no rows to lose. Project the partition again
+  // from the start.
   if (stored.offset < 0) return { ...(await log.header(restoredAt)), ...START_OF_LOG };
   const firstUnshared = await log.first(restoredAt - 1, async (header) => {
     const next = await nextWithRecords(log, header, restoredAt);
@@ -77,8 +79,8 @@ async function findLastSharedEntry(
 }
 
 /**
- * Whether a restore wrote this entry. A leader begins its term with an empty entry, and only a restore begins a term
- * with a configuration.
+ * Whether a restore wrote this entry. Only a restore begins a term with a configuration entry. A leader begins its term
+ * with an empty entry.
  */
 async function isRestoreEntry(log: LogSearch, index: number): Promise<boolean> {
   const { kind, term } = await log.header(index);
@@ -92,7 +94,10 @@ async function nextWithRecords(log: LogSearch, from: BatchHeader, end: number): 
   return header.count > 0 ? header : undefined;
 }
 
-/** Whether the database has a batch with the same offsets and, to the microsecond, the same time. */
+/**
+ * Whether the database has a batch with the same offsets and the same timestamp as the given batch. Timestamps are
+ * compared to the microsecond.
+ */
 async function isProjected(database: Queries, { group, baseOffset, count, time }: BatchHeader): Promise<boolean> {
   const { rows } = await database.query(
     `SELECT 1 AS found FROM ledger.batches

@@ -1,7 +1,7 @@
 import { type BatchHeader, readHeader } from '../../log/batch';
 import { type ProjectionSource } from '../source';
 
-/** Random access to the committed entries of a log, of which the oldest may have been dropped. */
+/** Random access to the committed entries of a log. The oldest entries may have been dropped. */
 export class LogSearch {
   constructor(private readonly source: ProjectionSource) {}
 
@@ -22,9 +22,10 @@ export class LogSearch {
   }
 
   /**
-   * Binary search for the first entry up to `last` that satisfies a monotonic condition. An entry that cannot be read
-   * is assumed to have been dropped, and thus to precede the result. To confirm that, the caller must read the entry
-   * just before the result.
+   * Uses binary search to find the first entry, up to index `last`, for which `satisfies` returns true. The condition
+   * must then also hold for all later entries. If an entry cannot be read, the search assumes that the entry was
+   * dropped and therefore comes before the result. To confirm that assumption, the caller must read the entry just
+   * before the result.
    * @returns `last + 1` if there is no such entry
    */
   async first(last: number, satisfies: (header: BatchHeader) => boolean | Promise<boolean>): Promise<number> {

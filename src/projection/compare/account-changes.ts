@@ -78,7 +78,10 @@ export class AccountChanges {
     return { offset, values };
   }
 
-  /** Records the settings of accounts that this batch opens, since they are missing from the state before the batch. */
+  /**
+   * Records the settings of accounts that this batch opens, because those accounts are missing from the state before
+   * the batch.
+   */
   private trackOpenedAccounts({ command, outcome }: DecidedRecord, reader: LedgerReader): void {
     const ledger = reader.ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) return;

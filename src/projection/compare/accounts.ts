@@ -10,7 +10,10 @@ const PAGE_SIZE = 5_000;
 
 type Columns = readonly (readonly [string, ExpectedValue])[];
 
-/** Returns the offset of the last record that changed an account's balance: -1 if none did, undefined if unknown. */
+/**
+ * Returns the offset of the last record that changed an account's balance. Returns -1 if no record changed the balance,
+ * and undefined if the offset is unknown.
+ */
 export type LastChangeOf = (handle: number) => number | undefined;
 
 export async function compareLedgers(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
@@ -64,7 +67,7 @@ async function findOrphanRows(queries: Queries, accounts: number, differences: D
   }
 }
 
-/** Reports a missing row, or each of its columns that differs from the state. */
+/** Reports a row that is missing. If the row exists, reports each column that differs from the state. */
 export function compareRow(
   description: string,
   columns: Columns,

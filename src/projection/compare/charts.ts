@@ -1,4 +1,6 @@
-/** Compares `ledger.charts`: each row with the log, and the newest chart of each ledger with the state. */
+/**
+ * Checks `ledger.charts`. Compares each row with the log, and compares the newest chart of each ledger with the state.
+ */
 import { SET_CHART_CODEC } from '../../ledger/accounting/accounting-codec';
 import { type ChartDefinition } from '../../ledger/accounting/chart';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -42,7 +44,8 @@ export async function compareCurrentCharts(
 }
 
 /**
- * Encodes a chart for comparison. The revision is left out, because the state assigns it after the record was written.
+ * Encodes a chart for comparison. The revision is left out, because the state assigns the revision after the record was
+ * written.
  */
 function definitionText(chart: ChartDefinition | undefined): string | undefined {
   if (chart === undefined) return undefined;

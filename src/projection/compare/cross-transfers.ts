@@ -21,7 +21,7 @@ const ENDED_COLUMNS = [
   'ended_at',
 ];
 
-/** The rows of `ledger.crossings` whose side has ended. */
+/** The rows of `ledger.crossings` for those sides of cross-partition transfers that have ended. */
 export const ENDED_SIDE_TABLE: ComparedTable = {
   ...comparedTable('crossings', 'side of a cross-partition transfer', ENDED_COLUMNS, 'ended_offset'),
   partition: 'partition',
@@ -30,7 +30,10 @@ export const ENDED_SIDE_TABLE: ComparedTable = {
 /** The expected row of `ledger.transfers` for a step. */
 export interface StepRow {
   readonly transfer: AnyTransfer | 'expiry';
-  /** `own` is the transfer's row at the payer, `arrival` its row at the payee, and `crossing` any other step. */
+  /**
+   * `own` is the transfer's row in the payer's partition, and `arrival` is its row in the payee's partition. `crossing`
+   * is the row of any other step.
+   */
   readonly role: 'own' | 'arrival' | 'crossing';
   /** The account that is in the other partition. */
   readonly remote: 'debit' | 'credit';
@@ -59,7 +62,7 @@ export interface Step {
 export class CrossTransferSteps {
   private readonly inFlight = new Map<string, Side>();
 
-  /** @param initial the ledger state at which the replay begins, if that is not the empty state */
+  /** @param initial the ledger state at which the replay begins. Omit it if the replay begins with the empty state */
   constructor(
     private readonly group: number,
     initial: LedgerReader | undefined,

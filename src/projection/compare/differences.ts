@@ -1,4 +1,4 @@
-/** Maximum number of differences that are described. Any further ones are only counted. */
+/** Maximum number of differences that are described. Further differences are only counted. */
 const MAX_DESCRIBED = 100;
 
 /** The differences that a comparison has found, each as a sentence. */
@@ -15,7 +15,7 @@ export class Differences {
     if (this.total++ < MAX_DESCRIBED) this.descriptions.push(difference);
   }
 
-  /** Returns the descriptions, followed by a line that says how many were omitted, if any. */
+  /** Returns the descriptions. If some differences were omitted, a final line says how many. */
   list(): string[] {
     const omitted = this.total - this.descriptions.length;
     return omitted > 0 ? [...this.descriptions, `There are ${omitted} more differences.`] : this.descriptions;

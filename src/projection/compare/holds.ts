@@ -46,7 +46,8 @@ function compareHold(
   differences: Differences,
 ): void {
   const [account, endedOffset] = [row?.[1], row?.[5]];
-  // The account is not checked here, because a wrong account is reported with the transfer that created the hold.
+  // The account is not checked here, because a wrong account is reported during the check of the transfer that created
+  // the hold.
   const { ledger, name = '' } = reader.accountByHandle(Number(account)) ?? {};
   // The payee's partition does not store a hold's expiry time, because only the payer's partition expires holds.
   const isIncoming = hold.expiresAt === undefined && name.startsWith('in-transit:');
@@ -54,7 +55,7 @@ function compareHold(
     ['amount', ledger && formatMinor(hold.amount, ledger.scale)],
     ['expires_at', isIncoming ? undefined : timeOrNull(hold.expiresAt)],
     ['status', hold.status],
-    // Any offset is accepted here. Its value is checked with the transfer that ended the hold.
+    // Any offset is accepted here. The offset is verified during the check of the transfer that ended the hold.
     ['ended_offset', hold.status === 'pending' ? null : (endedOffset ?? 'one')],
   ] as const;
   compareRow(`Hold ${hold.number}`, columns, row?.slice(2), differences);

@@ -1,6 +1,6 @@
 /**
  * Compares the current labels of transfers with the ledger state. Labels can change after a transfer's row was written.
- * log.ts checks the initial labels of each row, and that each change has a row in `ledger.label_changes`.
+ * log.ts checks the initial labels of each row, and also checks that each change has a row in `ledger.label_changes`.
  */
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';

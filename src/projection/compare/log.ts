@@ -1,7 +1,7 @@
 /**
- * Compares every row that has an offset with the log, batch by batch during a replay: transfers, account changes,
- * batches, callers, charts, changes of labels, the sides of cross-partition transfers and malformed records. It finds
- * wrong columns, missing rows and rows that are not in the log.
+ * Compares the projection's rows with the log, batch by batch during a replay. This covers every row that has an
+ * offset: transfers, account changes, batches, callers, charts, changes of labels, the sides of cross-partition
+ * transfers and malformed records. The comparison finds wrong columns, missing rows and rows that are not in the log.
  */
 import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
@@ -57,7 +57,7 @@ export class LogComparison {
 
   private constructor(
     private readonly group: number,
-    /** The first offset that is compared, where the replay begins. */
+    /** The offset at which the replay and the comparison begin. */
     readonly from: number,
     private readonly tables: ReadonlyMap<ComparedTable, TableComparison>,
     private readonly steps: CrossTransferSteps,
@@ -65,7 +65,7 @@ export class LogComparison {
 
   /**
    * @param queries a transaction that was started with COMPARISON_SETUP_SQL
-   * @param initial the ledger state at offset `from`, which is needed if it has cross-partition transfers in flight
+   * @param initial the ledger state at offset `from`. It is needed if the state has cross-partition transfers in flight
    */
   static async open(
     queries: Queries,
@@ -130,8 +130,8 @@ export class LogComparison {
   }
 
   /**
-   * Returns the offset of the last record that changed the account's balance, or -1 if none did. Returns undefined if
-   * the replay started from a snapshot and has seen no change since.
+   * Returns the offset of the last record that changed the account's balance, or -1 if no record did. Returns undefined
+   * if the replay started from a snapshot and has seen no change since.
    */
   lastChangeOf(handle: number): number | undefined {
     return this.lastChanges.get(handle) ?? (this.from === 0 ? -1 : undefined);
@@ -150,8 +150,8 @@ export class LogComparison {
   }
 
   /**
-   * Returns the expected `callers` rows for steps, which a node writes on behalf of the caller that requested the
-   * transfer.
+   * Returns the expected `callers` rows for the steps of cross-partition transfers. A node writes these steps on behalf
+   * of the caller that requested the transfer.
    */
   private stepCallerRows(events: readonly DecidedRecord[], steps: readonly Step[]): ExpectedRow[] {
     return events.flatMap(({ offset, subject: writer }, i) => {
@@ -163,8 +163,8 @@ export class LogComparison {
   }
 
   /**
-   * Returns the expected transfer rows of a batch. It iterates backwards, because the running totals are derived from
-   * the state after the batch.
+   * Returns the expected transfer rows of a batch. Iterates over the records backwards, because the running totals are
+   * derived from the state after the batch.
    */
   private transferRows(
     events: readonly DecidedRecord[],

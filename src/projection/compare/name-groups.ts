@@ -1,6 +1,6 @@
 /**
- * Compares the name groups, their totals and the accounts' first postings with values recomputed from the accounts and
- * transfers.
+ * Recomputes the name groups, their totals and the accounts' first postings from the accounts and transfers, and
+ * compares the results with the stored values.
  */
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
@@ -27,7 +27,8 @@ const ACCOUNTS_SQL = `
 
 /**
  * Checks the name groups. The check is skipped if an older release wrote the last rows, because reports then do not use
- * the groups. It is also skipped if other rows differ, because the expected totals are computed from those rows.
+ * the groups. The check is also skipped if differences were found in other rows, because the expected totals are
+ * computed from those rows.
  */
 export async function compareNameGroups(
   queries: Queries,
@@ -64,8 +65,8 @@ async function compareAccounts(queries: Queries, first: number, differences: Dif
 }
 
 /**
- * Compares stored totals with recomputed ones.
- * @param stored the condition that selects the stored rows which `computedSql` should equal
+ * Compares stored totals with recomputed totals.
+ * @param stored the condition that selects the stored rows to compare with the result of `computedSql`
  */
 async function compareTotals(
   queries: Queries,

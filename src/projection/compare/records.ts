@@ -28,7 +28,7 @@ export interface LogRecord {
   readonly command: Command | undefined;
   /** The authenticated subject that wrote the record; empty if the write was not authenticated. */
   readonly subject: string;
-  /** Returns the transfer that the record became. Set only for the records of a split. */
+  /** Returns the transfer that the ledger computed for this record. Set only for the records of a split. */
   readonly asLeg?: (outcomes: Buffer, at: number) => Command | undefined;
 }
 
@@ -74,7 +74,7 @@ export function isMalformed({ outcome }: DecidedRecord): boolean {
   return outcome.result === ResultCode.MALFORMED_RECORD;
 }
 
-/** Returns the transfer command behind a row of `ledger.transfers`, or `expiry` for an expired hold. */
+/** Returns the transfer command that produced a row of `ledger.transfers`, or `expiry` for an expired hold. */
 export function transferOf(record: DecidedRecord): AnyTransfer | 'expiry' | undefined {
   const { command, outcome } = record;
   if (isMalformed(record) || command === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Compares the projection with the ledger state at its checkpoint: every ledger, account, balance and hold, the row
- * counts, and the transfer sums. log.ts compares individual transfers with the log.
+ * Compares the projection with the ledger state at the projection's checkpoint: every ledger, account, balance and
+ * hold, the row counts, and the transfer sums. log.ts compares individual transfers with the log.
  */
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
@@ -113,12 +113,14 @@ async function compareCounts(
             (SELECT count(*) FROM ledger.balances) AS balances,
             (SELECT count(*) FROM ledger.transfers WHERE kind <> 'expiry' AND result = ANY ($1::text::text[])) AS transfers,
             (SELECT count(*) FROM ledger.transfers WHERE spends_id) AS "spent ids"`,
-    // Count only the results that the state counts. It omits those that were added after its snapshot format was fixed.
+    // Count only the results that the state counts. The state omits result codes that were added after the snapshot
+    // format was frozen.
     [`{${transfersByResult.map((_, result) => resultName(result)).join(',')}}`],
   );
   for (const [countName, count] of Object.entries(expected)) {
     const found = Number(rows[0]?.[countName]);
-    // Ids that the ledger has forgotten (--dedup-age) remain in the projection, so it may have more of them.
+    // Ids that the ledger has forgotten (--dedup-age) remain in the projection, so the projection may have more spent
+    // ids than the ledger.
     const matches = countName === 'spent ids' && reader.dedupAgeMs() > 0 ? found >= count : found === count;
     if (!matches) differences.add(`The rows have ${found} ${countName}, the state has ${count}.`);
   }

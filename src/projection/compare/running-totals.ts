@@ -1,6 +1,6 @@
 /**
- * Sums all transfers in log order, and compares the sums with the running totals in each row and finally with the
- * ledger state.
+ * Sums all transfers in log order. Compares the sums so far with the running totals in each row, and compares the final
+ * sums with the ledger state.
  */
 import { formatMinor, MAX_SCALE } from '../../ledger/commands/amounts';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
@@ -58,8 +58,8 @@ export async function compareRunningTotals(
 }
 
 /**
- * Checks one party's running totals in a row. After a mismatch it continues from the row's own totals, so that one
- * wrong row does not cause all later rows to be reported.
+ * Checks one party's running totals in a row. After a mismatch, the check continues from the row's own totals, so that
+ * one wrong row does not cause all later rows to be reported.
  */
 function checkRunningTotals(
   row: TextRow,
@@ -90,7 +90,8 @@ function checkRunningTotals(
   const found = { ...ZERO_TOTALS };
   for (const total of TOTAL_COLUMNS) found[total] = parseUnits(row[`${party}_${total}`]);
   sums.set(account.handle, found);
-  // The rows of a cross-partition transfer do not show its temporary hold, so their pending totals cannot be derived.
+  // The rows of a cross-partition transfer do not show the transfer's temporary hold, so the pending totals in those
+  // rows cannot be derived.
   const isCrossTransfer =
     row['other_account'] !== null && row['debit_account'] !== null && row['credit_account'] !== null;
   const mismatchedTotal = TOTAL_COLUMNS.find(
@@ -128,8 +129,9 @@ function describeMismatch({ name, ledger }: AccountView, total: string, found: b
 }
 
 /**
- * Parses a decimal into units of the finest scale that a ledger can have. Null counts as zero. No sum of valid amounts
- * has a fraction of a unit, so any fraction adds one unit in order to show up as a difference.
+ * Parses a decimal into units of the finest scale that a ledger can have. Null counts as zero. A sum of valid amounts
+ * is always a whole number of units. If the text has a fraction of a unit, one unit is added so that the error shows up
+ * as a difference.
  */
 function parseUnits(text: string | null | undefined): bigint {
   if (text === null || text === undefined) return 0n;

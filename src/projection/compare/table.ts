@@ -15,7 +15,7 @@ export interface ComparedTable {
   readonly columns: readonly string[];
   /** A SELECT statement that returns the offset followed by `columns`. It must have no WHERE or ORDER BY clause. */
   readonly select: string;
-  /** The SQL names of the partition column, if the table has one, and of the offset column. */
+  /** The SQL names of the partition column and the offset column. Some tables have no partition column. */
   readonly partition?: string;
   readonly offset: string;
 }
@@ -132,7 +132,7 @@ export class TableComparison {
   }
 }
 
-/** Maximum number of characters of a value that a message shows. */
+/** A message shows at most this many characters of a value. */
 const MAX_SHOWN_CHARACTERS = 200;
 
 function displayValue(value: string | null): string {

@@ -2,7 +2,9 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Labels } from '../../ledger/labels/labels';
 
-/** An expected column value. Null means that the column must be NULL; undefined means that it is not compared. */
+/**
+ * An expected column value. Null means that the column must be NULL; undefined means that the column is not compared.
+ */
 export type ExpectedValue = string | null | undefined;
 
 /** Output settings for a comparison. The idle timeout is off because replaying the log can take a long time. */
@@ -13,7 +15,9 @@ export const OUTPUT_SETTINGS_SQL = `
   SET LOCAL idle_in_transaction_session_timeout = 0;
 `;
 
-/** The first statements of a comparison's transaction, which make it see one snapshot of the database throughout. */
+/**
+ * The first statements of a comparison's transaction. They make the whole transaction see one snapshot of the database.
+ */
 export const COMPARISON_SETUP_SQL = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;${OUTPUT_SETTINGS_SQL}`;
 
 const MICROS_PER_MS = 1_000;
@@ -51,12 +55,15 @@ export function amountOrNull(minor: bigint, scale: number): string | null {
   return minor === 0n ? null : formatMinor(minor, scale);
 }
 
-/** Formats a handle or another number that starts at 1, where 0 means none. */
+/** Formats a handle, or another number that starts at 1. Returns null for 0, which means that there is no value. */
 export function numberOrNull(number: number): string | null {
   return number === 0 ? null : String(number);
 }
 
-/** Formats labels as `jsonb`, which orders keys by length and then by their bytes. Returns null if there are none. */
+/**
+ * Formats labels as Postgres prints `jsonb`, with the keys ordered by length and then by their bytes. Returns null if
+ * there are no labels.
+ */
 export function labelsText(labels: Labels | undefined): string | null {
   if (labels === undefined) return null;
   const pairs = Object.entries(labels)

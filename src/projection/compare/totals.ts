@@ -16,14 +16,14 @@ export interface SideTotals {
 }
 
 /**
- * Whether a record changed balances. A step of a cross-partition transfer can hold or release an amount without having
- * succeeded, and it changes nothing if it only confirms a hold.
+ * Whether a record changed balances. The steps of cross-partition transfers are special. A step can hold or release an
+ * amount even if its result is not a success. A step that only confirms a hold changes nothing.
  */
 export function changesBalances({ amount, effect, result }: OutcomeRow, isStep: boolean): boolean {
   return effect !== 'none' || (result === ResultCode.OK && !(isStep && amount === 0n));
 }
 
-/** Returns the amount that a record took off hold. */
+/** Returns the amount that a record released from a hold. */
 export function releasedAmount({ amount, effect, hold }: OutcomeRow, reader: LedgerReader): bigint {
   if (effect === 'none' || effect === 'held') return 0n;
   return effect === 'posted_part' ? (reader.hold(hold)?.amount ?? 0n) : amount;

@@ -1,7 +1,7 @@
 /**
- * Computes the expected columns of a row of `ledger.transfers` from the command in the log, its replayed outcome, and
- * the state after it. It deliberately shares no code with the row writer (rows/transfer-rows.ts), so that it can detect
- * bugs there.
+ * Computes the expected columns of a row of `ledger.transfers` from the command in the log, the command's replayed
+ * outcome, and the state after the command. This module deliberately shares no code with the row writer
+ * (rows/transfer-rows.ts), so that the comparison can detect bugs in the writer.
  */
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
 import { type AccountRef, type AmountSpec } from '../../ledger/commands/command-codec';
@@ -19,12 +19,12 @@ import { releasedAmount, type SideTotals } from './totals';
 
 const STORED_COLUMNS = COLUMNS.transfers.filter((column) => column !== 'log_offset' && column !== 'labels');
 const isTotal = (column: string): boolean => /^paye[re]_/.test(column);
-/** The columns in the order of `transferColumns`, which gives the running totals last. */
+/** The columns in the order in which `transferColumns` returns them. The running totals come last. */
 const TRANSFER_COLUMNS = [...STORED_COLUMNS.filter((column) => !isTotal(column)), ...STORED_COLUMNS.filter(isTotal)];
 /** Columns of the hold that the transfer created or ended. */
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
-/** SQL for the labels that the row `t` had before they were first changed. */
+/** SQL for the labels that the row `t` had before any change to its labels. */
 const FIRST_LABELS_SQL = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
   WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels), '{}')`;
 
@@ -89,16 +89,17 @@ export function transferColumns(
 }
 
 /**
- * Returns the labels that a row should begin with. Returns undefined if they were inherited from another transfer of
- * this partition, because the record does not contain them. labels.ts compares inherited labels.
+ * Returns the labels that a row should have when it is first written. Returns undefined if the labels were inherited
+ * from another transfer of this partition, because the record does not contain inherited labels. labels.ts compares the
+ * inherited labels.
  */
 function firstLabels({ labels, inheritedLabels }: AnyTransfer, { inheritsLabels }: OutcomeRow): ExpectedValue {
   return inheritsLabels ? undefined : labelsText(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
 }
 
 /**
- * Returns the outcome as a step's row shows it. A transfer's own rows hide the temporary hold that the protocol uses,
- * and the row of a pending transfer shows the hold that an earlier step has already made.
+ * Returns the outcome as a step's row shows it. The rows of the transfer itself hide the temporary hold that the
+ * cross-partition protocol uses. The row of a pending transfer shows the hold that an earlier step has already made.
  */
 function shownOutcome({ role }: StepRow, outcome: OutcomeRow, reader: LedgerReader): OutcomeRow {
   const { effect, hold, result } = outcome;
@@ -126,7 +127,10 @@ function kindOf(transfer: AnyTransfer): string {
   return transfer.action === 'reverse' ? 'reversal' : transfer.action;
 }
 
-/** Returns whether this record used up the transfer id. For a refusal, the state knows which record used it up. */
+/**
+ * Returns whether this record used up the transfer id. For a refused transfer, the state knows which record used up the
+ * id.
+ */
 function spendsId(
   transfer: AnyTransfer | 'expiry',
   offset: number,
@@ -155,8 +159,8 @@ function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHa
 }
 
 /**
- * Returns the requested amount as decimal text, or in minor units if the ledger and therefore the scale is unknown.
- * Returns undefined if the column should be NULL.
+ * Returns the requested amount as decimal text. If the ledger is unknown, the scale is unknown too, so the amount is
+ * returned in minor units. Returns undefined if the column should be NULL.
  */
 function requestedAmount(
   requested: AmountSpec | undefined,

@@ -1,4 +1,4 @@
-/** Sums accounts one by one. This is needed if the query cannot use the stored total of their name group. */
+/** Sums accounts one by one. This is needed if the query cannot use the stored total of the accounts' name group. */
 import { SEPARATOR } from '../../ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../ledger/history';
 import { postingsSql } from '../schema/name-groups';
@@ -9,7 +9,7 @@ import { SEPARATOR_COUNT_SQL, type Parameters } from './sql-parameters';
 
 /**
  * How past balances are found. `lookup` costs a few index lookups for each account. `scan` reads all later transfers
- * once and subtracts them, which is faster for very many accounts.
+ * once and subtracts them from the current balances. `scan` is faster for very many accounts.
  */
 export type PastBalanceMethod = 'lookup' | 'scan';
 
@@ -40,7 +40,10 @@ export function selectedAccountsSql(
             FROM ledger.accounts JOIN ledger.balances ON account = handle WHERE ${conditions.join(' AND ')}`;
 }
 
-/** Returns SQL for the columns node, entry, accounts, opening, debits and credits of each row of the relation `selected`. */
+/**
+ * Returns SQL that computes these columns for each row of the relation `selected`: node, entry, accounts, opening,
+ * debits and credits.
+ */
 export function accountSumsSql(
   query: SumsQuery,
   { start, end }: RangeEnds,
@@ -71,7 +74,7 @@ function isInTransitSql({ inTransitPrefix }: SumsQuery, values: Parameters): str
   return inTransitPrefix ? values.nameBeginsWith(inTransitPrefix) : 'false';
 }
 
-/** SQL for the totals of the account `a` before one end of the range, and for the joins that they need. */
+/** SQL for the totals of the account `a` before one end of the range, and for the joins that these totals need. */
 interface PastTotals {
   readonly debits: string;
   readonly credits: string;
@@ -80,7 +83,8 @@ interface PastTotals {
 
 /**
  * Returns SQL that looks up an account's totals at one end of the range. For totals by effective time, transfers with
- * an explicit effective time are subtracted by posting time and added by effective time.
+ * an explicit effective time need a correction. Those posted before the end are subtracted, and those effective before
+ * the end are added.
  */
 function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
   const totalSql = (side: string): string =>
@@ -88,7 +92,7 @@ function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTot
     `${effective === undefined ? '' : ` + coalesce(${alias}_dated.${side}, 0)`})`;
   const datedTotalsSql = (byEffective: boolean): string =>
     `ledger.dated_totals_until(a.handle, ${byEffective}, ${effective} - interval '1 microsecond')`;
-  // OFFSET 0 keeps each condition in its subquery, where it is tested before the functions are called.
+  // OFFSET 0 keeps each condition in its subquery, so that the condition is tested before the functions are called.
   const postedJoin = `LEFT JOIN LATERAL (
     SELECT * FROM ledger.balance_at_offset(a.handle, ${offset}) WHERE a.as_of_offset > ${offset} OFFSET 0) ${alias} ON true`;
   const movedJoin = `LEFT JOIN LATERAL (

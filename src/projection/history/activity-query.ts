@@ -12,8 +12,8 @@ const FROM_TIME_SQL = timestampSql('$3');
 const FIRST_OFFSET_SQL = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP_PARAMETER})`;
 
 /**
- * The activity query. A cross-partition transfer is counted in its payer's partition. A refusal is counted even if its
- * ledger was not known.
+ * The activity query. A cross-partition transfer is counted in its payer's partition. A refusal is counted even if the
+ * refused transfer's ledger was not known.
  */
 const ACTIVITY_SQL = `
 SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text AS count, sum(amount_moved)::text AS amount

@@ -12,7 +12,7 @@ import { parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
 
-/** An offset that is greater than that of any record. */
+/** An offset that is greater than the offset of any record. */
 export const MAX_OFFSET = Number.MAX_SAFE_INTEGER;
 
 const ACCOUNT_JOINS = `
@@ -20,8 +20,8 @@ const ACCOUNT_JOINS = `
   LEFT JOIN ledger.ledgers l ON l.code = a.ledger`;
 const TOTAL_COLUMNS = `b.debits_posted::text, b.credits_posted::text, b.debits_pending::text, b.credits_pending::text`;
 /**
- * Joins the first account change after the offset. Its `min_balance_before` is the lower limit that applied at the
- * offset. If there is no later change, the current limit applied.
+ * Joins the first account change after the offset. That change's `min_balance_before` is the lower limit that applied
+ * at the offset. If there is no later change, the current limit also applied at the offset.
  */
 const MIN_BALANCE_JOIN = `
   LEFT JOIN LATERAL (
@@ -50,8 +50,8 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.at_offset::text, a
 };
 
 /**
- * Returns SQL that corrects one side's total for transfers that the per-day, per-hour and per-moment sums cannot
- * separate.
+ * Returns SQL that corrects the debit or credit total. The sums per day, hour and moment cannot tell individual
+ * transfers apart, so the correction reads the affected transfers row by row.
  */
 function correctionSql(side: 'debit' | 'credit'): string {
   const accountFilter = `t.${side}_account = a.handle AND t.result = 'ok'`;
@@ -79,11 +79,12 @@ function timeAtSql(offset: string): string {
 }
 
 /**
- * The balance by effective time. It starts from the running total in the last row that was posted by that time. That
- * total includes transfers with an explicit effective time according to their posting time, so the query subtracts them
- * by posting time and adds them back by effective time. Both sums come from `dated_totals` (days, hours, moments), so
- * the cost does not depend on the number of transfers. Only three sets of transfers are read row by row: those at the
- * same moment up to the offset, those in the same batch, and those recorded after the last visible offset.
+ * The balance by effective time. The query starts from the running total in the last row that was posted by the
+ * requested time. That total counts every transfer at its posting time, even a transfer with an explicit effective
+ * time. So the query subtracts the sum of such transfers by posting time, and adds their sum by effective time. Both
+ * sums come from `dated_totals` (days, hours, moments), so the cost does not depend on the number of transfers. Only
+ * three sets of transfers are read row by row: those at the same moment up to the offset, those in the same batch, and
+ * those recorded after the last visible offset.
  *
  * Parameters: $1 partition, $2 account, $3 time, $4 offset, $5 the last visible offset, or null for everything that has
  * been projected.
@@ -156,7 +157,7 @@ export async function balanceByEffectiveOrder(
 ): Promise<HistoricalBalance | undefined> {
   const [time, offset] = [String(position.time), String(position.offset)];
   const upTo = visibleOffset === undefined ? null : String(visibleOffset);
-  // Once all transfers are included, both orders give the same balance, so use the cheaper query.
+  // If all transfers are included, posting order and effective order give the same balance, so use the cheaper query.
   const includesEverything = position.time >= INFINITE_TIME && position.offset === MAX_OFFSET;
   const [row] = includesEverything
     ? await database.rows(BALANCE_BY_POSTING, [String(group), String(account), null, offset, upTo])

@@ -3,7 +3,7 @@ import { classifyError, type HistoryDatabase, HistoryNotReadyError, type History
 
 /**
  * Runs history queries on the embedded database that the projector has open in this process. Statements run one at a
- * time, so the projector never waits for more than one.
+ * time, so the projector never waits for more than one statement.
  */
 export class EmbeddedHistory implements HistoryDatabase {
   readonly maxConcurrency = 1;
@@ -25,7 +25,7 @@ export class EmbeddedHistory implements HistoryDatabase {
       return (await database.query(sql, parameters)).rows;
     } catch (error) {
       const failure = classifyError(error);
-      // An error without an SQLSTATE means that the database itself has failed. The projector will reopen it.
+      // An error without an SQLSTATE means that the database itself has failed. The projector will reopen the database.
       if (failure instanceof HistoryNotReadyError || 'code' in failure) throw failure;
       if (this.database === database) this.database = undefined;
       throw new HistoryNotReadyError(`the database is being opened again: ${failure.message}`, { cause: failure });

@@ -1,4 +1,7 @@
-/** Decides for which name groups a sums query can use the stored total, and in which it has to read each account. */
+/**
+ * Decides how a sums query handles each name group. The query either uses the group's stored total or reads each
+ * account in the group.
+ */
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../ledger/history';
 import { type NameGroup, NO_GROUP } from '../rows/name-groups';
@@ -12,9 +15,9 @@ export interface WholeGroup {
 
 export interface GroupSelection {
   readonly wholeGroups: readonly WholeGroup[];
-  /** The groups whose accounts may belong to different rows, or to none. */
+  /** The groups whose accounts may belong to different rows of the result, or to no row. */
   readonly mixedGroups: readonly number[];
-  /** Groups with a higher number were created after the selection, so they count as mixed. */
+  /** Groups with a higher number than this were created after the selection was made, so they count as mixed groups. */
   readonly lastKnown: number;
 }
 

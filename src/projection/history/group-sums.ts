@@ -1,6 +1,6 @@
 /**
- * Sums whole name groups from their stored totals. Transfers are read one by one only at each end of the range, for the
- * last partial span of offsets and the last partial hour.
+ * Sums whole name groups from their stored totals. Transfers are read one by one only at the two ends of the range. At
+ * each end, that covers the last partial span of offsets and the last partial hour.
  */
 import { type SumsQuery } from '../../ledger/history';
 import { postingsSql, OFFSETS_PER_SPAN } from '../schema/name-groups';
@@ -34,8 +34,8 @@ export function groupSumsSql(
 }
 
 /**
- * Returns queries whose results add up to the number of accounts in each group. Returns undefined if that number can be
- * taken from the count of first postings instead.
+ * Returns queries whose results add up to the number of accounts in each group. Returns undefined if the number of
+ * accounts can be taken from the count of first postings instead.
  */
 function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string): string[] | undefined {
   const balances = `FROM ledger.balances WHERE name_group = ANY (${numbers})`;
@@ -56,7 +56,7 @@ function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string)
 }
 
 /**
- * Returns SQL for the name group of an account. It is a subquery, because with a join the planner may read all
+ * Returns SQL for the name group of an account. The SQL is a subquery, because with a join the planner may read all
  * balances.
  */
 function nameGroupSql(account: string): string {

@@ -15,12 +15,15 @@ export interface HistoryDatabase {
    * otherwise with the database's error.
    */
   rows(statement: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]>;
-  /** Like `rows`, for a statement that reads much of a table and is planned for its parameters each time. */
+  /**
+   * Like `rows`, but for a statement that reads a large part of a table. Such a statement is planned again each time,
+   * for its actual parameters.
+   */
   scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
   close(): Promise<void>;
 }
 
-/** Thrown if the database or its schema does not exist yet, because the projector has still to create it. */
+/** Thrown if the database or its schema does not exist yet, because the projector has not created it yet. */
 export class HistoryNotReadyError extends Error {
   override readonly name = 'HistoryNotReadyError';
 }

@@ -1,6 +1,6 @@
 /**
- * Answers history queries in the projection process. It limits their concurrency, and makes each query wait until the
- * projection is recent enough.
+ * Answers history queries in the projection process. This service limits how many queries run at once, and makes each
+ * query wait until the projection is recent enough.
  */
 import { ChangeSignal } from '../../platform/change-signal';
 import { SlotQueue } from '../slot-queue';
@@ -35,11 +35,12 @@ export class HistoryRefusal extends Error {
 
 /** Maximum number of queries that may wait for a free slot. */
 const MAX_WAITING = 256;
-/**
- * Interval between checks of whether the projection has caught up, in case the projector does not report its progress.
- */
+/** How often to check whether the projection has caught up, in case the projector does not report its progress. */
 const POLL_INTERVAL_MS = 25;
-/** How long to wait for a paused projection before refusing queries, since its next retry may succeed. */
+/**
+ * How long to wait for a paused projection before refusing queries. The wait is worthwhile because the projector's next
+ * retry may succeed.
+ */
 const PAUSE_GRACE_MS = 1_000;
 /** After this fraction of its timeout, a list query stops and returns what it has found so far. */
 const LIST_TIMEOUT_FRACTION = 0.6;
@@ -66,7 +67,7 @@ export class HistoryService {
     });
   }
 
-  /** Must be called with every status report from the projector. */
+  /** Must be called for every status report from the projector. */
   onStatus({ state, why: pauseReason, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
     this.pauseReason = pauseReason;
     if (state === 'running') this.projected = { index: checkpointIndex, offset: checkpointOffset };
@@ -130,7 +131,7 @@ export class HistoryService {
     }
   }
 
-  /** Reads the checkpoint from the database, since another node may be the one that writes the projection. */
+  /** Reads the checkpoint from the database, because the projection may be written by another node. */
   private async readCheckpoint(): Promise<void> {
     try {
       const reached = await readProjectedPosition(this.database, this.owner.group, this.owner.clusterId);

@@ -4,7 +4,10 @@ import { HistoryRefusal } from './history-service';
 
 /** Maximum number of history queries in flight. Further queries are refused immediately. */
 const MAX_IN_FLIGHT = 64;
-/** Fraction of a query's timeout that the projection process gets. The rest allows for the response to arrive. */
+/**
+ * Fraction of a query's timeout that the projection process gets. The remaining time is reserved for delivering the
+ * response.
+ */
 const PROCESS_TIMEOUT_FRACTION = 0.9;
 
 type QueryMessage = Extract<ToChild, { type: 'ask' }>;
@@ -15,7 +18,10 @@ interface PendingQuery {
   readonly onResponse: (message: ResponseMessage) => void;
 }
 
-/** Tracks the history queries that the node has sent to the projection process, until each is answered or times out. */
+/**
+ * Tracks the history queries that the node has sent to the projection process, until each query is answered or times
+ * out.
+ */
 export class PendingHistoryQueries {
   private readonly pending = new Map<number, PendingQuery>();
   private lastRequestId = 0;

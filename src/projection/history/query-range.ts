@@ -24,8 +24,8 @@ const START = timestampSql('$2');
 const END = timestampSql('$4');
 
 /**
- * Converts a time range to offsets. Parameters: $1 partition, $2 start time or null, $3 the offset at the start time
- * after which to start, $4 exclusive end time or null.
+ * Converts a time range to offsets. Parameters: $1 partition, $2 start time or null, $3 an offset (among the records at
+ * the start time, the range begins after this offset), $4 exclusive end time or null.
  */
 const RANGE_QUERY: HistoryStatement = {
   name: 'history bearings',
@@ -43,8 +43,8 @@ export interface QueryRange {
   /** The last offset before the range, in posting order. */
   readonly start: number;
   /**
-   * Where this page starts among the transfers without an explicit effective time: after this offset, or before it if
-   * the list is newest first.
+   * The position at which this page starts, for transfers without an explicit effective time. The page starts after
+   * this offset, or before this offset if the list is newest first.
    */
   readonly undatedCursor: number;
   /** The last offset of the range for transfers without an explicit effective time; undefined if the range is open. */

@@ -5,8 +5,8 @@ import { type Parameters } from './sql-parameters';
 
 export interface RangeEnd {
   /**
-   * The last offset before this end. In a query by effective time, it applies only to transfers without an explicit
-   * effective time.
+   * The last offset before this end of the range. In a query by effective time, this offset applies only to transfers
+   * without an explicit effective time.
    */
   readonly offset: string;
   /** The exclusive limit for explicit effective times; undefined for a query by posting time. */

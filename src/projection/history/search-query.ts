@@ -3,7 +3,8 @@ import { type SearchQuery, type SearchResult } from '../../ledger/history';
 import { type HistoryDatabase } from './history-database';
 
 /**
- * Number of recent records that are searched for a substring. It is limited because no index supports such a search.
+ * Number of recent records that are searched for a substring. The number is limited because no index supports such a
+ * search.
  */
 const MAX_SEARCHED_RECORDS = 50_000;
 const SAMPLED_TRANSFERS = 1_000;
@@ -21,7 +22,7 @@ const IS_RECENT_SQL = `partition = ${GROUP_PARAMETER}
   AND log_offset > (SELECT log_offset - ${MAX_SEARCHED_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP_PARAMETER})`;
 
 /**
- * The labels that the search text may stand for. The label index covers transfers of any age, but needs a key as well
+ * The labels that the search text could refer to. The label index covers transfers of any age, but needs a key as well
  * as a value. So the text is tried as `key=value`, and as the value of each key that recent transfers use.
  */
 const CANDIDATE_LABELS_SQL = `

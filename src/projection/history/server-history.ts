@@ -3,20 +3,20 @@ import { PostgresPool } from '../postgres-pool';
 import { inSchema } from '../schema/named-schema';
 import { classifyError, type HistoryDatabase, type HistoryStatement } from './history-database';
 
-/** Number of connections for history queries, in addition to the projector's own. */
+/** Number of connections for history queries, in addition to the projector's own connection. */
 const CONNECTIONS = 4;
 const CONNECT_TIMEOUT_MS = 2_000;
 /**
- * Timeout for a history statement. Each one reads a bounded number of rows through an index, so a healthy server never
- * reaches this timeout.
+ * Timeout for a history statement. Each statement reads a bounded number of rows through an index, so a healthy server
+ * never reaches this timeout.
  */
 const STATEMENT_TIMEOUT_MS = 5_000;
 
 /**
  * Session settings for history statements. Planning has to consider every part of the transfers table, so each
- * statement is planned only once per session. Executing the plan opens only the parts that can contain its values.
- * Sequential and bitmap scans are disabled because the planner prefers them on new tables, which have no statistics
- * yet.
+ * statement is planned only once per session. Executing the plan opens only the parts that can contain the parameter
+ * values. Sequential and bitmap scans are disabled because the planner prefers those scans on new tables, which have no
+ * statistics yet.
  */
 const SETTINGS = {
   plan_cache_mode: 'force_generic_plan',
@@ -31,8 +31,8 @@ const SCAN_TIMEOUT_MS = 60_000;
 const SCAN_SETTINGS = { jit: 'off', work_mem: '64MB', statement_timeout: `${SCAN_TIMEOUT_MS}ms` };
 
 /**
- * Runs history queries on a Postgres server. It has its own connection pool, so that slow queries delay neither the
- * projector nor fast queries.
+ * Runs history queries on a Postgres server. This class has its own connection pool, so that slow queries delay neither
+ * the projector nor fast queries.
  */
 export class ServerHistory implements HistoryDatabase {
   readonly maxConcurrency = CONNECTIONS;

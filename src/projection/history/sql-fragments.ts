@@ -1,8 +1,11 @@
-/** SQL fragments shared by several statements. Their arguments are always SQL from this program, never user input. */
+/**
+ * SQL fragments shared by several statements. The arguments of these functions are always SQL from this program, never
+ * user input.
+ */
 
 /**
- * The first number of microseconds that a double cannot be trusted to hold exactly. Times from this value on are stored
- * as `infinity` (see transfer-rows.ts).
+ * The smallest number of microseconds that a double may not hold exactly. Times at or above this value are stored as
+ * `infinity` (see transfer-rows.ts).
  */
 export const INFINITE_TIME = 2 ** 53;
 
@@ -23,8 +26,8 @@ export function microsSql(moment: string): string {
 }
 
 /**
- * Returns SQL for the offset of the last record at or before a time, or -1 if there is none. {@link offsetBeforeSql}
- * excludes the time itself.
+ * Returns SQL for the offset of the last record at or before a time, or -1 if there is no such record.
+ * {@link offsetBeforeSql} is similar, but excludes records at exactly that time.
  */
 export function offsetAtSql(moment: string, group: string): string {
   return `ledger.offset_at(${moment}, ${group})`;

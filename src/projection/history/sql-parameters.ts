@@ -28,8 +28,8 @@ export class Parameters {
   }
 
   /**
-   * Returns an SQL condition for names that match a pattern. It uses LIKE, which is much faster than a regular
-   * expression. The name must have as many colons as the pattern, so that no `%` can span two segments.
+   * Returns an SQL condition for names that match a pattern. The condition uses LIKE, which is much faster than a
+   * regular expression. The name must have as many colons as the pattern, so that no `%` can span two segments.
    */
   nameMatches(pattern: string): string {
     const segments = pattern.split(SEPARATOR);

@@ -1,6 +1,7 @@
 /**
- * Sums the postings of many accounts. Name groups that fall into one row of the result are taken from their stored
- * totals, so the cost of most queries depends on neither the number of accounts nor the number of transfers.
+ * Sums the postings of many accounts. If all accounts of a name group belong to one row of the result, the group's
+ * stored total is used. So the cost of most queries depends on neither the number of accounts nor the number of
+ * transfers.
  */
 import { type SumRow, type SumsQuery, type SumsResult } from '../../ledger/history';
 import { type TextRow } from '../database';
@@ -23,7 +24,7 @@ SELECT g.number::text, g.pattern FROM ledger.checkpoint c JOIN ledger.name_group
 };
 
 interface Plan {
-  /** The name groups to use, or undefined if every account is summed on its own. */
+  /** The name groups to use, or undefined if every account is summed individually. */
   readonly groups: GroupSelection | undefined;
   readonly method: PastBalanceMethod;
 }

@@ -13,7 +13,9 @@ import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
 import { areLabelsCommon, listPositionOf, type IndexScan, readWindow } from './transfer-windows';
 
-/** Number of rows that a scan reads per statement. It starts small and grows if most rows fail the filters. */
+/**
+ * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
+ */
 const INITIAL_WINDOW_ROWS = 64;
 const MAX_WINDOW_ROWS = 4_096;
 /** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
@@ -27,7 +29,7 @@ class ScanCursor {
   private rows: TextRow[] = [];
   private scanLimit: number;
   private windows = 0;
-  /** The position up to which the scan has read, or undefined once it has reached its end. */
+  /** The position up to which the scan has read, or undefined once the scan has finished. */
   private scannedTo: ListCursor | undefined;
 
   constructor(
@@ -67,7 +69,7 @@ class ScanCursor {
     return this.windows > 0;
   }
 
-  /** The position up to which the scan has read, or undefined once it has reached its end. */
+  /** The position up to which the scan has read, or undefined once the scan has finished. */
   get horizon(): ListCursor | undefined {
     return this.scannedTo;
   }
@@ -190,13 +192,16 @@ function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexSca
   );
 }
 
-/** Returns the smallest index in offset order that contains every transfer that can pass the filters. */
+/** Returns the smallest index that is in offset order and contains every transfer that could pass the filters. */
 function narrowestIndex({ results, kinds }: PastTransfersQuery): IndexScan['index'] {
   if (results && !results.includes('ok')) return 'refused';
   return kinds && !kinds.includes('plain') ? 'notPlain' : 'all';
 }
 
-/** Returns the scan that must read further before the next row is known, because its next row might sort first. */
+/**
+ * Returns the scan that must read further before the page's next row is known. A scan must read further if its next row
+ * might sort before all buffered rows.
+ */
 function nextScanToAdvance(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
   const head = nextHead(sources, query)?.head;
   const upperBound = head && listPositionOf(head, query.by);
@@ -237,7 +242,8 @@ interface RangeBalances {
 }
 
 /**
- * Returns the opening and closing balances of the range, unless the filters could exclude transfers that move money.
+ * Returns the opening and closing balances of the range. No balances are returned if the filters could exclude
+ * transfers that move money.
  */
 async function readRangeBalances(
   database: HistoryDatabase,

@@ -11,7 +11,10 @@ import { type Labels } from '../../ledger/labels/labels';
 
 const MICROS_PER_MS = 1000;
 
-/** Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as at its source. */
+/**
+ * Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as it has in the payer's
+ * partition.
+ */
 function kindSql(row: string): string {
   return `replace(${row}.kind, 'arrival_', '')`;
 }
@@ -118,7 +121,7 @@ export interface Effect {
 export function effectOn(row: TextRow, account: number): Effect {
   const isPayer = row['debit_handle'] === String(account);
   const side = isPayer ? 'payer' : 'payee';
-  // Use the scale of the account's own ledger, since a refused transfer between two ledgers belongs to neither.
+  // Use the scale of the account's own ledger, since a refused transfer between two ledgers belongs to neither ledger.
   const scale = parseSafeInteger(row[`${side}_scale`]);
   const minorUnitsOf = (column: string): bigint => (row['result'] === 'ok' ? parseMinorUnits(row[column], scale) : 0n);
   const moved = minorUnitsOf('amount_moved');

@@ -1,7 +1,7 @@
 /**
- * Reads transfers one window at a time. Each statement scans a bounded number of rows in index order, returns those
+ * Reads transfers one window at a time. Each statement scans a bounded number of rows in index order, returns the rows
  * that pass the filters, and reports how far it has read. This way no query occupies the database for long, whatever
- * its filters are.
+ * filters the query has.
  */
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
@@ -12,8 +12,8 @@ import { microsSql, timestampSql } from './sql-fragments';
 import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
 
 /**
- * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective time, in
- * that order. Otherwise it is in offset order.
+ * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective
+ * time, ordered by effective time. Otherwise the scan is in offset order.
  */
 export interface IndexScan {
   readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'notPlain';
@@ -47,7 +47,10 @@ const FILTERS_SQL = `
    AND ($17::text = 'all' OR t.effective_time IS NULL) AND
   ($18::text IS NULL OR t.labels @> $18::text::jsonb)`;
 
-/** Returns SQL for the requested amount or, for a successful balancing transfer, the actual amount. */
+/**
+ * Returns SQL for a transfer's amount. This is the actual amount for a successful balancing transfer, and the requested
+ * amount for any other transfer.
+ */
 function amountSql(): string {
   return `(CASE WHEN t.balancing AND t.result = 'ok' THEN t.amount_moved + coalesce(t.amount_held, 0) ELSE t.amount END)`;
 }
@@ -108,8 +111,8 @@ function cachedStatementOf(scan: IndexScan): HistoryStatement {
 }
 
 /**
- * A label is common if it has more than this many rows. The label index is slow for such a label, because it returns
- * all matches for every window.
+ * A label is common if it has more than this many rows. The label index is slow for such a label, because the index
+ * returns all matches for every window.
  */
 const COMMON_LABEL_ROWS = 2_000;
 const LABEL_COUNT_QUERY: HistoryStatement = {
@@ -195,8 +198,8 @@ export async function readWindow(
 }
 
 /**
- * Returns the position at which the window ends. If the result limit may have cut off matching rows, that is the last
- * row that was returned.
+ * Returns the position at which the window ends. If the result limit may have cut off matching rows, the window ends at
+ * the last row that was returned.
  */
 function windowEnd(
   rows: readonly TextRow[],

@@ -6,10 +6,16 @@ import { type LedgerCache, minorUnits } from './ledger-cache';
 
 /** The approximate heap size of a cached account, including its hash table slots. */
 export const ACCOUNT_BYTES = 320;
-/** The target size of the cache. It can be exceeded by the accounts that the change sets in progress use. */
+/**
+ * The target size of the cache. The cache can grow larger, because the accounts that unfinished change sets use must
+ * stay cached.
+ */
 const MAX_BYTES = 64 * 1024 * 1024;
 
-/** A cache of recently used accounts. When it is full, the accounts not used since the last eviction are evicted. */
+/**
+ * A cache of recently used accounts. When the cache is full, it evicts the accounts that have not been used since the
+ * last eviction.
+ */
 export class AccountCache {
   private slots = new AccountSlots();
 
@@ -48,13 +54,16 @@ export class AccountCache {
     return this.slots.accessedCount * ACCOUNT_BYTES >= this.maxBytes / 2;
   }
 
-  /** Evicts the accounts not used since the last eviction. Call this only once the database has their balances. */
+  /**
+   * Evicts the accounts that have not been used since the last eviction. Call this only after their balances have been
+   * written to the database.
+   */
   evictUnused(): void {
     if (!this.needsEviction) return;
     this.slots = this.slots.retainAccessed();
   }
 
-  /** Loads the given accounts from the database, skipping those that are cached or have no row. */
+  /** Loads the given accounts from the database, skipping accounts that are already cached or have no row. */
   async load(database: Queries, handles: Iterable<number>, ledgers: LedgerCache): Promise<void> {
     const missing: number[] = [];
     for (const handle of handles) if (this.find(handle) === undefined) missing.push(handle);

@@ -24,8 +24,8 @@ import { type NewRows } from './table-rows';
 type AccountExtras = Pick<OpenAccountCommand, 'userData' | 'metadata' | 'importedTime' | 'labels'>;
 
 /**
- * Writes rows for ledgers, accounts and account changes. It applies no ledger rules, and only records what the outcomes
- * say.
+ * Writes rows for ledgers, accounts and account changes. This class applies no ledger rules, and only records what the
+ * outcomes say.
  */
 export class AccountRows {
   constructor(
@@ -97,13 +97,18 @@ export class AccountRows {
     this.add(handle, name, ledger, settings, { userData: 0n, metadata: Buffer.alloc(0) }, context);
   }
 
-  /** Adds an in-transit account, which carries money between partitions. It has no limits and is closed to clients. */
+  /**
+   * Adds an in-transit account, which carries money between partitions. The account has no limits and is closed to
+   * clients.
+   */
   addInTransitAccount(name: string, handle: number, ledger: CachedLedger, context: RecordContext): void {
     const settings = { min: undefined, max: undefined, closed: true };
     this.add(handle, name, ledger, settings, { userData: 0n, metadata: Buffer.alloc(0) }, context);
   }
 
-  /** Adds the row for a successful or refused account update, with the account's settings before and after it. */
+  /**
+   * Adds the row for a successful or refused account update, with the account's settings before and after the update.
+   */
   addAccountChange(command: UpdateAccountCommand, outcome: OutcomeRow, context: RecordContext): void {
     const account = outcome.creditHandle === 0 ? undefined : this.accounts.get(outcome.creditHandle);
     const before = account?.settings;

@@ -2,15 +2,15 @@ import { type CachedAccount } from './cached-account';
 
 const INITIAL_SLOTS = 1024;
 /**
- * 2^32 divided by the golden ratio, which scatters consecutive keys (Knuth, The Art of Computer Programming, vol. 3,
- * 6.4).
+ * 2^32 divided by the golden ratio. Multiplying by this number scatters consecutive keys (Knuth, The Art of Computer
+ * Programming, vol. 3, 6.4).
  */
 const HASH_MULTIPLIER = 0x9e3779b1;
 
 /**
  * A hash table of accounts by handle, with open addressing and a load factor of at most one half. Each row needs four
- * lookups, which with a `Map` would take longer than formatting the whole row. The handles are stored in a separate
- * array, so a lookup doesn't touch the account objects.
+ * lookups. With a `Map`, those lookups would take longer than formatting the whole row. The handles are stored in a
+ * separate array, so a lookup doesn't touch the account objects.
  */
 export class AccountSlots {
   /** The handle in each slot, or 0 if the slot is free. */
@@ -56,7 +56,7 @@ export class AccountSlots {
 
   /**
    * Finds a handle and marks it as looked up.
-   * @returns its slot, or -1 if it is not in the table
+   * @returns the handle's slot, or -1 if the handle is not in the table
    */
   private findSlot(handle: number): number {
     const { handles, marks } = this;

@@ -16,7 +16,10 @@ export interface ChangedBalance {
   readonly firstEffective: number;
 }
 
-/** The balances that a database transaction changes. Each row is updated once, however many change sets touch it. */
+/**
+ * The balances that a database transaction changes. Each row is updated only once, even if several change sets touch
+ * it.
+ */
 export class BalanceUpdates {
   private readonly changed = new Map<number, ChangedBalance>();
 
@@ -24,7 +27,7 @@ export class BalanceUpdates {
     return this.changed.size;
   }
 
-  /** Merges in the balances of the next change set. */
+  /** Adds the balances of the next change set to these updates. */
   add(balances: readonly ChangedBalance[]): void {
     for (const balance of balances) {
       const previous = this.changed.get(balance.handle);

@@ -2,7 +2,7 @@ import { minus, plus, type Quantity } from './exact-sum';
 import { type CachedLedger } from './ledger-cache';
 import { NO_GROUP } from './name-groups';
 
-/** The properties of an account, other than its balance, that can change. */
+/** The properties of an account that can change, apart from the balance. */
 export interface AccountSettings {
   /** The balance limits in minor units; undefined means no limit. */
   readonly min: bigint | undefined;
@@ -17,7 +17,10 @@ export interface Effect {
   readonly released: Quantity;
 }
 
-/** The state of an account after the records projected so far. The next row's running totals are computed from it. */
+/**
+ * The state of an account after the records projected so far. The next row's running totals are computed from this
+ * state.
+ */
 export class CachedAccount {
   debits: Quantity = 0;
   credits: Quantity = 0;
@@ -25,13 +28,13 @@ export class CachedAccount {
   creditsPending: Quantity = 0;
   version = 0;
   lastOffset = -1;
-  /** The version stored in the database while a change set is modifying the account. */
+  /** The account's version in the database, remembered while a change set is modifying the account. */
   versionBefore = 0;
-  /** The earliest effective time among the postings since the account was cached, in microseconds. */
+  /** The earliest effective time, in microseconds, of the postings that were made since the account was cached. */
   firstEffective = Infinity;
   /**
-   * The number of the change set that last modified the account. A reference would keep that change set in memory, with
-   * all of its other accounts.
+   * The number of the change set that last modified the account. A number is stored instead of a reference, because a
+   * reference would keep the change set and all its other accounts in memory.
    */
   changedIn = 0;
   /**

@@ -37,10 +37,13 @@ const EMPTY_BUFFER = Buffer.alloc(0);
 const MAX_RECORDS = 65_536;
 const MAX_LOG_BYTES = 8 * 1024 * 1024;
 const MAX_HEAP_BYTES = 16 * 1024 * 1024;
-/** The approximate heap size of one changed account or total until it is written, including its SQL text. */
+/**
+ * The approximate heap memory that one changed account or total uses until it is written, including the SQL text for
+ * the update.
+ */
 const HEAP_BYTES_PER_UPDATE = 400;
 
-/** The checkpoint after a transaction, and the time of its last batch in microseconds. */
+/** The checkpoint after a transaction, and the time of the transaction's last batch in microseconds. */
 export type TransactionEnd = Checkpoint & { readonly batchTime: number };
 
 /** The cached state from which new rows are computed. */
@@ -51,8 +54,9 @@ export interface ProjectionCaches {
 }
 
 /**
- * Accumulates consecutive batches into new rows, balance updates and a checkpoint, which are written in one database
- * transaction. It updates the cached accounts as it goes, so the cache must be discarded if the transaction fails.
+ * Turns consecutive batches into new rows, balance updates and a checkpoint. All of these are written in one database
+ * transaction. A change set updates the cached accounts as batches are added, so the cache must be discarded if the
+ * transaction fails.
  */
 export class ChangeSet {
   readonly accounts = new ChangedAccounts();
@@ -127,7 +131,8 @@ export class ChangeSet {
   }
 
   /**
-   * Offsets of refused transfers that use up their id unless an earlier row already did. Only the database can tell.
+   * Offsets of refused transfers that may use up their id. Such a transfer uses up its id unless an earlier row has
+   * already done so, and only the database can tell whether one has.
    */
   get tentativeIdSpends(): readonly number[] {
     return this.transferRows.tentativeIdSpends;
@@ -135,7 +140,7 @@ export class ChangeSet {
 
   /**
    * Loads the uncached accounts and holds that the batches refer to. Call this before adding the batches.
-   * @param whenReadable resolves with the database once earlier change sets can be read from it
+   * @param whenReadable resolves to the database as soon as the rows of earlier change sets can be read
    */
   async prepare(whenReadable: () => Promise<Queries>, batches: readonly FetchedBatch[]): Promise<void> {
     const { accounts, ledgers } = this.caches;
@@ -150,7 +155,7 @@ export class ChangeSet {
   /**
    * Adds the next batch of the log.
    * @param outcomes 64 bytes per record for a batch of records, and empty otherwise
-   * @throws Error if the batch is damaged or is not the next one in the log
+   * @throws Error if the batch is damaged or is not the next batch in the log
    */
   add(batch: Buffer, outcomes: Buffer): void {
     const header = verifyBatch(batch);
@@ -213,7 +218,7 @@ export class ChangeSet {
     }
   }
 
-  /** Adds the records of a batch. If the payload is malformed, its records have outcomes but no bytes. */
+  /** Adds the records of a batch. If the payload is malformed, the records have outcomes but no content. */
   private addRecords(header: BatchHeader, payload: Buffer, outcomes: Buffer): void {
     let ordinal = 0;
     const chunks = chunksIfValid(payload);
@@ -306,7 +311,7 @@ export class ChangeSet {
         break;
       }
       case 'expire_hold':
-        // No effect means that the hold had not expired, so nothing happened.
+        // If the outcome has no effect, the hold had not expired, so nothing happened.
         if (outcome.effect === 'released') this.transferRows.addExpiry(outcome, context);
         break;
       case 'update_account':
@@ -349,7 +354,7 @@ export class ChangeSet {
     malformed.bytes(bytes);
   }
 
-  /** Adds the records of a system batch. They have no offsets, so no outcomes are stored for them. */
+  /** Adds the records of a system batch. System records have no offsets, so no outcomes are stored for them. */
   private addSystemRecords(header: BatchHeader, payload: Buffer): void {
     const context = { group: this.group, offset: -1, time: header.time };
     for (const chunk of chunksIfValid(payload)) {
@@ -373,7 +378,7 @@ const HOLD_HIGH_BYTE_FACTOR = 2 ** 24;
 /** The accounts and holds that must be loaded before outcomes can be turned into rows. */
 interface RequiredRows {
   readonly handles: ReadonlySet<number>;
-  /** Holds that are partially posted. Their outcomes don't include the amount that was on hold. */
+  /** Holds that are partially posted. The outcome of a partial post doesn't include the amount that was on hold. */
   readonly holds: readonly number[];
 }
 

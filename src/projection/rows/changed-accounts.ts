@@ -6,7 +6,7 @@ import type { UpdateRow } from './update-rows';
 
 let lastNumber = 0;
 
-/** The accounts that one change set modifies. Each row is updated once, however many records touch it. */
+/** The accounts that one change set modifies. Each row is updated only once, even if many records touch it. */
 export class ChangedAccounts {
   private readonly number = ++lastNumber;
   private readonly accounts: CachedAccount[] = [];
@@ -39,7 +39,7 @@ export class ChangedAccounts {
   }
 
   /**
-   * Captures the current values of the accounts, since the next change set may modify them further.
+   * Captures the current values of the accounts, since the next change set may modify the accounts further.
    * @param balances receives the balance rows of the newly opened accounts
    */
   end(balances: CopyRows): void {

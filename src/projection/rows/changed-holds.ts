@@ -22,10 +22,10 @@ interface NewHold {
 
 /** The combined effect of one change set's posts, voids and adjustments on a hold that stays open. */
 interface HoldChange {
-  /** Minor units that were added; negative if more were taken. */
+  /** The amount that was added to the hold, in minor units. Negative if more was taken than added. */
   readonly added: bigint;
   readonly scale: number;
-  /** The new expiry time, or undefined if it stays as it is. */
+  /** The new expiry time, or undefined if the expiry time is unchanged. */
   readonly expiresAt: number | undefined;
 }
 
@@ -80,7 +80,7 @@ export class ChangedHolds {
     return change === undefined ? amount : toQuantity(BigInt(amount) + change.added);
   }
 
-  /** Loads the amounts of the given holds from the database, where they exist. */
+  /** Loads the amounts of the given holds from the database. Holds that have no row are skipped. */
   async load(database: Queries, numbers: readonly number[]): Promise<void> {
     if (numbers.length === 0) return;
     const { rows } = await database.query(

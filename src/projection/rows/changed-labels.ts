@@ -1,13 +1,13 @@
-/** Updates the `labels` columns of existing rows, which were first written with the labels of their requests. */
+/** Updates the `labels` columns of existing rows. Each row was first written with the labels from its request. */
 import { type LabelChange, NO_LABELS, withChange } from '../../ledger/labels/labels';
 import { type Queries } from '../database';
 import { TRANSFERS_TABLE } from './table-rows';
 
-/** Updates that do not depend on each other, so that one statement can make them. */
+/** Updates that do not depend on each other, and can therefore be made by one statement. */
 interface Step {
   /** `inherit` adds the labels of the referenced transfer. The other two kinds apply a change. */
   readonly kind: 'inherit' | 'transfer' | 'account';
-  /** The targets of the updates, to detect a later update that depends on one of them. */
+  /** The targets of the updates. They are used to detect a later update that depends on one of these targets. */
   readonly written: Set<string | number>;
   /** The updates. Each `key` is a transfer's offset or an account's handle. */
   readonly updates: {
@@ -26,7 +26,8 @@ export class ChangedLabels {
 
   /**
    * Queues an update that gives a transfer the labels of the transfer that it refers to.
-   * @param id,referenced ids of the transfer at `offset` and of the one that it refers to
+   * @param id the id of the transfer at `offset`
+   * @param referenced the id of the transfer that it refers to
    */
   inherit(offset: number, id: string, referenced: string): void {
     const step = this.stepFor('inherit', referenced);
@@ -71,7 +72,7 @@ export class ChangedLabels {
 }
 
 function statementsOf(kind: Step['kind'], tables: readonly string[], group: number): string[] {
-  // Both parts of the statement see the rows as they were before it.
+  // Both parts of the statement see the rows as they were before the statement began.
   const changeSql = (table: string, condition: string): string => `
     WITH kept AS (INSERT INTO ledger.label_changes (log_offset, kind, key, labels_before)
                   SELECT u.at, '${kind}', u.key, t.labels FROM ${UPDATES_SQL} JOIN ${table} t ON ${condition})

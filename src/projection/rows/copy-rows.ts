@@ -1,6 +1,9 @@
 import { NUMERIC_MAX_BYTES, writeNumeric } from './numeric-wire';
 
-/** Size of one buffer. Rows are written to a list of buffers, so that no buffer ever has to be copied to grow. */
+/**
+ * Size of one buffer. Rows are written to a list of buffers, so that the data never has to be copied to a larger
+ * buffer.
+ */
 const BUFFER_BYTES = 256 * 1024;
 /** Signature, flags and header extension length (PostgreSQL manual, COPY, "Binary Format"). */
 const HEADER = Buffer.from('PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0', 'latin1');
@@ -18,7 +21,10 @@ const EMPTY_BUFFER = Buffer.alloc(0);
  */
 export class CopyRows {
   private readonly buffers: Buffer[] = [HEADER];
-  /** The current buffer. It is allocated with the first row, because most tables get no rows in a given change set. */
+  /**
+   * The current buffer. The buffer is allocated when the first row is written, because most tables get no rows in a
+   * given change set.
+   */
   protected buffer: Buffer = EMPTY_BUFFER;
   protected at = 0;
   private remainingFields = 0;
@@ -166,7 +172,7 @@ export class CopyRows {
     this.writeUint32(length);
   }
 
-  /** Writes 32 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
+  /** Writes 32 bits, big-endian. Writing byte by byte is three times as fast as using Buffer's methods. */
   private writeUint32(value: number): void {
     const { at, buffer } = this;
     buffer[at] = value >>> 24;

@@ -8,7 +8,9 @@ export type CrossTransferSide = 'payer' | 'payee';
 /** A cross-partition transfer whose side in this partition has started but not yet ended. */
 export interface CachedCrossTransfer {
   readonly side: CrossTransferSide;
-  /** The payer's partition and, in `start`, the offset of the record that started the transfer there. */
+  /**
+   * `from` is the payer's partition. `start` is the offset of the record that started the transfer in that partition.
+   */
   readonly from: number;
   readonly start: number;
   readonly transfer: CrossTransferRequest;
@@ -19,7 +21,8 @@ export interface CachedCrossTransfer {
 }
 
 /**
- * Caches all cross-partition transfers that are in flight. Its size is bounded, because the nodes limit their number.
+ * Caches all cross-partition transfers that are in flight. The size of the cache is bounded, because the nodes limit
+ * the number of transfers in flight.
  */
 export class CrossTransferCache {
   private readonly inFlight = new Map<string, CachedCrossTransfer>();

@@ -18,9 +18,10 @@ interface Total {
 }
 
 /**
- * Sums the amounts that transfers with an explicit effective time have moved on each account, per moment, hour and day
- * (UTC), once by effective time and once by posting time. The balance by effective time equals the balance at that
- * posting time, plus the first sum, minus the second.
+ * Sums the amounts that transfers with an explicit effective time have moved on each account. There is one sum per
+ * moment, per hour and per day (UTC). Each sum is kept twice: by effective time and by posting time. To get the balance
+ * at an effective time, take the balance at the same posting time, add the sum by effective time, and subtract the sum
+ * by posting time.
  */
 export class DatedTotals {
   private readonly totals = new Map<string, Total>();
@@ -51,7 +52,10 @@ export class DatedTotals {
     }
   }
 
-  /** Returns what to add to the total of each account, time basis, level and time. */
+  /**
+   * Returns the amounts to add to the stored totals. There is one amount for each combination of account, time basis,
+   * level and time.
+   */
   updates(): UpdateRow[] {
     return Array.from(this.totals.values(), ({ account, at, byEffective, credits, debits, level }) => {
       const sums = [debits, credits].map((sum) => formatMinor(BigInt(sum), account.ledger.scale));

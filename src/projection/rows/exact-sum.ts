@@ -1,6 +1,6 @@
 /**
- * An exact amount in minor units. It is a number if it is a safe integer, as nearly all amounts are, because bigint
- * arithmetic is ten times slower.
+ * An exact amount in minor units. Nearly all amounts are safe integers. Those are represented as a `number`, because
+ * bigint arithmetic is ten times slower.
  */
 export type Quantity = number | bigint;
 

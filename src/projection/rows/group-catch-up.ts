@@ -1,6 +1,7 @@
 /**
- * Brings the name groups and their totals up to the checkpoint. They lag behind if an older release has written rows.
- * They are recomputed if the rows were adopted from another cluster, because some rows may have been removed.
+ * Brings the name groups and their totals up to the checkpoint. The groups and totals lag behind if an older release
+ * has written rows. They are recomputed if the rows were adopted from another cluster, because some rows may have been
+ * removed.
  */
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { yieldToEventLoop } from '../../platform/waiting';
@@ -9,8 +10,8 @@ import { addGroupTotalsSql } from './group-totals';
 import { type NameGroup, NameGroups } from './name-groups';
 
 /**
- * Number of accounts per step. The work is split into steps, so that a process with the embedded Postgres keeps sending
- * its heartbeat.
+ * Number of accounts per step. The work is split into steps, so that a process that runs the embedded Postgres keeps
+ * sending its heartbeat.
  */
 const ACCOUNTS_PER_STEP = 20_000;
 const OFFSETS_PER_STEP = 2 ** 20;
@@ -53,7 +54,8 @@ export async function catchUpGroups(transaction: Transaction, partition: number)
 }
 
 /**
- * Assigns a name group to each account that has none. These are the newest accounts, so their handles form one range.
+ * Assigns a name group to each account that has no group yet. These are the newest accounts, so their handles form one
+ * range.
  */
 async function groupNewAccounts(transaction: Transaction): Promise<void> {
   const groups = new NameGroups();

@@ -52,8 +52,8 @@ export class GroupTotals {
   }
 
   /**
-   * Adds a transfer to the totals of its accounts' groups. Call this before adding the amount to the accounts' own
-   * totals.
+   * Adds a transfer to the totals of its accounts' groups. Call this before adding the amount to the totals of the
+   * accounts themselves.
    */
   addTransfer(
     payer: CachedAccount,

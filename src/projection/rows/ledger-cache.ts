@@ -5,7 +5,9 @@ import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
 import { type Database } from '../database';
 import { NameGroups } from './name-groups';
 
-/** The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means none. */
+/**
+ * The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means no limit.
+ */
 export interface CachedLedger extends Omit<LedgerView, 'autoOpen' | 'rounding' | 'createdAt' | 'offset'> {
   readonly halfUp: boolean;
 }
@@ -34,7 +36,10 @@ export class LedgerCache {
     this.charts.set(command.ledger, new Chart(command));
   }
 
-  /** Returns the ledger with the default limits that its chart gives to a new account of this name. */
+  /**
+   * Returns the ledger's properties, using the default limits that the ledger's chart gives to a new account called
+   * `name`.
+   */
   withDefaultsFor(ledger: CachedLedger, name: string): CachedLedger {
     return withChartDefaults(ledger, this.charts.get(ledger.code), name);
   }

@@ -1,7 +1,7 @@
 /**
  * Puts accounts with similar names into groups, such as `sellers:*:payable`. A segment becomes `*` once many different
- * segments have been seen after the same prefix. The grouping affects only the speed of reports: any group is correct
- * as long as the name matches its pattern.
+ * segments have been seen after the same prefix. The grouping affects only the speed of reports: an account may be in
+ * any group whose pattern matches the account's name.
  */
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
@@ -11,8 +11,8 @@ export const NO_GROUP = 0;
 export const MAX_NAME_GROUPS = 10_000;
 const MAX_SEGMENTS = 12;
 /**
- * The maximum number of different segments after a common prefix, beyond which they are replaced by `*`. The limit is
- * lower for segments with a digit, which are usually ids.
+ * The maximum number of different segments after a common prefix. If there are more, the segment is replaced by `*`.
+ * The limit is lower for segments that contain a digit, because those segments are usually ids.
  */
 const MAX_BRANCHES = { words: 64, ids: 8 };
 

@@ -23,7 +23,8 @@ const BIG_POWERS = [1n, 10n, 100n, 1000n] as const;
 const MAX_EXACT_MAGNITUDE = Math.floor(Number.MAX_SAFE_INTEGER / 1000);
 
 /**
- * Scratch space for the number being written, least significant group first. Sharing it is safe: nothing here is async.
+ * Scratch space for the number being written, least significant group first. All calls can safely share this array,
+ * because no code here is asynchronous.
  */
 const groups = new Uint16Array(MAX_GROUPS);
 
@@ -65,7 +66,7 @@ export function writeNumeric(out: Buffer, at: number, minor: bigint | number, sc
 
 /**
  * Fast path for the common case of at most four groups, which fit in local variables.
- * @param value an integer below 10^16, whose last `fractionGroups` groups are after the decimal point
+ * @param value an integer below 10^16. The last `fractionGroups` groups of the value are after the decimal point
  */
 function writeDouble(out: Buffer, at: number, value: number, fractionGroups: number, scale: number): number {
   let upper = 0;
@@ -96,7 +97,7 @@ function writeHead(out: Buffer, at: number, digits: number, weight: number, sign
   put16(out, at + 6, scale);
 }
 
-/** Writes 16 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
+/** Writes 16 bits, big-endian. Writing byte by byte is three times as fast as using Buffer's methods. */
 function put16(out: Uint8Array, at: number, value: number): number {
   out[at] = value >>> 8;
   out[at + 1] = value;

@@ -3,8 +3,8 @@ import { createMissingIndexes, partsWithoutIndexes } from './transfer-parts';
 import { messageOf } from '../../platform/error-text';
 
 /**
- * Builds the large indexes of full table parts on a separate connection while the next part is being loaded, which
- * keeps two cores busy.
+ * Builds the large indexes of full table parts on a separate connection while the next part is being loaded. This keeps
+ * two cores busy.
  */
 export class PartIndexer {
   private queue: Promise<void> = Promise.resolve();
@@ -16,7 +16,8 @@ export class PartIndexer {
 
   /**
    * Creates an indexer and queues the parts that an earlier session left without indexes. If no second connection is
-   * available, it indexes those parts right away and returns undefined, and the session must build indexes itself.
+   * available, this method indexes those parts right away and returns undefined. The session must then build indexes
+   * itself.
    */
   static async create(
     database: Database,
@@ -51,7 +52,8 @@ export class PartIndexer {
   }
 
   /**
-   * Closes the connection without waiting for the index in progress. The next session builds it if it is incomplete.
+   * Closes the connection without waiting for the index that is being built. If that index is incomplete, the next
+   * session builds it.
    */
   async close(): Promise<void> {
     this.isClosed = true;

@@ -25,8 +25,8 @@ export interface PlainTransfer {
 }
 
 /**
- * Encodes plain transfers between accounts with nothing on hold, which make up nearly all rows of most ledgers. Each
- * row is written in one call, which takes a third of the time of writing it field by field.
+ * Encodes plain transfers between accounts that have nothing on hold. Such transfers make up nearly all rows of most
+ * ledgers. Each row is written in one call, which is three times as fast as writing the row field by field.
  */
 export class PlainTransferRows extends CopyRows {
   /** @param hasUserData whether the rows have a column for user data after `code` */
@@ -100,7 +100,7 @@ function putUuid(buffer: Uint8Array, at: number, source: Uint8Array, from: numbe
   return end;
 }
 
-/** Writes 32 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
+/** Writes 32 bits, big-endian. Writing byte by byte is three times as fast as using Buffer's methods. */
 function put32(buffer: Uint8Array, at: number, value: number): number {
   buffer[at] = value >>> 24;
   buffer[at + 1] = value >>> 16;

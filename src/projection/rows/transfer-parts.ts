@@ -1,12 +1,13 @@
 /**
  * `ledger.transfers` is a Postgres partitioned table, split by offset. Its pieces are called parts here, to distinguish
  * them from ledger partitions. Each part has its own indexes, so the cost of inserting a row doesn't grow with the
- * history, and a bulk load can be indexed afterwards by sorting, at a fifth of the cost.
+ * history. Also, a bulk-loaded part can be indexed afterwards by sorting, which costs a fifth as much as indexing row
+ * by row.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { LABEL_INDEX } from '../schema/labels';
 
-/** Number of offsets per table part. Smaller parts make queries slower, and larger ones make writes slower. */
+/** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
 
 /** Partial indexes that cover few rows, and therefore cost little to maintain while a part is being loaded. */
@@ -18,12 +19,15 @@ CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS 
 CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NULL;
 ${LABEL_INDEX}
 `;
-/** The conditions of two partial indexes, which let a list find rare transfers without reading the others. */
+/**
+ * The conditions of two partial indexes. These indexes let a list query find rare transfers without reading all other
+ * transfers.
+ */
 export const IS_REFUSED_SQL = `result <> 'ok'`;
 export const IS_NOT_PLAIN_SQL = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
 /**
- * The indexes that are built after a bulk load, or later if a part lacks them, keyed by name suffix. The account indexes
- * also serve balance lookups: the balance at an offset is stored in the account's last row up to that offset.
+ * The large indexes, keyed by name suffix. They are built after a bulk load, or later if a part lacks them. The account
+ * indexes also serve balance lookups: the balance at an offset is stored in the account's last row up to that offset.
  */
 const LARGE_INDEXES = {
   id: '(id)',
@@ -36,8 +40,8 @@ const LARGE_INDEXES = {
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 
 /**
- * Memory settings for building indexes. Sorting two million rows is a fifth faster with runs that fit in the CPU cache
- * than with the default of 64 MB.
+ * Memory settings for building indexes. Sorting two million rows is 20% faster if the sort runs fit in the CPU cache
+ * than it is with the default setting of 64 MB.
  */
 const SORT_SETTINGS_SQL = `SET LOCAL maintenance_work_mem = '8MB'; SET LOCAL max_parallel_maintenance_workers = 0;`;
 /** The advisory lock that is held while a part's large indexes are built. Its two keys are arbitrary constants. */
@@ -47,7 +51,10 @@ const INDEX_LOCK_SQL = `pg_advisory_xact_lock(1818517351, 1768842355)`;
 export class TransferPart {
   readonly name: string;
 
-  /** @param end the planned end; a bulk-loaded part extends to the end of the batch that reaches it */
+  /**
+   * @param end the planned end. A bulk-loaded part may end later, because it includes the whole batch that reaches the
+   *   planned end
+   */
   constructor(
     readonly first: number,
     readonly end: number,
@@ -55,7 +62,7 @@ export class TransferPart {
     this.name = partName(first);
   }
 
-  /** Creates the table without the large indexes. It isn't attached yet, so readers are not blocked. */
+  /** Creates the table without the large indexes. The table isn't attached yet, so readers are not blocked. */
   async create(transaction: Transaction, persistence: Database['persistence']): Promise<void> {
     const unlogged = persistence === 'UNLOGGED' ? 'UNLOGGED ' : '';
     await transaction.script(`
@@ -65,7 +72,7 @@ export class TransferPart {
 
   /**
    * Attaches the part to `ledger.transfers`.
-   * @param end the offset after the last one in the part
+   * @param end the offset after the last offset in the part
    */
   async attach(transaction: Transaction, end: number): Promise<void> {
     const { name, first } = this;
@@ -85,8 +92,8 @@ export class TransferPart {
 }
 
 /**
- * Creates the missing large indexes and primary key of a part that is no longer written to. Each gets its own
- * transaction, so that readers are not blocked. Two sessions may safely do this at the same time.
+ * Creates the missing large indexes and primary key of a part that is no longer written to. Each is created in a
+ * separate transaction, so that readers are not blocked. Two sessions may safely do this at the same time.
  */
 export async function createMissingIndexes(database: Database, part: string): Promise<void> {
   const key = `CREATE UNIQUE INDEX IF NOT EXISTS ${part}_pkey ON ledger.${part} (partition, log_offset);`;
@@ -103,7 +110,8 @@ export async function createMissingIndexes(database: Database, part: string): Pr
 
 /**
  * Returns SQL that promotes the unique index to the primary key. This is quick but needs an exclusive lock. While the
- * statement waits for a reader, later readers queue behind it, so it times out early and the next session retries.
+ * statement waits for a reader, later readers queue behind the statement. The statement therefore has a short timeout,
+ * and the next session retries.
  */
 function addPrimaryKeySql(part: string): string {
   return `
@@ -173,7 +181,7 @@ export class TransferParts {
     return new TransferPart(first, this.endOffset);
   }
 
-  /** Extends the newest part up to `end`, after it has received more rows than planned. */
+  /** Extends the newest part up to `end`. Used when the part has received more rows than planned. */
   extendTo(end: number): void {
     this.endOffset = Math.max(this.endOffset, end);
   }

@@ -42,12 +42,13 @@ export interface CrossTransferStep {
    */
   readonly kind: 'own' | 'arrival' | 'crossing';
   /**
-   * The side that is in another partition. Here it is represented by an in-transit account, and the `unknown_…` column
-   * holds the real account's name.
+   * The side that is in another partition. In this partition, that side is represented by an in-transit account, and
+   * the `unknown_…` column holds the real account's name.
    */
   readonly remote: 'debit' | 'credit';
   /**
-   * For an accepted pending transfer, the amount in minor units that an earlier step put on hold and that stays there.
+   * For an accepted pending transfer, the amount that an earlier step put on hold and that stays on hold, in minor
+   * units.
    */
   readonly amountKeptOnHold?: bigint;
 }
@@ -66,11 +67,14 @@ interface TransferRowsDependencies {
 }
 
 /**
- * Turns a transfer or the expiry of a hold into rows. It applies no ledger rules, and only records what the outcome
- * says.
+ * Turns a transfer or the expiry of a hold into rows. This class applies no ledger rules, and only records what the
+ * outcome says.
  */
 export class TransferRows {
-  /** Offsets of refused transfers in transactions. Each uses up its id unless an earlier row already did. */
+  /**
+   * Offsets of refused transfers in transactions. Each of these transfers uses up its id, unless an earlier row has
+   * already used up that id.
+   */
   readonly tentativeIdSpends: number[] = [];
 
   constructor(private readonly dependencies: TransferRowsDependencies) {}
@@ -332,8 +336,8 @@ function readUint32(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Reads the user data of a packed row. Returns the number 0 in the common case without any, to avoid allocating a
- * bigint.
+ * Reads the user data of a packed row. Returns the number 0 in the common case that there is no user data, to avoid
+ * allocating a bigint.
  */
 function userDataOf(source: Buffer, from: number): number | bigint {
   if ((readUint32(source, from + 48) | readUint32(source, from + 52)) === 0) return 0;
@@ -370,8 +374,8 @@ type RequestedAmount = { readonly value: bigint; readonly scale: number } | { re
 const MAX_AMOUNT_LENGTH = 128;
 
 /**
- * Returns the amount that a transfer requested, at the ledger's scale if that is known. Returns undefined if the text
- * is too long, or if a refused transfer inherits its amount from the transfer that it refers to.
+ * Returns the amount that a transfer requested, at the ledger's scale if the scale is known. Returns undefined if the
+ * text is too long, or if a refused transfer inherits its amount from the transfer that it refers to.
  */
 function requestedAmount(
   requested: AmountSpec | undefined,
@@ -396,8 +400,8 @@ function requestedAmount(
 }
 
 /**
- * Whether the rules got as far as parsing the amount. A missing account is detected before that, in which case the
- * amount is stored as it was given.
+ * Whether the ledger's rules parsed the amount before they reached this result. A missing account is detected before
+ * the amount is parsed. In that case the amount is stored as it was given.
  */
 function wasAmountParsed(result: ResultCode): boolean {
   return result !== ResultCode.DEBIT_ACCOUNT_NOT_FOUND && result !== ResultCode.CREDIT_ACCOUNT_NOT_FOUND;

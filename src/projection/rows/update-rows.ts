@@ -1,11 +1,11 @@
 import type { Queries } from '../database';
 
-/** The values for one row that a statement changes. None of them needs quoting in an array literal. */
+/** The values for one row that a statement changes. None of the values needs quoting in an array literal. */
 export type UpdateRow = readonly (string | number | boolean)[];
 
 /**
- * Runs a statement that takes one array for each column of `rows`, followed by `parameters`, and checks that it changed
- * as many rows.
+ * Runs a statement whose parameters are one array for each column of `rows`, followed by `parameters`. Checks that the
+ * statement changed exactly `rows.length` rows.
  */
 export async function updateRows(
   queries: Queries,
@@ -18,7 +18,10 @@ export async function updateRows(
   if (arrays) assertCount(table, (await queries.query(sql, [...arrays, ...parameters])).affected, rows.length);
 }
 
-/** Throws on an unexpected row count, which indicates corruption, so that nothing more is written. */
+/**
+ * Throws if the row count is not the expected count. A wrong count indicates corruption, so nothing more must be
+ * written.
+ */
 export function assertCount(table: string, written: number, expected: number): void {
   if (written !== expected) {
     throw new Error(`${table} took ${written} rows where ${expected} were expected; the transaction is rolled back.`);

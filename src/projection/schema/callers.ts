@@ -8,7 +8,7 @@ export function subjectSql(row: string): string {
          WHERE w.partition = ${row}.partition AND w.last_offset >= ${row}.log_offset ORDER BY w.last_offset LIMIT 1)`;
 }
 
-/** Returns SQL that replaces a view with one that has the subject as an additional last column. */
+/** Returns SQL that redefines a view, adding the subject as the last column. */
 function withSubject(view: string, row: string, lastColumn: string): string {
   return view
     .replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')

@@ -1,13 +1,14 @@
 import { type Database } from '../database';
 
 /**
- * Lets the projectors of all partitions use one database, because the embedded Postgres can be opened only once. It
- * runs their statements and transactions one at a time. The first user opens the database, and the last one closes it.
+ * Lets the projectors of all partitions use one database, because the embedded Postgres can be opened only once. This
+ * class runs the projectors' statements and transactions one at a time. The first user opens the database, and the last
+ * user closes it.
  */
 export class DatabaseMultiplexer {
   private users = 0;
   private opened: Database | undefined;
-  /** Opening and closing must not overlap, so each waits for the previous one. */
+  /** Opening and closing must not overlap, so each of these operations waits for the previous operation. */
   private lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly open: () => Promise<Database>) {}

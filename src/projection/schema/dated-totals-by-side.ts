@@ -1,7 +1,7 @@
 /**
  * Schema migration 8: splits the dated totals into debits and credits, so that a balance by effective time can report
- * both. It also replaces the function for the balance at an offset with one that is planned once per session, instead
- * of for every table part on each call.
+ * both. The migration also replaces the function that returns the balance at an offset. The new function is planned
+ * once per session, whereas the old function was planned for every table part on each call.
  */
 export const DATED_TOTALS_BY_SIDE_MIGRATION = `
 ALTER TABLE ledger.dated_totals ADD COLUMN debits numeric, ADD COLUMN credits numeric;

@@ -1,8 +1,11 @@
-/** Schema migration 12: labels of transfers and accounts, and holds that change. */
+/** Schema migration 12: labels of transfers and accounts, and holds that can be changed. */
 import { HISTORY_VIEW_SQL, STATEMENT_VIEW_SQL } from './cross-transfers';
 import { ACCOUNT_BALANCES_SQL } from './views';
 
-/** The index of one part of `ledger.transfers`, whose name replaces each `%`. Rows without labels cost nothing. */
+/**
+ * The label index of one part of `ledger.transfers`. Each `%` stands for the name of the part. Rows without labels are
+ * not indexed, so they cost nothing.
+ */
 export const LABEL_INDEX =
   'CREATE INDEX %_labels ON ledger.% USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;';
 
@@ -53,8 +56,8 @@ ${BALANCES_WITH_LABELS}
 `;
 
 /**
- * Defines a function that finds transfers by label. It enables bitmap scans, which the GIN index on labels requires and
- * which history queries otherwise disable. If `max_rows` is null, it returns all matches.
+ * Defines a function that finds transfers by label. History queries disable bitmap scans, but the GIN index on labels
+ * requires them, so the function enables them. If `max_rows` is null, the function returns all matches.
  */
 export const TRANSFERS_WITH_LABELS = `
 CREATE FUNCTION ledger.transfers_with_labels(wanted jsonb, max_rows bigint)

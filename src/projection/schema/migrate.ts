@@ -3,15 +3,15 @@ import { BOOTSTRAP_SQL, schemaSteps } from './schema';
 
 /**
  * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
- * group has its own.
+ * group has its own projector lock.
  */
 export const SCHEMA_LOCK_SQL = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
 
 /**
  * The last migration that a program must know to use the schema. A program refuses a schema whose `ledger.migrations`
- * goes beyond what it knows. Later migrations only add things that older programs can ignore, and are recorded in
- * `ledger.compatible_migrations`, so that an upgrade can be rolled back. Raise this only in a release whose predecessor
- * already has the migration.
+ * lists a migration that the program does not know. Later migrations only add things that older programs can ignore,
+ * and are recorded in `ledger.compatible_migrations`, so that an upgrade can be rolled back. Raise this number only if
+ * the previous release already has that migration.
  */
 export const REQUIRED_SCHEMA_VERSION = 11;
 
@@ -68,7 +68,7 @@ async function lastVersionIn(queries: Queries, table: string): Promise<number> {
 
 /**
  * Rejects an encoding that cannot store every name. SQL_ASCII is fine, because it stores UTF-8 bytes unchanged. Only a
- * new database is checked: an existing one keeps working until a name does not fit.
+ * new database is checked: an existing database keeps working until it gets a name that its encoding cannot store.
  */
 async function assertSupportedEncoding(transaction: Transaction): Promise<void> {
   const encoding = (await transaction.query('SHOW server_encoding')).rows[0]?.['server_encoding'];

@@ -1,6 +1,6 @@
 /**
- * Schema migration 14: sums for groups of accounts, so that a report reads neither every account nor every transfer. It
- * also adds what other queries need in a large ledger.
+ * Schema migration 14: sums for groups of accounts, so that a report does not have to read every account or every
+ * transfer. The migration also adds what other queries need in a large ledger.
  */
 import { TRANSFERS_WITH_LABELS } from './labels';
 
@@ -48,7 +48,7 @@ CREATE INDEX label_changes_key ON ledger.label_changes (kind, key, log_offset);
 CREATE INDEX holds_open ON ledger.holds (log_offset) WHERE status = 'pending';
 ${TRANSFERS_WITH_LABELS}`;
 
-/** An SQL condition on the checkpoint `c`: whether the name groups are up to date with the projected rows. */
+/** An SQL condition on the checkpoint `c` that is true if the name groups are up to date with the projected rows. */
 export const GROUPS_ARE_CURRENT_SQL = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;
 
 /**
@@ -64,7 +64,10 @@ export function postingsSql(condition: string): string {
     WHERE t.result = 'ok' AND t.amount_moved > 0 AND ${condition}`;
 }
 
-/** Returns SQL for what the records from `first` to `last` contribute to `ledger.group_totals`, in the order of its columns. */
+/**
+ * Returns SQL for the amounts that the records from `first` to `last` add to `ledger.group_totals`. The columns are in
+ * the same order as in that table.
+ */
 export function groupTotalsSql(partition: number, first: number, last: number): string {
   return `
     SELECT log_offset / ${OFFSETS_PER_SPAN} AS span, date_trunc('hour', coalesce(effective_time, time), 'UTC') AS hour, b.name_group,

@@ -1,6 +1,9 @@
 import { type Database, type Queries, type TableResult, type Transaction } from '../database';
 
-/** Matches function and procedure bodies. Postgres stores them as text, so they must use the schema's final name. */
+/**
+ * Matches function and procedure bodies. Postgres stores these bodies as text, so the bodies must use the schema's
+ * final name.
+ */
 const ROUTINE_BODY_PATTERN = /(\$(?:procedure|function)\$[\s\S]*?\$(?:procedure|function)\$)/;
 /** Matches each use of the schema name: before a dot, in CREATE SCHEMA, and as a string in catalog lookups. */
 const SCHEMA_NAME_PATTERN = /\bledger(?=\.)|(?<=SCHEMA IF NOT EXISTS )ledger\b|'ledger'/g;

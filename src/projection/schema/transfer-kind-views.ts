@@ -1,6 +1,6 @@
 import { ACCOUNT_BALANCES_SQL } from './views';
 
-/** The transfer history view. It and the next view are exported so that later migrations can recreate them. */
+/** The transfer history view. This view and the next view are exported so that later migrations can recreate them. */
 export const TRANSFER_HISTORY_SQL = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,

@@ -1,13 +1,15 @@
 /**
  * The projection of a ledger with several partitions. Each partition has a full set of tables in its own schema
- * (`ledger_0`, `ledger_1`, …), so that their projectors never block each other. The `ledger` schema has views and
- * functions over all partitions, under the same names as for a single-partition ledger.
+ * (`ledger_0`, `ledger_1`, …), so that the partitions' projectors never block each other. The `ledger` schema has views
+ * and functions over all partitions, under the same names as for a single-partition ledger.
  */
 import { type Database, type Transaction } from '../database';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 
-/** Size of the handle range of each partition. The views add a multiple of it to make handles globally unique. */
+/**
+ * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.
+ */
 const HANDLES_PER_PARTITION = 2 ** 32;
 
 /**
@@ -18,7 +20,10 @@ export function schemaOf(partition: number, partitions: number): string {
   return partitions === 1 ? 'ledger' : `ledger_${partition}`;
 }
 
-/** The tables and views to combine, each with its columns that contain handles, which are only unique per partition. */
+/**
+ * The tables and views to combine. Each entry lists the columns that contain handles, because handles are unique only
+ * within a partition.
+ */
 const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   accounts: ['handle'],
   balances: ['account'],
@@ -65,7 +70,7 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
       CREATE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
       COMMENT ON VIEW ledger.migrations IS 'The migrations of each of the ${partitions} partitions.';
       CREATE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
-  // The `sagas` view looks up holds by the offset of the transfer that created them.
+  // The `sagas` view looks up holds by the offset of the transfer that created each hold.
   for (const schema of all) {
     await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
   }
@@ -79,8 +84,8 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
 }
 
 /**
- * Drops the views of an older version before a migration, because they would prevent changes to their tables. {@link
- * createUnionViews} recreates them afterwards.
+ * Drops the views of an older version before a migration, because the views would prevent changes to the tables that
+ * they read. {@link createUnionViews} recreates the views afterwards.
  */
 export async function dropOutdatedUnionViews(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
@@ -186,8 +191,8 @@ async function copiedFunctionsSql(transaction: Transaction): Promise<string> {
 }
 
 /**
- * Returns SQL for the balance functions over all partitions. Postgres evaluates a condition without columns before it
- * calls the function, so `balance_at_offset` queries only one partition.
+ * Returns SQL for the balance functions over all partitions. If a condition refers to no columns, Postgres evaluates
+ * the condition before calling the function. So `balance_at_offset` queries only one partition.
  */
 function unionFunctionsSql(schemas: readonly string[]): string {
   const totals = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
