@@ -2,7 +2,10 @@ import { type Clock, type EventLog, type Random } from '../platform/environment'
 
 export interface ClusterContactOptions {
   readonly self: string;
-  /** The join addresses and those known from an earlier run. This node's own address is ignored. */
+  /**
+   * The addresses to contact: the configured join addresses, plus the addresses known from an earlier run. This node's
+   * own address is ignored.
+   */
   readonly seeds: readonly string[];
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
@@ -19,23 +22,23 @@ export interface ClusterContactOptions {
 
 const SEEDS_PER_ATTEMPT = 16;
 /**
- * Number of failed or silent hosts contacted per resync. It is more than one because a member that has lost its disk
- * waits only a few seconds for its cluster to find it.
+ * Number of failed or silent hosts contacted per resync. The number is greater than one because a member that has lost
+ * its disk waits only a few seconds for its cluster to find it.
  */
 const UNREACHABLE_HOSTS_PER_RESYNC = 4;
 /**
- * Number of resyncs between two full exchanges with a live member. Updates are piggybacked on probes, so such an
- * exchange is only a safeguard and can be infrequent.
+ * The full member list is exchanged with a live member once in this many resyncs. Updates normally travel with probes,
+ * so such an exchange is only a safeguard and can be infrequent.
  */
 const RESYNCS_PER_EXCHANGE = 5;
 /** Above this cluster size, full exchanges become less frequent. Otherwise their traffic would grow quadratically. */
 const MEMBERS_AT_FULL_RATE = 32;
 
 /**
- * Finds the cluster and keeps this node connected to all of it. The seeds are contacted with exponential backoff until
- * a member answers. In addition, the full member list is regularly exchanged with a few hosts that have failed or never
- * answered, and occasionally with a live member. SWIM never contacts failed members again, so without this the two
- * sides of a healed network partition would not find each other.
+ * Finds the cluster and keeps this node connected to all of the cluster's members. The seeds are contacted with
+ * exponential backoff until a member answers. In addition, the full member list is regularly exchanged with a few hosts
+ * that have failed or never answered, and occasionally with a live member. SWIM never contacts failed members again, so
+ * without this the two sides of a healed network partition would not find each other.
  */
 export class ClusterContact {
   private readonly seeds: readonly string[];

@@ -9,15 +9,17 @@ export interface DatagramGuardOptions {
   readonly self: string;
   /** Returns this node's session id. A received datagram with this id is one that the node sent to itself. */
   readonly ownSession: () => string;
-  /** Called when this node pings itself, because its own address is among its join addresses. */
+  /**
+   * Called when this node receives its own ping. That happens when the node's own address is among its join addresses.
+   */
   readonly onOwnPing: (seq: number) => void;
   readonly clusterId: () => string;
   /** This node's cluster name. Empty if it has none. */
   readonly clusterName: string;
   /**
-   * Called when a node with a different cluster name expects a reply, so that a reply can be sent. That node drops the
-   * reply, but logs both cluster names. This helps the operator, because that node is probably the one that was given
-   * the wrong address.
+   * Called when a node with a different cluster name expects a reply, so that this node can send one. The other node
+   * drops the reply, but logs both cluster names. That log line helps the operator, because the other node is probably
+   * the one that was given the wrong address.
    */
   readonly onClusterNameMismatch: (from: string) => void;
   readonly keyring: Keyring | undefined;

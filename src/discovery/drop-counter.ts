@@ -20,8 +20,8 @@ export type DropReason =
 const LOG_INTERVAL_MS = 10_000;
 
 /**
- * Log messages for the reasons that an operator can act on. The other reasons are normal network noise and are only
- * counted.
+ * Log messages for the drop reasons that an operator can act on. The other reasons are normal network noise and are
+ * only counted.
  */
 const LOG_MESSAGES: Partial<Record<DropReason, string>> = {
   malformed: 'dropped a datagram that is not valid gossip',

@@ -6,7 +6,7 @@ import { wallMs, type Clock } from '../platform/environment';
 import { AUTH_TAG_BYTES, NONCE_BYTES, type Keyring } from './keyring';
 import { type Session } from './replay-window';
 
-/*
+/**
  * Layout of a datagram:
  *
  *   0 u8 format   1 u8 encryption: 0 none, 1 AES-256-GCM   2 the sender's session, 8 random bytes   10 u32 counter
@@ -23,8 +23,8 @@ import { type Session } from './replay-window';
  * Nodes without a cluster name use format 1, the only format that version 0.1.0 understands.
  *
  * The session and the counter form the GCM nonce, which must never repeat: a session is 64 random bits, its counter
- * only increases, and a new session begins before the counter overflows. The two are also used to detect replayed
- * datagrams.
+ * only increases, and a new session begins before the counter overflows. The session and the counter are also used to
+ * detect replayed datagrams.
  */
 
 const FORMAT_WITHOUT_NAME = 1;
@@ -41,7 +41,10 @@ const SENDER_AT = SENDER_LENGTH_AT + 1;
 const MAX_COUNTER = 0xffff_ffff;
 const JOINING_CLUSTER_ID = '0'.repeat(CLUSTER_ID_BYTES * 2);
 
-/** Maximum size of a datagram. It fits into an Ethernet frame without fragmentation, even with IPv6 and a tunnel. */
+/**
+ * Maximum size of a datagram. A datagram of this size fits into an Ethernet frame without fragmentation, even with IPv6
+ * and a tunnel.
+ */
 export const MAX_DATAGRAM_BYTES = 1_372;
 
 export interface OpenedEnvelope {

@@ -34,8 +34,9 @@ const DEPARTURE_NOTICES = 3;
 const DEPARTURE_NOTICE_INTERVAL_MS = 30;
 const ANNOUNCE_FANOUT = 16;
 /**
- * Updates about an unknown member that has been gone for more than this fraction of `reapAfterMs` are ignored.
- * Otherwise nodes would keep reintroducing the member to each other, and it would never be forgotten everywhere.
+ * An update about an unknown member is ignored if that member has been gone for more than this fraction of
+ * `reapAfterMs`. Otherwise nodes would keep reintroducing the member to each other, and the member would never be
+ * forgotten everywhere.
  */
 const REAP_MARGIN = 0.9;
 
@@ -52,7 +53,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
   private readonly suspicions: Suspicions;
   private readonly contact: ClusterContact;
   private readonly addresses: JoinAddresses;
-  /** Members of this cluster whose last datagram had no cluster name. Their version may not support names. */
+  /**
+   * Members of this cluster whose last datagram had no cluster name. These members may run a version that does not
+   * support cluster names.
+   */
   private readonly peersWithoutClusterName = new Set<string>();
   private readonly guard: DatagramGuard;
   private readonly startedAt: number;
@@ -60,7 +64,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
   private stopRounds = (): void => undefined;
   private lastRoundAt: number;
   private ownRecordChanged = false;
-  /** Nodes that probed this node while it had no cluster, and that were sent its record in response. */
+  /**
+   * The nodes that probed this node while this node had no cluster. Each of them has already been sent this node's
+   * member record.
+   */
   private readonly introducedTo = new Set<string>();
   private departure: Promise<void> | undefined;
 
@@ -143,8 +150,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Returns the last answer from each join address, which may be this node's own. Addresses that never answered are
-   * omitted.
+   * Returns the last answer from each join address. A join address may point to this node itself. Addresses that never
+   * answered are omitted.
    */
   joinAddresses(): readonly AddressAnswer[] {
     return this.addresses.answers();
@@ -164,7 +171,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     );
   }
 
-  /** Number of dropped datagrams and messages by reason. */
+  /** Returns the counts of dropped datagrams and dropped messages, keyed by reason. */
   dropped(): ReadonlyMap<DropReason, number> {
     return this.drops.snapshot();
   }
@@ -187,7 +194,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Stops gossiping and notifies the other members, which immediately list this node as `failed`. It may rejoin later.
+   * Stops gossiping and notifies the other members, which immediately list this node as `failed`. This node may rejoin
+   * later.
    */
   stop(): Promise<void> {
     return (this.departure ??= this.depart(false));
@@ -304,12 +312,13 @@ export class Gossip extends EventEmitter<GossipEvents> {
         if (clusterId !== '') this.contact.heardFromCluster(sender, clusterId);
         return;
       case 'pingReq':
-        // In a two-node cluster, the node that did not answer is asked to probe itself. Treat that as a direct ping.
+        // In a two-node cluster there is no third node for an indirect probe, so the node that did not answer is asked
+        // to probe itself. Treat such a request as a direct ping.
         if (message.destination === gossipAddr) return swim.handlePing(message.seq, sender, from);
         if (swim.isKnown(message.destination)) return swim.handlePingRequest(message.seq, message.destination, from);
         return drops.count('unknown_destination', { sender, destination: message.destination });
       case 'sync':
-        // The reply is sent to the address in the record, so only the node at that address may request it.
+        // The reply is sent to the address in the record, so only the node at that address may request a reply.
         if (message.record.gossipAddr !== sender) return drops.count('malformed', { from, sender });
         if (this.accepts(message.record, sender)) swim.handleSync(message.record);
         return;
@@ -320,10 +329,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Introduces this node, once per prober, while it has no cluster. A cluster may still be probing a node that
-   * previously had this address. Starting a full exchange lets this node learn about that cluster, and tells the prober
-   * which node has the address now. It does not matter whether the prober is already known, because an earlier update
-   * may have mentioned it.
+   * While this node has no cluster, introduces this node to each node that probes it (the prober), once per prober. A
+   * cluster may still be probing a node that previously had this address. Starting a full exchange lets this node learn
+   * about that cluster, and tells the prober which node has the address now. The introduction is sent even if the
+   * prober is already a known member, because this node may know the prober only from an earlier update.
    */
   private introduceSelf(sender: string, from: string): void {
     if (this.swim.tags.clusterId !== '' || this.introducedTo.has(sender) || this.introducedTo.size > this.maxMembers)
@@ -334,7 +343,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   private accepts(record: MemberRecord, sender: string): boolean {
     const { gossipAddr, tags, state, goneForMs } = record;
-    // Always accept an update about this node itself: SWIM refutes it if it is wrong and ignores it otherwise.
+    // Always accept an update about this node itself. SWIM refutes such an update if it is wrong, and otherwise ignores
+    // it.
     if (gossipAddr === this.gossipAddr) return true;
     if (!mayGossip(this.swim.tags.clusterId, tags.clusterId)) {
       this.drops.count('foreign_record', { sender, gossipAddr, clusterId: tags.clusterId });
@@ -342,8 +352,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
     }
     if (this.swim.isKnown(gossipAddr)) return true;
     if (isLive(state)) return this.freeSlotFor(record, sender);
-    // This is an unknown member that has already failed or left. It must never evict another member from the table, or
-    // two nodes would keep sending each other the evicted records.
+    // This is an unknown member that has already failed or left. Adding it must never evict another member from the
+    // table. Otherwise two nodes would keep sending each other the evicted records.
     return goneForMs < this.intervals.reapAfterMs * REAP_MARGIN && this.table.hostsToEvict()?.length === 0;
   }
 

@@ -104,8 +104,8 @@ export class HardenedSwim {
    */
   handlePing(seq: number, sender: string, replyTo: string): void {
     const failedMember = this.swim.membership.hostToFaulty[sender];
-    // The prober is alive although this node lists it as failed. Send it that record, so that it can refute it
-    // immediately.
+    // The prober is alive although this node lists it as failed. Send the prober the record that says so, which lets
+    // the prober refute the record immediately.
     if (failedMember) this.swim.net.sendMessages([{ type: UPDATE, data: failedMember.data() }], replyTo);
     this.swim.net.emit('ping', { seq }, replyTo);
   }
@@ -118,7 +118,7 @@ export class HardenedSwim {
     this.swim.net.emit('pingreq', { seq, destination }, replyTo);
   }
 
-  /** Answers a request for a full exchange with all known members, and stores the sender's own record. */
+  /** Handles a request for a full exchange: replies with all known members, and stores the sender's own record. */
   handleSync(record: MemberRecord): void {
     this.swim.net.emit('sync', this.toSwim(record));
   }
@@ -141,7 +141,7 @@ export class HardenedSwim {
     this.swim.membership.sync([...hosts]);
   }
 
-  /** Sends this node's own record to the given hosts. The other members learn of it through gossip. */
+  /** Sends this node's own record to the given hosts. The other members learn of the record through gossip. */
   announce(hosts: readonly string[]): void {
     for (const host of hosts) {
       this.swim.net.sendMessages([{ type: UPDATE, data: this.swim.membership.local.data() }], host);
@@ -229,7 +229,8 @@ export class HardenedSwim {
     const { membership, net } = this.swim;
     membership.sync = (hosts) => {
       const memberUpdates = membership.all(false, true).map((data) => ({ type: UPDATE, data }) as const);
-      // The request for a reply goes last, so that the peer has already read and refuted any wrong record about itself.
+      // Send the request for a reply last. By the time the peer replies, it has then already read and refuted any wrong
+      // record about itself.
       const messages = [...memberUpdates, { type: SYNC, data: membership.local.data() } as const];
       for (const host of hosts) net.sendMessages(messages, host);
     };

@@ -3,19 +3,26 @@ import { randomInt } from 'node:crypto';
 /** The answer from a join address. */
 export interface AddressAnswer {
   readonly address: string;
-  /** Address that the answering node uses for itself. It can differ from `address`, for example if that is a host name. */
+  /**
+   * Address that the answering node uses for itself. This can differ from `address`, for example if `address` is a host
+   * name.
+   */
   readonly gossipAddr: string;
   /** The answering node's cluster id. Empty if it has no cluster yet. */
   readonly clusterId: string;
 }
 
-/** Lowest sequence number used here. SWIM's own probes have smaller numbers, so the two cannot collide. */
+/**
+ * The lowest sequence number for pings to join addresses. SWIM's own probes use smaller numbers, so the two kinds of
+ * ping never share a number.
+ */
 const MIN_SEQUENCE_NUMBER = 2 ** 49;
 const SEQUENCE_NUMBER_RANGE = 2 ** 47;
 
 /**
- * Determines which node and cluster is at each join address. The sender address in a datagram does not prove that, so
- * each address is pinged with a random sequence number, which only the node that received the ping can return.
+ * Determines which node and cluster is at each join address. The sender address in a datagram does not prove who is at
+ * a join address. So each address is pinged with a random sequence number, and only the node that received the ping can
+ * return that number.
  */
 export class JoinAddresses {
   private readonly addressBySequenceNumber = new Map<number, string>();

@@ -14,9 +14,9 @@ export class KeyringError extends Error {
 }
 
 /**
- * The keys of gossip or of the archive, for AES-256-GCM (NIST SP 800-38D). The first key encrypts, and all of them decrypt. To replace a key without
- * interruption, add the new one as the second on all nodes, then move it to the first place on all nodes, then remove the old
- * one, with a rolling restart each time.
+ * The AES-256-GCM (NIST SP 800-38D) keys for encrypting gossip or the archive. The first key is used to encrypt, and
+ * every key is tried to decrypt. Replacing a key without interruption takes three steps, each done on all nodes with a
+ * rolling restart: add the new key in second place, move the new key to first place, and remove the old key.
  *
  * The file has one key per line: 32 bytes in base64 (`openssl rand -base64 32`). Empty lines and lines that start with `#` are
  * ignored.
@@ -77,8 +77,8 @@ export class Keyring {
   }
 
   /**
-   * Returns the plaintext, or undefined if no key decrypts it because the data is forged or corrupt, or the key is
-   * missing.
+   * Returns the plaintext, or undefined if no key can decrypt the data. That happens if the data is forged or corrupt,
+   * or if the right key is not in the keyring.
    */
   decrypt(nonce: Buffer, associatedData: Buffer, sealed: Buffer): Buffer | undefined {
     if (sealed.length < AUTH_TAG_BYTES) return undefined;
@@ -92,7 +92,7 @@ export class Keyring {
       try {
         return Buffer.concat([plaintext, decipher.final()]);
       } catch {
-        // Authentication failed with this key. If it fails with all the others too, the caller counts and logs the
+        // Authentication failed with this key. If it fails with all other keys too, the caller counts and logs the
         // datagram.
         continue;
       }

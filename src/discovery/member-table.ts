@@ -5,7 +5,7 @@ import { type MemberRecord } from './messages';
 
 interface Entry {
   readonly member: GossipMember;
-  /** Start of the current state on the monotonic clock. */
+  /** The time at which the member entered its current state, on the monotonic clock. */
   readonly sinceMonotonic: number;
 }
 
@@ -17,7 +17,10 @@ export interface MemberTableOptions {
   readonly onChange: (member: GossipMember, previousState: MemberState | undefined) => void;
 }
 
-/** The other members as this node knows them: their tags, their state, and how long they have been in it. */
+/**
+ * The other members as this node knows them: each member's tags, its state, and how long the member has been in that
+ * state.
+ */
 export class MemberTable {
   private readonly entries = new Map<string, Entry>();
 
@@ -69,8 +72,9 @@ export class MemberTable {
   }
 
   /**
-   * Returns the hosts to forget so that one more member fits: none if the table is not full, otherwise the member that
-   * has been gone the longest. Returns undefined if the table is full and all members are alive.
+   * Returns the hosts to forget in order to make room for one more member. If the table is not full, the list is empty.
+   * Otherwise the list holds the member that has been gone the longest. Returns undefined if the table is full and all
+   * members are alive.
    */
   hostsToEvict(): readonly string[] | undefined {
     if (this.entries.size < this.options.maxMembers) return [];

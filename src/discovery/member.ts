@@ -12,7 +12,8 @@ export type MemberState = 'alive' | 'suspect' | 'failed' | 'left';
 export type MemberRole = 'member' | 'joining';
 
 /**
- * The attributes that a node advertises. The size of every field is limited, so that all of them fit into one datagram.
+ * The attributes that a node advertises. The size of every field is limited, so that all tags together fit into one
+ * datagram.
  */
 export interface Tags {
   /** The cluster's id, as 32 hex digits. Empty while the node does not belong to a cluster yet. */
@@ -29,7 +30,7 @@ export interface Tags {
 }
 
 export interface GossipMember {
-  /** The gossip address that the node advertises. It identifies the member. */
+  /** The gossip address that the node advertises. This address identifies the member. */
   readonly gossipAddr: string;
   readonly tags: Tags;
   readonly state: MemberState;
@@ -38,7 +39,9 @@ export interface GossipMember {
    * refutation.
    */
   readonly incarnation: number;
-  /** Start of the current state, in milliseconds since the Unix epoch by this node's clock. */
+  /**
+   * The time at which the member entered its current state, in milliseconds since the Unix epoch by this node's clock.
+   */
   readonly since: number;
 }
 
@@ -68,12 +71,15 @@ export function tagsValidationError(tags: Tags): string | undefined {
   return undefined;
 }
 
-/** Whether a member counts as live. Suspected members do, because they may still refute the suspicion. */
+/** Whether a member counts as live. A suspected member counts as live, because it may still refute the suspicion. */
 export function isLive(state: MemberState): boolean {
   return state === 'alive' || state === 'suspect';
 }
 
-/** Whether nodes with these cluster ids may gossip: they are equal, or one node has no cluster yet. */
+/**
+ * Whether two nodes with these cluster ids may gossip with each other. They may if the ids are equal, or if one of the
+ * nodes has no cluster yet.
+ */
 export function mayGossip(own: string, other: string): boolean {
   return own === '' || other === '' || own === other;
 }

@@ -22,7 +22,7 @@ const ACK = 13;
 export const UPDATE = 14;
 
 /**
- * Maximum incarnation number. It is larger than any realistic clock value in milliseconds, and small enough that
+ * Maximum incarnation number. The limit is larger than any realistic clock value in milliseconds, and small enough that
  * increments stay exact.
  */
 const MAX_INCARNATION = 2 ** 50;

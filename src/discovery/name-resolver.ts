@@ -15,9 +15,9 @@ type Lookup = (name: string, family: 4 | 6) => Promise<string>;
 const systemLookup: Lookup = async (name, family) => (await lookup(name, { family })).address;
 
 /**
- * Resolves and caches host names. A lookup blocks a thread of the small pool that file writes also use, for several
- * seconds if a name server is down. Therefore only one lookup runs at a time, and the cached address is used until it
- * completes.
+ * Resolves and caches host names. A lookup blocks a thread of the small pool that file writes also use. If a name
+ * server is down, the thread is blocked for several seconds. Therefore only one lookup runs at a time, and the cached
+ * address is used until the lookup completes.
  */
 export class NameResolver {
   private readonly names = new Map<string, CacheEntry>();

@@ -7,15 +7,20 @@ import { type OpenSocket } from './udp-socket';
 
 /** Gossip intervals and timeouts, all in milliseconds. */
 export interface GossipIntervals {
-  /** Interval between probes; each goes to one member. */
+  /** The interval between probes. Each probe goes to one member. */
   readonly probeMs: number;
-  /** Time until an unanswered probe is repeated through other members. */
+  /**
+   * How long to wait for the answer to a probe before asking other members to probe the same member (indirect probes).
+   */
   readonly probeTimeoutMs: number;
-  /** Time to wait for those indirect probes before the member becomes a suspect. */
+  /** How long to wait for the answers to indirect probes before the probed member becomes a suspect. */
   readonly indirectProbeTimeoutMs: number;
   /** Time that a suspect has to refute the suspicion before it is declared failed. */
   readonly suspectMs: number;
-  /** Interval between attempts at a full exchange with unreachable hosts and, less often, with a random live member. */
+  /**
+   * The interval between resyncs. A resync tries to exchange the full member list with unreachable hosts and, less
+   * often, with a random live member.
+   */
   readonly resyncMs: number;
   /** Initial and maximum backoff between attempts to find the cluster. */
   readonly joinRetryMinMs: number;
@@ -46,7 +51,7 @@ export interface GossipOptions {
   readonly tags: Tags;
   /** The value of `--cluster-name`. Datagrams from nodes with another name are dropped. */
   readonly clusterName?: string | undefined;
-  /** Gossip addresses of the cluster to join; empty for its first node. */
+  /** The gossip addresses of the cluster to join. The list is empty on the cluster's first node. */
   readonly joinAddrs: readonly string[];
   /** Gossip addresses from an earlier run. */
   readonly knownPeers?: readonly string[] | undefined;

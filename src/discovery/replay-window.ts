@@ -3,8 +3,8 @@ import { setRecent } from '../platform/values';
 const WORD_BITS = 32;
 const WORDS = 32;
 /**
- * Size of the replay window. Counter values this far or further behind the highest one can no longer be checked. One
- * word of the ring buffer is always being reused, so it does not count.
+ * Size of the replay window. A counter value can no longer be checked once it is at least this far behind the highest
+ * value seen. One word of the ring buffer is always being reused, so that word does not count towards the size.
  */
 const WINDOW_SIZE = (WORDS - 1) * WORD_BITS;
 
@@ -54,15 +54,15 @@ interface SenderState {
 }
 
 /**
- * If a sender's clock was set back, its new session looks older than the current one. The new session is accepted once
- * the current one has been silent for this long.
+ * If a sender's clock was set back, the sender's new session looks older than its current session. The new session is
+ * accepted once nothing has arrived from the current session for this long.
  */
 const TAKEOVER_SILENCE_MS = 10_000;
 
 /**
- * Rejects replayed datagrams: those with a repeated number in the sender's current session, and those from older
- * sessions. A replay from a sender that is not tracked is accepted, but SWIM then ignores its contents because their
- * incarnation numbers are outdated.
+ * Rejects replayed datagrams. A datagram is a replay if it repeats a counter value in the sender's current session, or
+ * if it comes from an older session. A replay from a sender that is not tracked is accepted, but SWIM then ignores its
+ * contents because the incarnation numbers in the datagram are outdated.
  */
 export class SenderSessions {
   private readonly senders = new Map<string, SenderState>();

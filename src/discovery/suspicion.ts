@@ -6,9 +6,9 @@ interface Suspicion {
 }
 
 /**
- * Decides when a suspected member has failed. The timer of `swim` restarts with every missed probe, so it never expires
- * in a small cluster, where a dead member is probed more than once per timeout. This timer starts only once per
- * incarnation, even if another member reported the suspicion.
+ * Decides when a suspected member has failed. The `swim` package's own timer restarts with every missed probe. In a
+ * small cluster, a dead member is probed more than once per timeout, so that timer never expires. The timer in this
+ * class starts only once per incarnation, even if another member reported the suspicion.
  */
 export class Suspicions {
   private readonly suspects = new Map<string, Suspicion>();
@@ -33,7 +33,8 @@ export class Suspicions {
   }
 
   /**
-   * Extends all deadlines after this process was stalled, because it may not have read the suspects' refutations yet.
+   * Extends all deadlines after this process was stalled, because this process may not have read the suspects'
+   * refutations yet.
    */
   postpone(byMs: number): void {
     for (const suspicion of this.suspects.values()) suspicion.deadline += byMs;

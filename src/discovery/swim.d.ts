@@ -1,7 +1,7 @@
 /**
- * Types for the parts of the npm package `swim` 0.6.0 that discovery uses; the package ships none. Some of these
- * members are internal to the package. ./hardened-swim.ts replaces them on one instance, which is why the exact version
- * is pinned.
+ * Types for the parts of the npm package `swim` 0.6.0 that discovery uses. The package has no types of its own. Some of
+ * the declared members are internal to the package, and ./hardened-swim.ts replaces those members on one instance. That
+ * is why the package's exact version is pinned.
  */
 declare module 'swim' {
   import { type EventEmitter } from 'node:events';

@@ -34,8 +34,8 @@ interface ArchiveCounts {
   /** Number of ids that a filter reported as possible matches. */
   candidates: number;
   /**
-   * Number of candidates that were found in the row following the previous match, which saved reading their index
-   * entry.
+   * The number of candidates that were found in the row right after the previous match. For these candidates, no index
+   * entry had to be read.
    */
   next: number;
   found: number;
@@ -50,14 +50,14 @@ export class IdArchive implements RowArchive {
   private readonly pendingReads = new Set<Promise<unknown>>();
   /** Hash buffers that are reused for each lookup. */
   private readonly hashes: IdHashes;
-  /** Replaced indexes that lookups in progress may still read. */
+  /** Indexes that have been replaced, but that lookups in progress may still be reading. */
   private replaced: IdIndex[] = [];
   private isClosed = false;
 
   constructor(
     seed: number,
     readonly runs: IdRun[],
-    /** The indexes. Each covers one or more whole runs, and together they cover all rows. */
+    /** The indexes. Each index covers one or more whole runs, and together the indexes cover all rows. */
     private indexes: IdIndex[],
     /** Called when a synchronous read finds corruption. Returns the error to throw to the caller of that read. */
     private readonly onDamage: (error: IdFileDamageError) => Error = (error) => error,
@@ -105,8 +105,8 @@ export class IdArchive implements RowArchive {
   }
 
   /**
-   * Finds the rows with these ids, which are four words each. Returns undefined without reading from disk if the
-   * filters rule out all of the ids. Rejects with IdFileDamageError if a file is corrupt.
+   * Finds the rows with these ids. Each id takes four 32-bit words of `ids`. Returns undefined without reading from
+   * disk if the filters rule out all of the ids. Rejects with IdFileDamageError if a file is corrupt.
    */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
     invariant(!this.isClosed, 'The archive is closed.');
@@ -140,8 +140,8 @@ export class IdArchive implements RowArchive {
   }
 
   /**
-   * Closes the files. It first waits for lookups in progress, because the OS could reuse their descriptors for other
-   * files.
+   * Waits for the lookups in progress, and then closes the files. Without the wait, the OS could reuse a closed
+   * descriptor for another file while a lookup still uses that descriptor.
    */
   async close(): Promise<void> {
     this.isClosed = true;
@@ -198,8 +198,8 @@ export class IdArchive implements RowArchive {
       let next = this.rows;
       let wasInNextRow = false;
       for (const candidate of ownCandidates) {
-        // Trying the next row is free within a block that is already loaded. Load a new block for it only if the
-        // previous id was also found in the next row.
+        // Checking the row after the previous match costs nothing if that row's block is already loaded. Load a new
+        // block for this check only if the same check succeeded for the previous id.
         const tryNext: boolean = counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
         let row: ArchivedRow | undefined = tryNext ? await this.nextRow(blocks, next, ids, candidate.at) : undefined;
         wasInNextRow = row !== undefined;
@@ -210,7 +210,7 @@ export class IdArchive implements RowArchive {
       }
     };
     const readers = Array.from({ length: Math.min(CONCURRENT_READS, candidates.length) }, readCandidates);
-    // Wait for all readers even after an error, so that no file is closed while one of them is still reading it.
+    // Wait for all readers even after an error, so that no file is closed while a reader is still using it.
     const pendingReads = Promise.allSettled(readers);
     this.pendingReads.add(pendingReads);
     const results = await pendingReads;
@@ -232,8 +232,8 @@ export class IdArchive implements RowArchive {
 
   /**
    * Tries the row that follows the previous match. A resent batch has its ids in the original order, so this often
-   * saves a random read of the index entry. It is only valid for an id with a single candidate, because only then is a
-   * match known to be that candidate's row.
+   * saves a random read of the index entry. The shortcut is only valid for an id that has a single candidate. With
+   * several candidates, it would be unknown which candidate the matching row belongs to.
    */
   private async nextRow(blocks: Blocks, row: number, ids: Uint32Array, at: number): Promise<ArchivedRow | undefined> {
     if (row >= this.rows) return undefined;
@@ -249,7 +249,8 @@ export class IdArchive implements RowArchive {
     at: number,
   ): Promise<ArchivedRow | undefined> {
     const block = await this.blockOf(blocks, row);
-    // Runs begin at a block boundary, so the position in the block follows from the row number.
+    // Every run begins at a block boundary, so the row's position within its block can be calculated from the row
+    // number alone.
     const words = rowIn(block.bytes, row % BLOCK_ROWS);
     if (!hasId(words, ids, at)) return undefined;
     const { run, bytes } = block;
@@ -260,8 +261,8 @@ export class IdArchive implements RowArchive {
   }
 
   /**
-   * Returns the block that holds a row. Each block is read only once per batch, since ids that were added together are
-   * in the same blocks.
+   * Returns the block that holds a row. Blocks are cached for the duration of one batch. That saves reads, because ids
+   * that were added together are in the same blocks.
    */
   private blockOf(blocks: Blocks, row: number): Promise<ReadBlock> {
     const number = Math.floor(row / BLOCK_ROWS);

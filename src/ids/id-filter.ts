@@ -4,8 +4,8 @@ import type { IdHashes } from './id-hashes';
 const BUCKET_SHIFT = 3;
 
 /**
- * Ids are probed in blocks of this size, so that their memory accesses overlap. The scratch arrays below hold the ids
- * of a block that passed the Bloom filter, and the entry range of each one's bucket.
+ * Ids are probed in blocks of this size, so that the CPU can overlap their memory accesses. For the current block, the
+ * scratch arrays below hold the ids that passed the Bloom filter, and the range of entries in each such id's bucket.
  */
 const PROBE_BLOCK_IDS = 64;
 const passedIds = new Uint32Array(PROBE_BLOCK_IDS);
@@ -14,15 +14,18 @@ const bucketEnds = new Uint32Array(PROBE_BLOCK_IDS);
 
 /** The data of a filter. */
 export interface FilterParts {
-  /** Number of leading bits of an id's first hash that select its bucket. */
+  /** The number of bits that select an id's bucket. These are the leading bits of the id's first hash. */
   readonly bits: number;
-  /** The first entry of each bucket, followed by the total number of entries. */
+  /**
+   * For each bucket, the number of the bucket's first entry. One extra element at the end holds the total number of
+   * entries.
+   */
   readonly starts: Uint32Array;
   /** For each entry, the lower 16 bits of the id's second hash. */
   readonly remainders: Uint16Array;
   /** For each entry, the next 8 bits of the second hash. */
   readonly highRemainders: Uint8Array;
-  /** Minimum and maximum of the ids' first six bytes, read as a number. */
+  /** The smallest and largest id prefix in the filter. An id's prefix is its first six bytes, read as a number. */
   readonly minPrefix: number;
   readonly maxPrefix: number;
   /** The Bloom filter (see {@link IdFilter.bloomBits}). It is computed from the other parts if omitted. */
@@ -31,7 +34,7 @@ export interface FilterParts {
 
 /**
  * Tells whether an index may contain an id, and at which entry. The filter is the sorted index without the row numbers.
- * It has no false negatives, and its false positive rate is 8 in 2^24.
+ * The filter has no false negatives, and its false positive rate is 8 in 2^24.
  */
 export class IdFilter implements FilterParts {
   readonly bits: number;
@@ -41,8 +44,9 @@ export class IdFilter implements FilterParts {
   readonly minPrefix: number;
   readonly maxPrefix: number;
   /**
-   * A small Bloom filter of two words per bucket: one bit of the remainder selects the word, five others the bit in it.
-   * It rules out seven of eight missing ids with a single read and without an unpredictable loop.
+   * A small Bloom filter with two words per bucket. One bit of an id's remainder selects the word, and five other bits
+   * select a bit within that word. The Bloom filter rules out seven out of eight absent ids with a single memory read,
+   * and without a loop whose length the CPU cannot predict.
    */
   readonly bloomBits: Uint32Array;
   private readonly shift: number;
@@ -84,8 +88,8 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Stores the ids that pass the Bloom filter in `passedIds` and returns their count. Branch-free, so that memory reads
-   * overlap.
+   * Stores the ids that pass the Bloom filter in `passedIds` and returns their count. The loop has no branches, so that
+   * the CPU can overlap the memory reads.
    */
   private applyBloomFilter(hashes: IdHashes, from: number, count: number): number {
     const { bloomBits, shift } = this;
@@ -101,8 +105,8 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Looks up the buckets of the ids in `passedIds` and loads their first entries into the CPU cache. A filter does not
-   * fit in the cache, and short loops let the cache misses overlap.
+   * Looks up the buckets of the ids in `passedIds` and loads each bucket's first entries into the CPU cache. A filter
+   * does not fit in the cache, and short loops let the cache misses overlap.
    */
   private prefetch(hashes: IdHashes, passedCount: number): void {
     const { starts, remainders, shift } = this;

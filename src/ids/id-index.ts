@@ -18,14 +18,14 @@ import {
 import { IdFileDamageError, type RunName } from './run-format';
 import type { RunFolder } from './run-writer';
 
-/**
- * Finds the rows of one or more runs by their ids. The methods throw or reject with IdFileDamageError if a file is
- * corrupt.
- */
+/** Finds rows by id in one or more runs. If a file is corrupt, the methods throw or reject with IdFileDamageError. */
 export interface IdIndex {
   readonly name: RunName;
   readonly filter: IdFilter;
-  /** The row number of an entry that the filter returned. */
+  /**
+   * Returns the row number that is stored in an index entry. `entry` is an entry number that the filter reported as a
+   * candidate.
+   */
   rowOf(entry: number): Promise<number>;
   rowOfSync(entry: number): number;
   close(): Promise<void>;
@@ -33,7 +33,7 @@ export interface IdIndex {
 
 /**
  * Builds an index in memory only, for offline tools, which must not write to disk.
- * @param rows the position in the run of each hashed id, if only some of its rows are indexed
+ * @param rows for each hashed id, its row's position in the run. Needed only if not all rows of the run are indexed.
  */
 export function indexInMemory(name: RunName, hashes: IdHashes, rows?: Uint32Array): IdIndex {
   const builder = new FilterBuilder(hashes);

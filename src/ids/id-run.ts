@@ -71,7 +71,10 @@ export class IdRun {
     return this.checked(block.subarray(0, this.readIntoSync(block, blockPosition(rowInRun))), rowInRun);
   }
 
-  /** Location of the extras of a block's rows; undefined if they have none in this run. */
+  /**
+   * Returns where the extras (variable-length fields) of a block's rows are stored. Returns undefined if this run has
+   * no extras for these rows.
+   */
   extrasIn(row: number, block: Buffer): ExtrasLocation | undefined {
     const first = row - (row % BLOCK_ROWS);
     const bytes = extrasBefore(block, BLOCK_ROWS, first, this.header.lengthsFrom);
@@ -89,7 +92,10 @@ export class IdRun {
     return checkedExtras(this.file.path, location, read.subarray(0, this.readIntoSync(read, location.position)));
   }
 
-  /** Returns the extras of one row, given its block and the result of `readExtras` for that block. */
+  /**
+   * Returns the extras of one row. `block` is the block that holds the row, and `extras` is the result of `readExtras`
+   * for that block.
+   */
   extrasOfRow(row: number, block: Buffer, extras: Buffer): Uint8Array {
     const rowInBlock = row % BLOCK_ROWS;
     const { lengthsFrom } = this.header;
@@ -116,7 +122,9 @@ export class IdRun {
     await verifyRun(this.file, this.name, onUnit);
   }
 
-  /** Yields the words of all rows, one block at a time. They are valid only until the next block is read. */
+  /**
+   * Yields the words of all rows, one block at a time. The yielded words are valid only until the next block is read.
+   */
   *scanSync(): Generator<Uint32Array, void, undefined> {
     const read = Buffer.allocUnsafeSlow(READ_BLOCKS * BLOCK_BYTES);
     for (let rowInRun = 0; rowInRun < this.name.count; rowInRun += READ_ROWS) {
@@ -132,7 +140,8 @@ export class IdRun {
   }
 
   /**
-   * Reads a block synchronously. It opens the file by path, so it fails if the file has been quarantined as corrupt.
+   * Reads a block synchronously. The file is opened by path, so the read fails if the file has been quarantined as
+   * corrupt.
    */
   private readIntoSync(block: Buffer, position: number): number {
     const { path } = this.file;
@@ -152,8 +161,9 @@ export class IdRun {
 }
 
 /**
- * Verifies all checksums of a run, and that the hash of its rows matches its name. Rejects with IdFileDamageError.
- * @param onUnit called with the words of CHAIN_ROWS rows at a time; they are valid only until the next call
+ * Verifies all checksums of a run, and checks that the hash of the run's rows matches the hash in the run's name.
+ * Rejects with IdFileDamageError if the run is damaged.
+ * @param onUnit called with the words of CHAIN_ROWS rows at a time; the words are valid only until the next call
  */
 export async function verifyRun(
   file: RandomAccessFile,
@@ -202,7 +212,10 @@ async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promi
   );
 }
 
-/** Verifies the checksum of a block's extras, and returns them without it. Throws IdFileDamageError. */
+/**
+ * Verifies the checksum of a block's extras, and returns the extras without the checksum. Throws IdFileDamageError if
+ * the checksum does not match.
+ */
 function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation, read: Buffer): Buffer {
   const extras = read.subarray(0, bytes);
   const isComplete = read.length === bytes + EXTRAS_CRC_BYTES;

@@ -22,18 +22,21 @@ import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 export const IDS_DIRECTORY = 'ids';
 /** Number of rows in a run file. It is a multiple of CHAIN_ROWS. */
 export const RUN_ROWS = 1 << 20;
-/** Number of most recent rows that stay in memory. */
+/** The number of newest rows that are kept in memory. */
 const KEPT_ROWS = 1 << 21;
 /** A run ends early once the extras (variable-length fields) of its rows have this many bytes. */
 const RUN_EXTRAS_BYTES = 64 << 20;
 /** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
 const KEPT_EXTRAS_BYTES = 64 << 20;
-/** After a failure, writing is retried once another 1/16 of a run's rows has been added. */
+/** After a failed write, the write is retried once the table has grown by another 1/16 of the rows in a run. */
 const RETRY_FRACTION = 16;
 
 export interface IdStoreOptions extends RunFolder {
   readonly events: EventLog;
-  /** Called when a synchronous read or a query needs rows that are corrupt. Their file has already been quarantined. */
+  /**
+   * Called when a synchronous read or a query needs rows that are corrupt. The file that holds those rows has already
+   * been quarantined.
+   */
   readonly fatal: (error: unknown) => void;
   /** Creates the error for a query that finds corruption. By default, the IdFileDamageError itself is used. */
   readonly queryError?: ((damage: IdFileDamageError) => Error) | undefined;
@@ -43,7 +46,7 @@ export interface IdStoreOptions extends RunFolder {
   readonly keptExtras?: number | undefined;
   /** Creates the object that writes runs and indexes. By default, they are written in the calling thread. */
   readonly maker?: ((folder: RunFolder) => RunMaker) | undefined;
-  /** For offline tools: the only ids that will be looked up in the runs of a snapshot. */
+  /** For offline tools that know in advance which ids they will look up in a snapshot's runs: the set of those ids. */
   readonly wanted?: WantedIds | undefined;
 }
 
@@ -58,15 +61,15 @@ export class IdStore {
   private retryAt = 0;
   private stopped = false;
   /**
-   * Whether the store is used by an offline tool. It then neither uses nor changes the indexes on disk, and quarantines
-   * nothing.
+   * Whether the store is used by an offline tool. If so, the store neither uses nor changes the indexes on disk, and
+   * quarantines no files.
    */
   private isOffline = false;
   private mayMerge = false;
   private readonly indexes: IndexManager;
   private readonly maker: RunMaker;
   private readonly plan: RunPlan;
-  /** Sends runs to peers and receives theirs. */
+  /** Sends run files to peers, and receives run files from peers. */
   readonly receiver: RunReceiver;
 
   private constructor(private readonly options: IdStoreOptions) {
@@ -90,7 +93,10 @@ export class IdStore {
     return new IdStore(options);
   }
 
-  /** Opens the store for offline tools. It verifies every run of a snapshot, and writes new runs as a node does. */
+  /**
+   * Opens the store for offline tools. Such a store verifies every run of a snapshot, and writes new runs as a node
+   * does.
+   */
   static offline(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
     const fatal = (error: unknown): never => {
       throw error;
@@ -117,7 +123,8 @@ export class IdStore {
   }
 
   /**
-   * Opens the runs that a snapshot needs as the new archive. Rejects with SnapshotError if one is missing or damaged.
+   * Opens the runs that a snapshot refers to, and makes them the new archive. Rejects with SnapshotError if a run is
+   * missing or damaged.
    */
   async restore(attachments: readonly Attachment[]): Promise<IdArchive> {
     await this.idle();
@@ -188,7 +195,8 @@ export class IdStore {
     // A merge in progress may repair or replace the index.
     await this.idle();
     const isRepaired = await this.indexes.repair(this.idArchive, error).catch(async (failure: unknown) => {
-      // The rows are corrupt as well. Quarantine their file, or the process would exit here after every restart.
+      // The rows are corrupt as well. Quarantine their file, because otherwise the process would exit here after every
+      // restart.
       if (failure instanceof IdFileDamageError) await this.quarantine(failure);
       throw failure;
     });
@@ -205,7 +213,7 @@ export class IdStore {
   /** Starts a repair in the background, and returns the error for the synchronous read that found the damage. */
   private onDamage(error: IdFileDamageError): Error {
     if (this.isOffline) return error;
-    // Many reads may hit the same corruption before it is repaired, so start only one repair.
+    // Many reads may hit the same corruption before the repair is done, so start only one repair.
     if (!this.repairing) this.repair(error).catch(this.options.fatal);
     return this.queryError(error);
   }
@@ -214,7 +222,10 @@ export class IdStore {
     return this.options.queryError?.(damage) ?? damage;
   }
 
-  /** Evicts archived rows from memory and starts writing a run if one is full. Call this after each applied batch. */
+  /**
+   * Evicts archived rows from memory and starts writing a run if there are enough new rows to fill a run. Call this
+   * after each applied batch.
+   */
   afterBatch(table: TransferTable): void {
     const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS_BYTES } = this.options;
     table.dropArchived(keptRows, keptExtras);
@@ -271,7 +282,8 @@ export class IdStore {
   }
 
   /**
-   * Starts a merge pass. It is needed because received runs and runs with rebuilt indexes each have their own index.
+   * Starts a merge pass. Merging is needed because every run that was received from a peer, or whose index was rebuilt,
+   * starts out with a separate index.
    */
   private mergeInBackground(idArchive: IdArchive): void {
     if (this.isOffline || this.writing) return;
@@ -318,7 +330,10 @@ export class IdStore {
   }
 }
 
-/** The limits at which a run is full. They depend only on the rows, so that all nodes produce the same runs. */
+/**
+ * The limits at which a run is full. Whether a run is full depends only on its rows, so that all nodes produce the same
+ * runs.
+ */
 interface RunSize {
   /** Maximum number of rows; a multiple of CHAIN_ROWS. */
   readonly rows: number;
@@ -355,8 +370,8 @@ export class RunPlan {
 }
 
 /**
- * Reads the rows of a run from the table, where they never change. This is a class rather than a closure, because V8
- * discards optimised code that refers to a function object when that object is garbage collected.
+ * Reads the rows of a run from the transfer table. These rows never change. This is a class rather than a closure,
+ * because V8 discards optimised code that refers to a function object when that object is garbage collected.
  */
 class TableRows implements RunSource {
   readonly lengthsFrom: number;

@@ -30,7 +30,10 @@ type IndexHeader = ReturnType<typeof HEADER.decode>;
 const RUN_SUFFIX = '.rows';
 export const INDEX_SUFFIX = '.index';
 
-/** Returns the file name of an index. An index of several runs is named as if a single run held all their rows. */
+/**
+ * Returns the file name of an index. An index that covers several runs is named as if all of its rows were in a single
+ * run.
+ */
 export function indexFile(name: RunName): string {
   return runFile({ ...name, extras: 0 }).slice(0, -RUN_SUFFIX.length) + INDEX_SUFFIX;
 }
@@ -115,7 +118,10 @@ export function isValidEntryBlock(block: Buffer, number: number): boolean {
 
 const blockNumberBytes = Buffer.alloc(4);
 
-/** Computes a block's checksum. It includes the block number, so that a block at the wrong position is detected. */
+/**
+ * Computes a block's checksum. The checksum also covers the block number, so that a block at the wrong position is
+ * detected.
+ */
 function entriesChecksum(block: Buffer, number: number): number {
   blockNumberBytes.writeUInt32LE(number, 0);
   return crc32(block.subarray(0, ENTRY_BYTES * BLOCK_ENTRIES), crc32(blockNumberBytes));

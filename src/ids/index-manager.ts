@@ -12,7 +12,7 @@ import type { WrittenIndex, RunMaker } from './run-maker';
 import type { RunFolder } from './run-writer';
 import type { WantedIds } from './wanted-ids';
 
-/** Opens, merges and repairs indexes. They are derived data, so a damaged one is rebuilt from the rows. */
+/** Opens, merges and repairs indexes. Indexes are derived data, so a damaged index is rebuilt from the rows. */
 export class IndexManager {
   constructor(
     private readonly folder: RunFolder,
@@ -21,8 +21,8 @@ export class IndexManager {
   ) {}
 
   /**
-   * Opens the indexes for these runs, preferring those that cover the most rows. Missing indexes are rebuilt from the
-   * rows.
+   * Opens the indexes for these runs, preferring the indexes that cover the most rows. Missing indexes are rebuilt from
+   * the rows.
    */
   async open(runs: readonly IdRun[]): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
@@ -124,7 +124,10 @@ function endOf({ first, count }: RunName): number {
   return first + count;
 }
 
-/** Whether the index ends with this run. Equal chain hashes mean that all rows up to the last one are identical. */
+/**
+ * Whether `run` is the last run that `index` covers. If the two chain hashes are equal, then all rows up to the end of
+ * the run are identical.
+ */
 function endsWith(index: RunName, run: RunName): boolean {
   return endOf(index) === endOf(run) && index.chain === run.chain;
 }

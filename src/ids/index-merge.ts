@@ -18,9 +18,9 @@ interface NamedIndex {
 }
 
 /**
- * Selects the next indexes to merge, as in a log-structured merge tree: four indexes of the lowest level that has four,
- * together with any smaller indexes between them. This keeps the number of indexes low however many runs there are.
- * Returns undefined if there is nothing to merge.
+ * Selects the next indexes to merge, as in a log-structured merge tree. Finds the lowest level that has at least four
+ * indexes, and selects four of them, together with any smaller indexes that lie between those four. This keeps the
+ * number of indexes low, no matter how many runs there are. Returns undefined if there is nothing to merge.
  */
 export function nextMerge<T extends NamedIndex>(indexes: readonly T[]): readonly T[] | undefined {
   const levels = [...new Set(indexes.map(levelOf))].sort((a, b) => a - b);
@@ -50,8 +50,8 @@ function levelOf({ name }: NamedIndex): number {
 }
 
 /**
- * Merges adjacent indexes into a new one, in a single pass over their entries, which are sorted by bucket. Yields to
- * the event loop after each chunk that is read or written.
+ * Merges adjacent indexes into a new index. One pass over the entries is enough, because the entries of each index are
+ * sorted by bucket. Yields to the event loop after each chunk that is read or written.
  */
 export async function mergeIndexes(
   folder: RunFolder,
@@ -76,15 +76,17 @@ class IndexMerge {
   readonly name: RunName;
   private readonly bits: number;
   /**
-   * The fewest bucket bits of any source index, which gives the widest buckets. Each merge step handles one such wide
-   * bucket.
+   * The smallest number of bucket bits among the source indexes. Fewer bits mean wider buckets. Each merge step handles
+   * one bucket of this widest size.
    */
   private readonly wideBits: number;
   private readonly streams: readonly EntryStream[];
   private readonly starts: Uint32Array;
   private readonly remainders: Uint16Array;
   private readonly highRemainders: Uint8Array;
-  /** For each output bucket within the current wide bucket, the position of its next entry. */
+  /**
+   * For each output bucket within the current wide bucket, the position at which that output bucket's next entry goes.
+   */
   private readonly next: Uint32Array;
   private mergedCount = 0;
   /** Merged entries that are not written yet, two words each. */
@@ -132,7 +134,7 @@ class IndexMerge {
     return new IdFilter({ bits, starts, remainders, highRemainders, minPrefix, maxPrefix });
   }
 
-  /** Writes the merged entries and ensures that the buffer has capacity for `capacity` more. */
+  /** Writes the merged entries, and makes sure that the buffer has room for `capacity` more entries. */
   private async flushBuffer(writer: IndexWriter, capacity: number): Promise<void> {
     await writer.add(this.writeBuffer.subarray(0, 2 * (this.mergedCount - this.written)));
     this.written = this.mergedCount;
@@ -202,8 +204,8 @@ class EntryStream {
   constructor(readonly index: FileIndex) {}
 
   /**
-   * Moves to a bucket whose width is given by `bits`. Buckets must be visited in ascending order. Returns a promise if
-   * the entries have to be read from disk, otherwise undefined.
+   * Moves to the given bucket. `bits` is the number of hash bits that `bucket` consists of. Buckets must be visited in
+   * ascending order. Returns a promise if the entries have to be read from disk, otherwise undefined.
    */
   begin(bucket: number, bits: number): Promise<void> | undefined {
     const { filter } = this.index;
@@ -217,7 +219,7 @@ class EntryStream {
   private async load(): Promise<void> {
     const first = Math.floor(this.from / BLOCK_ENTRIES);
     const blocks = await this.index.readBlocks(first, this.buffer);
-    // Close the gaps that the checksums at the end of each block leave between entries.
+    // Each block ends with a checksum. Move the entries together, so that the checksums leave no gaps between them.
     for (let i = 1; i < blocks; i++) {
       const from = i * BLOCK_WORDS;
       this.words.copyWithin(i * 2 * BLOCK_ENTRIES, from, from + 2 * BLOCK_ENTRIES);

@@ -48,7 +48,7 @@ export class IndexWriter {
       const blockInBuffer = Math.floor(this.entries / BLOCK_ENTRIES) % BLOCKS_PER_WRITE;
       const entryInBlock = this.entries % BLOCK_ENTRIES;
       const takenCount = Math.min(BLOCK_ENTRIES - entryInBlock, (entries.length - at) / 2);
-      // The machine is little-endian, like the file; see words.ts.
+      // The words can be copied as they are, because both the machine and the file are little-endian; see words.ts.
       this.writeBuffer.set(entries.subarray(at, at + 2 * takenCount), blockInBuffer * BLOCK_WORDS + 2 * entryInBlock);
       at += 2 * takenCount;
       this.entries += takenCount;

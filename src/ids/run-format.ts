@@ -10,7 +10,9 @@ import { EXTRAS_LENGTH_MASK, Row, TRANSFER_WORDS } from '../ledger/tables/transf
 
 export const RUN_HEADER_BYTES = 128;
 export const ROW_BYTES = TRANSFER_WORDS * 4;
-/** Number of rows per block. They share a checksum, so reading one row means reading the whole block. */
+/**
+ * Number of rows per block. The rows of a block share one checksum, so reading one row means reading the whole block.
+ */
 export const BLOCK_ROWS = CHAIN_ROWS;
 const ROWS_IN_BLOCK_BYTES = BLOCK_ROWS * ROW_BYTES;
 export const BLOCK_BYTES = ROWS_IN_BLOCK_BYTES + 8;
@@ -20,19 +22,28 @@ const VERSION = 2;
 /** Format version of runs without extras. */
 const VERSION_WITHOUT_EXTRAS = 1;
 const CRC_AT = 8;
-/** Position within a block of the field that locates its extras. The field follows the block's checksum. */
+/**
+ * The position, within a block, of the field that says where the block's extras are. The field follows the block's
+ * checksum.
+ */
 const EXTRAS_AT = ROWS_IN_BLOCK_BYTES + 4;
 /** Size of the checksum that follows the extras of a block. */
 export const EXTRAS_CRC_BYTES = 4;
 
-/** Identifies a run by its row numbers and its content: `chain` is the hash of all rows up to its last one. */
+/**
+ * Identifies a run by its row numbers and its content. `chain` is the hash of all rows from row 0 to the run's last
+ * row.
+ */
 export interface RunName {
   readonly first: number;
   /** Number of rows. Both `count` and `first` are multiples of CHAIN_ROWS. */
   readonly count: number;
-  /** The hash of all rows up to the run's last one, as 64 hexadecimal digits. */
+  /** The hash of all rows from row 0 to the run's last row, as 64 hexadecimal digits. */
   readonly chain: string;
-  /** Length of the extras after the rows, including their checksums. 0 in the name of an index. */
+  /**
+   * The length of the extras that follow the rows, including the extras' checksums. This is 0 when the name identifies
+   * an index rather than a run.
+   */
   readonly extras: number;
 }
 
@@ -43,7 +54,10 @@ export interface RunHeader {
   readonly chainAfter: Buffer;
   /** Length of the extras after the rows. See {@link RunName.extras}. */
   readonly extras: number;
-  /** Number of the first row that stores the length of its extras. Earlier rows have no extras in the run. */
+  /**
+   * The number of the first row that has a field for the length of its extras. For earlier rows, the run holds no
+   * extras.
+   */
   readonly lengthsFrom: number;
 }
 
@@ -62,8 +76,8 @@ export class IdFileDamageError extends Error {
 }
 
 /**
- * Creates the error for a run in a newer format. It is not an IdFileDamageError, because the file must not be
- * quarantined: the program that wrote it can still read it.
+ * Creates the error for a run in a newer format. The error is not an IdFileDamageError, because the file must not be
+ * quarantined. The newer program that wrote the file can still read it.
  */
 export function newerRunFormatError(file: string): Error {
   return new Error(`${file} was written by a newer program. Use that program with this data directory.`);
@@ -140,7 +154,7 @@ export function blockPosition(inRun: number): number {
 /**
  * Writes the trailer of a block: its checksum and the position of its extras.
  * @param first number of the block's first row
- * @param extrasAt position of the block's extras within the run's extras; 0 if it has none
+ * @param extrasAt position of the block's extras within the run's extras; 0 if the block has no extras
  */
 export function sealBlock(block: Buffer, first: number, extrasAt: number): void {
   block.writeUInt32LE(extrasAt, EXTRAS_AT);
@@ -154,7 +168,7 @@ export function extrasAt(block: Buffer): number {
 
 /**
  * Length of the extras of the first `rows` rows of a block.
- * @param first number of its first row
+ * @param first number of the block's first row
  */
 export function extrasBefore(block: Buffer, rows: number, first: number, lengthsFrom: number): number {
   let bytes = 0;
@@ -175,7 +189,7 @@ export function extrasChecksum(extras: Uint8Array, first: number): number {
 
 /**
  * Throws IdFileDamageError if the block is damaged.
- * @param first number of its first row
+ * @param first number of the block's first row
  */
 export function checkBlock(file: string, position: number, block: Buffer, first: number): void {
   const hasValidSize = block.length === BLOCK_BYTES;

@@ -5,7 +5,10 @@ import { writeIndex } from './index-writer';
 import type { RunName } from './run-format';
 import { type RunFolder, type RunSource, writeRun } from './run-writer';
 
-/** A newly written index. It includes the filter, so that the filter does not have to be read back from disk. */
+/**
+ * A newly written index. The result includes the index's filter, so that the filter does not have to be read back from
+ * disk.
+ */
 export interface WrittenIndex {
   readonly name: RunName;
   readonly filter: IdFilter;
@@ -16,8 +19,8 @@ export interface RunMaker {
   /** Writes a run and its index. */
   write(source: RunSource): Promise<WrittenIndex>;
   /**
-   * Writes one index that covers all rows of the given adjacent indexes, without deleting them. Rejects with
-   * IdFileDamageError.
+   * Writes one index that covers all rows of the given adjacent indexes, and keeps the given indexes. Rejects with
+   * IdFileDamageError if one of them is damaged.
    */
   merge(indexes: readonly FileIndex[]): Promise<WrittenIndex>;
   close(): Promise<void>;

@@ -16,7 +16,10 @@ import { serializeError, type FromThread, type RunThreadData, type ToThread } fr
 const REQUESTED_AHEAD = 2;
 const UNIT_WORDS = CHAIN_ROWS * TRANSFER_WORDS;
 
-/** Requests more rows from the main thread. `used` is a buffer that is no longer needed and can be reused for them. */
+/**
+ * Requests more rows from the main thread. `used` is a buffer that is no longer needed and can be reused for the new
+ * rows.
+ */
 interface RowRequester {
   request(used?: Uint32Array): void;
 }
@@ -31,8 +34,8 @@ class IncomingRows implements RunSource {
   private at = 0;
   private extrasAt = 0;
   /**
-   * The buffer of a chunk whose last unit (group of CHAIN_ROWS rows) has been returned. It can be reused once the next
-   * unit is requested.
+   * The buffer of a chunk whose last unit (a group of CHAIN_ROWS rows) has already been returned. The buffer can be
+   * reused once the next unit is requested.
    */
   private used: Uint32Array | undefined;
   private resolvePending: ((unit: RunUnit) => void) | undefined;

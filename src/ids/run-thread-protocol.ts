@@ -10,22 +10,24 @@ export interface RunThreadData {
 
 export type ToThread =
   | ({ readonly type: 'write' } & Omit<RunSource, 'unit' | 'chainBefore'> & { readonly chainBefore: Uint8Array })
-  /** The requested rows as whole units in order, and their concatenated extras. */
+  /**
+   * The requested rows, in order and in whole units of CHAIN_ROWS rows, together with the rows' concatenated extras.
+   */
   | { readonly type: 'rows'; readonly words: Uint32Array; readonly extras: Uint8Array }
   | { readonly type: 'merge'; readonly names: readonly RunName[] };
 
 export type FromThread =
   /**
-   * Requests the next rows. `used` is a buffer to reuse for them, because allocating one costs as much as copying the
-   * rows.
+   * Requests the next rows. `used` is a buffer to reuse for those rows, because allocating a new buffer costs as much
+   * as copying the rows.
    */
   | { readonly type: 'more'; readonly used?: Uint32Array }
   | { readonly type: 'done'; readonly name: RunName; readonly filter: FilterParts }
   | { readonly type: 'failed'; readonly failure: Failure };
 
 /**
- * A serialized error. Errors lose their class when they are sent between threads, but their handling depends on the
- * class.
+ * A serialized error. An error loses its class when it is sent between threads. This form preserves the kind of error,
+ * because the receiver handles each kind differently.
  */
 type Failure =
   | { readonly kind: 'damage'; readonly file: string; readonly position: number; readonly problem: string }

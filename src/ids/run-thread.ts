@@ -8,7 +8,7 @@ import type { WrittenIndex, RunMaker } from './run-maker';
 import { deserializeError, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
 import type { RunSource } from './run-writer';
 
-/** Number of rows per chunk that is sent to the thread. Copying them takes a quarter of a millisecond. */
+/** Number of rows per chunk that is sent to the thread. Copying one chunk takes a quarter of a millisecond. */
 const CHUNK_ROWS = 128 * CHAIN_ROWS;
 /** A chunk ends early after about this many bytes of extras. */
 const CHUNK_EXTRAS_BYTES = 512 << 10;
@@ -31,7 +31,7 @@ interface Job {
 
 /**
  * Writes, sorts and merges runs in a separate thread, so that the main thread only has to copy the rows. The thread is
- * started when it is first needed, and again if it has ended.
+ * started when it is first needed, and is restarted if it has exited.
  */
 export class RunThread implements RunMaker {
   private worker: Worker | undefined;

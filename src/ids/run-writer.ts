@@ -30,11 +30,11 @@ export interface RunSource {
   /** Number of the first row; a multiple of CHAIN_ROWS. */
   readonly first: number;
   readonly count: number;
-  /** The hash of all rows before the first one; see RowChain. */
+  /** The hash of all rows that come before this run; see RowChain. */
   readonly chainBefore: Buffer;
-  /** The first row that stores the length of its extras; Infinity if no row does. */
+  /** The number of the first row that has a field for the length of its extras. Infinity if no row has that field. */
   readonly lengthsFrom: number;
-  /** Returns CHAIN_ROWS rows starting at `row`. They are valid only until the next call. */
+  /** Returns CHAIN_ROWS rows starting at `row`. The returned rows are valid only until the next call. */
   unit(row: number): RunUnit | Promise<RunUnit>;
 }
 

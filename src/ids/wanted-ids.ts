@@ -9,7 +9,7 @@ const ID_WORDS = 4;
 const IDS_PER_FILTER = 1 << 19;
 
 /**
- * The ids that an offline replay is going to look up. Only rows with these ids are indexed, so the memory of the replay
+ * The ids that an offline replay is going to look up. Only rows with these ids are indexed, so the replay's memory use
  * does not grow with the number of older ids.
  */
 export class WantedIds {
@@ -31,7 +31,10 @@ export class WantedIds {
     }
   }
 
-  /** Verifies a run, and returns an index of its rows that may be wanted. Rejects with IdFileDamageError. */
+  /**
+   * Verifies a run, and returns an index of only those rows whose ids may be wanted. Rejects with IdFileDamageError if
+   * the run is damaged.
+   */
   async indexOf(run: IdRun): Promise<IdIndex> {
     this.buildFilter();
     this.added = undefined;

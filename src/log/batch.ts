@@ -13,9 +13,10 @@
  * 128 32 bytes: SHA-256 over bytes [0, 8), [12, 128) and the payload with its padding
  * 160 payload
  * ```
- * The CRC detects bit rot and torn writes at 6 GB/s. The hash includes that of the previous batch, and proofs and the
- * comparison of nodes are based on it. The positions of magic, version, CRC and length and the range of the CRC are the
- * same in all format versions, so that an old program can tell a newer batch from a damaged one.
+ * The CRC detects bit rot and torn writes at 6 GB/s. The SHA-256 hash also covers the hash of the previous batch.
+ * Proofs, and comparisons between nodes, are based on this hash. In all format versions, the magic, version, CRC and
+ * length fields have the same positions, and the CRC covers the same range. An old program can therefore tell a newer
+ * batch from a damaged batch.
  */
 import { copyInto, rarelyCountedBuffer } from '../platform/tuning/rarely-counted-memory';
 import { createHash, hash } from 'node:crypto';
@@ -38,7 +39,7 @@ export const BatchKind = {
   /** An empty batch, written as the first entry of a leader's term. */
   NoOp: 1,
   Configuration: 2,
-  /** Contains chunks like `Records`, but their records are not assigned offsets. */
+  /** Contains chunks, as a `Records` batch does, but the records in these chunks are not assigned offsets. */
   System: 3,
   Version: 4,
 } as const;
@@ -121,8 +122,8 @@ function batchLengthFor(payloadLength: number): number {
 }
 
 /**
- * Reads a header and checks that its fields are plausible, but no checksums: see {@link verifyBatch}. The hashes are
- * views of `buf`.
+ * Reads a header and checks that its fields are plausible, but does not verify checksums; {@link verifyBatch} does
+ * that. The returned hashes are views of `buf`.
  * @param buf contains at least {@link BATCH_HEADER_BYTES} from `at` on; the payload is not needed
  * @throws BatchFormatError
  */
@@ -182,7 +183,8 @@ export function verifyBatch(buf: Buffer): BatchHeader {
 }
 
 /**
- * Like {@link verifyBatch}, but without the SHA-256. Ten times as fast; detects damage, but not forgery.
+ * Like {@link verifyBatch}, but without the SHA-256. This check is ten times as fast. It detects accidental damage, but
+ * not forgery.
  * @param buf exactly one batch
  * @throws BatchFormatError
  */
@@ -216,8 +218,8 @@ export function payloadOf(batch: Buffer): Buffer {
 }
 
 /**
- * Scratch buffer in which the hashed parts of a small batch are concatenated. Hashing them in one call takes half as
- * long as using a hash object.
+ * Scratch buffer in which the hashed parts of a small batch are concatenated. Hashing the parts in one call takes half
+ * as long as using a hash object.
  */
 const hashScratch = Buffer.alloc(4_096);
 
@@ -279,8 +281,8 @@ function assertSealable(fields: BatchFields, payloadLength: number): void {
 }
 
 /**
- * Validates the fields for both encoding and decoding, and returns an error message if one is invalid. A decoded number
- * that is not a safe integer arrives here as -1.
+ * Validates a batch's fields, and returns an error message if a field is invalid. Both encoding and decoding use this
+ * function. When decoding, a number that is not a safe integer is passed in as -1.
  */
 function fieldValidationError(fields: BatchFields, payloadLength: number): string | undefined {
   const { kind, index, term, baseOffset, count, time, commitIndex } = fields;

@@ -48,7 +48,10 @@ export class ChunkFormatError extends Error {
 
 /** One chunk of a valid payload. Its buffers are views of the payload. */
 export class Chunk {
-  /** Position of the last record that was read, so that reading records in order takes constant time per record. */
+  /**
+   * The position of the last record that was read. It is remembered so that reading records in order takes constant
+   * time per record.
+   */
   private cursorOrdinal = 0;
   private cursorAt = 0;
 
@@ -85,7 +88,7 @@ export class Chunk {
   }
 }
 
-/** Encodes a chunk of at least one record, each with its own length. */
+/** Encodes `values` as one chunk, in which each record is preceded by its length. There must be at least one value. */
 export function encodeValues(type: number, values: readonly Buffer[]): Buffer {
   if (values.length === 0) throw new RangeError('A chunk holds at least one record, but none was given.');
   let bodyLength = 0;
@@ -101,7 +104,7 @@ export function encodeValues(type: number, values: readonly Buffer[]): Buffer {
   return chunk;
 }
 
-/** Like `encodeValues`, for `count` records that are preceded by their lengths already. */
+/** Like `encodeValues`, but `parts` holds `count` records that are already preceded by their lengths. */
 export function encodeRecords(type: number, parts: readonly Buffer[], count: number): Buffer {
   if (count === 0) throw new RangeError('A chunk holds at least one record, but none was given.');
   const bodyLength = parts.reduce((sum, part) => sum + part.length, 0);
@@ -111,7 +114,7 @@ export function encodeRecords(type: number, parts: readonly Buffer[], count: num
   return chunk;
 }
 
-/** Encodes a chunk of at least one packed row of the ledger. */
+/** Encodes packed ledger rows as one chunk. There must be at least one row. */
 export function encodeRows(rows: Buffer): Buffer {
   if (rows.length === 0 || rows.length % LEDGER_ROW_BYTES !== 0) {
     throw new RangeError(
@@ -124,7 +127,7 @@ export function encodeRows(rows: Buffer): Buffer {
 }
 
 /**
- * Adds the subject to an encoded chunk that has none.
+ * Adds the subject (the caller's name) to an encoded chunk that has no subject yet.
  * @param subject at most SUBJECT_MAX_BYTES
  */
 export function withSubject(chunk: Buffer, subject: string): Buffer {
@@ -141,8 +144,8 @@ export function withSubject(chunk: Buffer, subject: string): Buffer {
 }
 
 /**
- * The chunks of a payload, in order. All of them are checked first, so that a batch is applied either completely or not
- * at all.
+ * Returns the chunks of a payload, in order. Every chunk is checked before any is returned, so that a batch is applied
+ * either completely or not at all.
  * @throws ChunkFormatError
  */
 export function iterateChunks(payload: Buffer): readonly Chunk[] {
@@ -224,7 +227,10 @@ function checkLengths(body: Buffer, count: number, chunkAt: number): void {
   }
 }
 
-/** Like `iterateChunks`, but a malformed payload has no chunks. The ledger refuses such a payload as a whole. */
+/**
+ * Like `iterateChunks`, but returns no chunks for a malformed payload instead of throwing. The ledger refuses such a
+ * payload as a whole.
+ */
 export function chunksIfValid(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);

@@ -39,7 +39,7 @@ export class DiskReads {
   }
 
   /**
-   * Reads the batches from `from` up to at most `upTo` from one segment.
+   * Reads batches from one segment, starting at index `from` and ending no later than index `upTo`.
    * @throws LogRangeError, LogDamageError
    */
   read(segment: Segment, from: number, upTo: number, maxBytes: number): Promise<Buffer[]> {
@@ -53,7 +53,7 @@ export class DiskReads {
           );
           return batches.slice(0, Math.max(0, activeRead.lastIndex - from + 1));
         } catch (error) {
-          // Try again if only the end of the range was truncated in the meantime.
+          // If a concurrent truncation removed only the end of the requested range, read the remaining part again.
           if (activeRead.lastIndex < from || activeRead.lastIndex >= last) throw error;
         }
       }
@@ -107,7 +107,10 @@ export class DiskReads {
     return this.opened.use(segment, (file) => new SegmentReader(segment, file, 0).endOf(index));
   }
 
-  /** Tells reads in progress that the entries after `lastIndex` were truncated. New entries may have replaced them. */
+  /**
+   * Tells reads in progress that the entries after `lastIndex` were truncated. New entries may have replaced the
+   * truncated entries.
+   */
   truncatedTo(lastIndex: number): void {
     for (const activeRead of this.activeReads) activeRead.lastIndex = Math.min(activeRead.lastIndex, lastIndex);
   }
@@ -207,7 +210,8 @@ export class OpenFiles {
     try {
       return await use(await entry.file);
     } catch (error) {
-      // A failed open must not be cached, and after another error it is safer to open the file again.
+      // Forget the file after any error. A failed open must not be cached, and after other errors it is safer to open
+      // the file again.
       this.forget(segment, entry);
       throw error;
     } finally {
@@ -250,14 +254,17 @@ export class OpenFiles {
 }
 
 /**
- * Maximum number of corrupt locations that are remembered so that each is reported only once. Beyond it, some are
- * reported again.
+ * Maximum number of corrupt locations to remember. A remembered location is reported only once. Beyond this limit, some
+ * locations are reported more than once.
  */
 const MAX_KNOWN_LOCATIONS = 1024;
 
 export type DamageListener = (damage: LogDamage, error: LogDamageError) => void;
 
-/** Collects the corruption that readers, replication or the scrub find in an open log. */
+/**
+ * Collects the corruption that is found while the log is open, whether by readers, by replication or by the scrub (the
+ * background check of the log).
+ */
 export class DamageMonitor {
   private locationCount = 0;
   private readonly known = new Set<string>();

@@ -8,14 +8,14 @@
  * 32 u64 index of the first batch   40 u32 bytes of all batches   44 u32 number of batches
  * 48 u32 sectors that are all zero   52 12 zero bytes
  * ```
- * A flush begins only after the fdatasync of the previous one has returned. A valid mark therefore proves that
- * everything before it was durable: corruption there is bit rot and must not be truncated. Only the batches after the
- * last mark can be torn.
+ * A flush begins only after the fdatasync of the previous flush has returned. A valid mark therefore proves that
+ * everything before the mark was durable. Corruption before a valid mark is bit rot and must not be truncated. Only the
+ * batches after the last mark can be torn.
  *
  * Segments are filled with zeros and synced before use, and each part is written once, so a sector that was never
  * written reads as zeros. If a flush has more zero sectors than its mark records, power was lost before its fdatasync
- * returned, and nothing in it was acknowledged. Otherwise every byte reached the disk, so the batches were once intact
- * and may have been acknowledged.
+ * returned, and nothing in the flush was acknowledged. Otherwise every byte reached the disk, so the batches were once
+ * intact and may have been acknowledged.
  */
 
 import { crc32 } from 'node:zlib';
@@ -33,7 +33,10 @@ export interface FlushMark {
   /** Position of the mark in the file. Its batches follow after {@link FLUSH_MARK_BYTES}. */
   readonly position: number;
   readonly firstIndex: number;
-  /** Size and number of the batches. Both are 0 in the mark that is written when the log is closed. */
+  /**
+   * `bytes` is the total size of the batches, and `batches` is their number. Both fields are 0 in the mark that is
+   * written when the log is closed.
+   */
   readonly bytes: number;
   readonly batches: number;
   readonly zeroSectors: number;
@@ -59,7 +62,7 @@ export function writeFlushMark(into: Buffer, segmentId: Buffer, mark: FlushMark)
 
 /**
  * Decodes a flush mark.
- * @returns the mark at `at`; undefined if there is none that belongs to this segment and position
+ * @returns the mark at `at`, or undefined if the bytes there are not a valid mark for this segment and position
  */
 export function readFlushMark(buf: Buffer, at: number, segmentId: Buffer, position: number): FlushMark | undefined {
   if (buf.length - at < FLUSH_MARK_BYTES || buf.readUInt32LE(at) !== FLUSH_MARK_MAGIC) return undefined;
@@ -89,7 +92,7 @@ export function isAllZero(buf: Buffer, from: number, to: number): boolean {
 }
 
 /**
- * Counts the sectors of a flush that contain only zeros. The sector with the mark never does.
+ * Counts the sectors of a flush that contain only zeros. The sector that holds the flush mark is never all zeros.
  * @param parts the batches of the flush, in order
  * @param position of the first batch in the file
  */
@@ -99,8 +102,9 @@ export function countZeroSectors(parts: readonly Buffer[], position: number): nu
   for (let i = 0; i < parts.length; i++) {
     const part = parts[i]!;
     const end = at + part.length;
-    // Only sectors that begin within this part can be all zeros. The sector where the part begins contains its magic
-    // number or the mark, and the sector where it ends contains the magic number of the next part, if there is one.
+    // Only sectors that begin within this part can be all zeros. The sector where the part begins contains the part's
+    // magic number or the flush mark. The sector where the part ends contains the magic number of the next part, if
+    // there is one.
     for (let from = (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES - at; from < part.length; from += SECTOR_BYTES) {
       // This is a hot path, and checking the first byte rules out nearly all sectors.
       if (part[from] !== 0) continue;

@@ -7,7 +7,7 @@ export class LogContinuityError extends Error {
 }
 
 export type LogRangeReason =
-  /** The entry is before the first one: it was dropped because a snapshot covers it. */
+  /** The entry comes before the log's first entry. It was dropped because a snapshot covers it. */
   | 'compacted'
   /** The entry was dropped by `truncateSuffix` or `reset` while it was being read. */
   | 'truncated';
@@ -34,13 +34,14 @@ export class LogClosedError extends Error {
 }
 
 /**
- * A write or fsync failed, so the contents of the disk are unknown. The process must end; opening the log recovers it.
+ * A write or fsync failed, so the contents of the disk are unknown. The process must exit. Recovery runs when the log
+ * is next opened.
  */
 export class LogFailedError extends Error {
   override readonly name = 'LogFailedError';
 }
 
-/** The files of the log were deleted or replaced while it was open, so any further writes would be lost. */
+/** The files of the log were deleted or replaced while the log was open, so any further writes would be lost. */
 export class LogRemovedError extends LogFailedError {
   constructor(path: string) {
     super(

@@ -19,7 +19,10 @@ export interface LogScrubOptions {
  */
 const MAX_SKIPPED_TICKS = 9;
 
-/** Ticks from the start of one pass to the next: an hour, with two ticks a second. */
+/**
+ * The number of ticks from the start of one scrub pass to the start of the next. At two ticks a second, this is one
+ * hour.
+ */
 const PASS_TICKS = 7_200;
 
 /**

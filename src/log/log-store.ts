@@ -5,8 +5,8 @@
  */
 
 /**
- * The state of the log immediately after some entry. The boundary before a log's first entry is where its snapshot
- * ends.
+ * The state of the log immediately after some entry. The boundary before a log's first entry is the point where the
+ * group's snapshot ends.
  */
 export interface LogBoundary {
   /** Index of the entry; 0 if there is none. */
@@ -39,7 +39,8 @@ export interface LogStore {
   /** Index of the last appended entry; `firstIndex - 1` if the log is empty. */
   readonly lastIndex: number;
   /**
-   * Term, next offset, time and hash at `lastIndex`. If the log is empty, they come from the boundary before its start.
+   * Term, next offset, time and hash at `lastIndex`. If the log is empty, these values come from the boundary at which
+   * the log starts.
    */
   readonly lastTerm: number;
   readonly nextOffset: number;
@@ -50,12 +51,15 @@ export interface LogStore {
   /** All entries up to this index survive a power loss. */
   readonly durableIndex: number;
 
-  /** Returns the term of an entry, including the one at `firstIndex - 1`. Returns undefined for any other index. */
+  /**
+   * Returns the term of an entry in the log, or of the entry at `firstIndex - 1`. Returns undefined for any other
+   * index.
+   */
   termAt(index: number): number | undefined;
 
   /**
-   * Appends a batch. It can be read at once and is written in the background. The buffer is not copied, so it must not
-   * change.
+   * Appends a batch. The batch can be read at once, and is written to disk in the background. The buffer is not copied,
+   * so it must not change.
    * @throws LogContinuityError if index, hash, offset, term, time or group do not continue the log, which is a bug in
    * the caller
    */
@@ -72,14 +76,17 @@ export interface LogStore {
   sync(): Promise<number>;
 
   /**
-   * Drops the entries from `from` on. They disappear at once, and are removed from the disk when the promise resolves.
-   * Calls to `append` before and after take effect in that order. After a power loss, some of the dropped entries may
-   * still be there, but without gaps.
+   * Drops the entries from `from` on. The entries disappear for readers at once, and have been removed from the disk
+   * when the promise resolves. Appends and truncations take effect in the order of the calls. After a power loss, some
+   * of the dropped entries may still be there, but without gaps.
    * @param from at least `firstIndex`; nothing happens if it is after the last entry
    */
   truncateSuffix(from: number): Promise<void>;
 
-  /** May drop whole segments that contain only entries up to `upTo` (inclusive). */
+  /**
+   * Allows the log to drop the entries up to and including `upTo`. Only whole segments are dropped, so some of these
+   * entries may remain.
+   */
   truncatePrefix(upTo: number): Promise<void>;
 
   /**
@@ -89,9 +96,9 @@ export interface LogStore {
   reset(at: LogBoundary): Promise<void>;
 
   /**
-   * Returns entries starting at `from` if they are in memory: always the first one, and further ones while the total
-   * size is within `maxBytes`.
-   * @returns undefined if the first one is not in memory; an empty array if `from` is after the last entry
+   * Returns entries starting at `from` if they are in memory. The first entry is always included, and further entries
+   * are included while the total size is within `maxBytes`.
+   * @returns undefined if the first entry is not in memory; an empty array if `from` is after the last entry
    */
   cached(from: number, maxBytes: number): Buffer[] | undefined;
 
@@ -102,7 +109,9 @@ export interface LogStore {
    */
   read(from: number, maxBytes: number): Promise<Buffer[]>;
 
-  /** Returns the index of the entry that contains the record, or undefined if the log does not contain it. */
+  /**
+   * Returns the index of the entry that contains the record at `offset`, or undefined if that record is not in the log.
+   */
   indexOfOffset(offset: number): Promise<number | undefined>;
 
   /** Makes all appended entries durable and closes the files. */

@@ -1,7 +1,7 @@
 /**
  * Writes the log's files, in the order in which batches were appended and the log was truncated or reset. All waiting
  * batches are written together: one write and one fdatasync, called a flush. There is only one flush at a time, so the
- * presence of a flush on the disk proves that the previous one is durable.
+ * presence of a flush on the disk proves that the previous flush is durable.
  */
 
 import { DiskFullError } from '../platform/disk-space';
@@ -20,9 +20,9 @@ const MAX_FLUSH_BYTES = 8 * 1024 * 1024;
 const MAX_FLUSH_BATCHES = 1000;
 
 /**
- * How often to check that the file still exists, and thus how long batches may still be acknowledged after its removal.
- * Removing the file loses earlier batches anyway, and checking after every flush would noticeably slow down small
- * flushes.
+ * How often to check that the segment file still exists. After the file is removed, batches may still be acknowledged
+ * for up to this long. That is acceptable, because removing the file loses earlier batches anyway. Checking after every
+ * flush would noticeably slow down small flushes.
  */
 const FILE_CHECK_INTERVAL_MS = 20;
 
@@ -36,13 +36,16 @@ interface AppendStep {
   readonly header: BatchHeader;
 }
 
-/** A change of the files, which must happen after all earlier appends and before all later ones. */
+/**
+ * A change to the log's files, such as a truncation. The change must run after all earlier appends and before all later
+ * appends.
+ */
 interface ChangeStep {
   readonly kind: 'change';
   readonly run: () => Promise<void>;
   /**
-   * The change drops all entries after this index, so earlier appends must not report them as durable. Negative if it
-   * drops everything.
+   * The change drops all entries after this index, so earlier appends must not report those entries as durable. The
+   * value is negative if the change drops every entry.
    */
   readonly lastKeptIndex: number;
 }
@@ -92,7 +95,7 @@ export class LogWriter {
 
   /**
    * Creates the writer of a log.
-   * @param prepareNext prepares the file of the segment after the given one, if that is due
+   * @param prepareNext prepares the file for the segment that follows the given segment, if it is time to do so
    */
   constructor(
     private readonly files: SegmentFiles,
@@ -116,15 +119,15 @@ export class LogWriter {
     return this.settled();
   }
 
-  /** Removes the oldest files of the log after all earlier steps. */
+  /** Queues the removal of the log's oldest files. The removal runs after all steps that were queued earlier. */
   remove(run: () => Promise<void>): Promise<void> {
     return this.removeAfter(this.addedSteps, run);
   }
 
   /**
-   * Removes the oldest files of the log ahead of queued appends, which may be waiting for the disk space that this
-   * frees. The removal waits only for truncations and resets, because the log on disk differs from the log in memory
-   * until they are done.
+   * Removes the oldest files of the log before queued appends run, because those appends may be waiting for the disk
+   * space that the removal frees. The removal waits only for truncations and resets, because the log on disk differs
+   * from the log in memory until such a step is done.
    */
   removeEarly(run: () => Promise<void>): Promise<void> {
     return this.removeAfter(this.lastTruncationStep, run);
@@ -162,8 +165,8 @@ export class LogWriter {
   }
 
   /**
-   * Fails the writer if the active file was deleted or replaced. A flush checks this too, but an idle log does not
-   * flush.
+   * Puts the writer into its failed state if the active file was deleted or replaced. Flushes make the same check, but
+   * this method is needed because an idle log does not flush.
    */
   checkFileStillExists(): void {
     const { active } = this;
@@ -352,7 +355,7 @@ export class LogWriter {
 
   /**
    * Stops the writer after an I/O error. Nothing is retried, because the contents of the disk are unknown and another
-   * fsync would not reveal them.
+   * fsync would not show whether the data was written.
    */
   private fail(cause: unknown): void {
     if (this.failure) return;
@@ -378,7 +381,7 @@ export class LogWriter {
 
 /**
  * Waits for the `process.nextTick` callbacks that are already queued. Batches that are appended together are then
- * written together, and they are sent to followers before this node starts its own disk write.
+ * written together, and these batches are sent to followers before this node starts its own disk write.
  */
 function afterQueuedTicks(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));

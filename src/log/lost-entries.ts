@@ -1,7 +1,7 @@
 /**
- * Records across restarts that possibly acknowledged entries were removed. The marker is an empty file named after the
- * highest of their indexes. It is created before the entries are removed, so that a crash cannot hide the loss. It is
- * deleted when Raft no longer has to take the loss into account.
+ * Keeps a marker on disk that says that entries were removed although they may have been acknowledged. The marker is an
+ * empty file, named after the highest index of those entries. The marker is created before the entries are removed, so
+ * that a crash cannot hide the loss. It is deleted when Raft no longer has to take the loss into account.
  */
 
 import { join } from 'node:path';

@@ -22,12 +22,16 @@ const MAX_OPEN_FILES = 4;
 const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 
 /**
- * Pending rows below this size are briefly held back and coalesced, so that single transfers don't need a write each.
+ * While the pending rows total less than this many bytes, they are briefly held back and then written together. That
+ * way, single transfers don't each need a write of their own.
  */
 const COALESCE_BYTES = 32 * 1024;
 const COALESCE_MS = 20;
 
-/** Tells which segment a record is in. The segment is chosen when the record is appended, before it is written. */
+/**
+ * Tells which segment a record is in. A record's segment is chosen when the record is appended, so the segment is known
+ * even before the record is written to disk.
+ */
 export interface OutcomeSegments {
   /** Records before this offset have been dropped. */
   readonly firstOffset: number;
@@ -58,7 +62,7 @@ interface OpenedOutcomes {
 }
 
 export class OutcomeStore {
-  /** Rows that are not written yet, in order. Reads use them instead of what is in the files. */
+  /** Rows that are not written yet, in order. Reads use these rows instead of what is in the files. */
   private pending: PendingRows[] = [];
   private pendingBytes = 0;
   private backlogWaiters: (() => void)[] = [];
@@ -118,20 +122,20 @@ export class OutcomeStore {
   }
 
   /**
-   * Returns undefined if more rows can be added now. Otherwise returns a promise that resolves when they can, or when
-   * the store has closed or failed.
+   * Returns undefined if more rows can be added now. Otherwise returns a promise that resolves when rows can be added
+   * again, or when the store has closed or failed.
    */
   backlog(): Promise<void> | undefined {
     if (this.pendingBytes <= this.maxPending || this.closed || this.failure) return undefined;
     return new Promise((resolve) => this.backlogWaiters.push(resolve));
   }
 
-  /** Returns `count` rows starting at `offset`, with zeros for missing ones. */
+  /** Returns `count` rows starting at `offset`. Missing rows are filled with zeros. */
   async read(offset: number, count: number): Promise<Buffer> {
     this.assertOpen('to read outcomes');
     const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
-    // Copy the pending list before reading the files. Rows that are written in the meantime are identical in both
-    // sources.
+    // Copy the pending list before reading the files. Rows that are written in the meantime are the same in the copy
+    // and in the files.
     const overlay = [...this.pending];
     for (let at = offset; at < offset + count;) {
       const segment = this.options.log.segmentOfOffset(at);
@@ -242,8 +246,8 @@ export class OutcomeStore {
   }
 
   /**
-   * Converts a full disk to a retryable DiskFullError. That is safe here, because only a failed sync leaves the
-   * contents of a file in doubt.
+   * Runs `work`, and converts a disk-full error into a DiskFullError, which can be retried. Retrying is safe here,
+   * because only a failed sync leaves the contents of a file in doubt.
    */
   private async translateDiskFull<T>({ path }: Segment, work: Promise<T>): Promise<T> {
     try {
@@ -330,7 +334,10 @@ export class OutcomeStore {
   }
 }
 
-/** Copies the rows that both buffers contain. `targetOffset` and `sourceOffset` are the offsets of their first rows. */
+/**
+ * Copies from `source` to `target` the rows whose offsets lie within both buffers. `targetOffset` and `sourceOffset`
+ * are the offsets of the first row in each buffer.
+ */
 function copyOverlap(target: Buffer, targetOffset: number, source: Buffer, sourceOffset: number): void {
   const from = Math.max(targetOffset, sourceOffset);
   const to = Math.min(

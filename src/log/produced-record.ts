@@ -35,12 +35,15 @@ export const NO_KEY = Buffer.alloc(0);
 const HEADER_BYTES = 4;
 const PRODUCER_BYTES = 24;
 
-/** Whether the record needs a chunk of type 2. Otherwise its value is enough. */
+/**
+ * Whether the record has a key or deduplication data, and therefore needs a chunk of type 2. Otherwise only the
+ * record's value has to be stored.
+ */
 export function hasKeyOrProducer({ key, producer, idempotencyKey }: ProducedRecord): boolean {
   return key.length > 0 || producer !== undefined || idempotencyKey !== '';
 }
 
-/** Encodes the records as one chunk. If all of them are plain values, the chunk has type 0, otherwise type 2. */
+/** Encodes the records as one chunk. The chunk has type 0 if all records are plain values, and type 2 otherwise. */
 export function encodeProducedChunk(records: readonly ProducedRecord[]): Buffer {
   return records.some(hasKeyOrProducer)
     ? encodeValues(RecordType.Produced, records.map(encodeProducedRecord))
@@ -71,8 +74,8 @@ export function encodeProducedRecord({ value, key, producer, idempotencyKey }: P
 }
 
 /**
- * Decodes a record. Its buffers are views of `bytes`. Malformed input is returned as a plain value, so that readers
- * never fail on it.
+ * Decodes a record. The record's buffers are views of `bytes`. Malformed input is returned as a plain value, so that
+ * readers never fail on it.
  */
 export function decodeProducedRecord(bytes: Buffer): ProducedRecord {
   const plain = { value: bytes, key: NO_KEY, idempotencyKey: '' };

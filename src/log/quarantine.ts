@@ -39,7 +39,8 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
   const moved: string[] = [];
   const toQuarantine = names.filter((name) => name === RESET_MARKER_FILE || (firstIndexOf(name) ?? 0) >= fromIndex);
   for (const name of toQuarantine.sort(byFirstIndex).reverse()) {
-    // Remove the segment's outcomes, or they could be mistaken for those of a later segment with the same name.
+    // Remove the segment's outcomes file too. Otherwise it could be mistaken for the outcomes file of a later segment
+    // with the same name.
     if (names.includes(name + OUTCOMES_SUFFIX)) await segments.removeFile(join(dir, name + OUTCOMES_SUFFIX));
     const quarantinedName = `${name}.damaged-${number}`;
     await segments.rename(join(dir, name), join(dir, quarantinedName));
@@ -50,8 +51,8 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
 }
 
 /**
- * Orders segment files by their first index. The new segment of an interrupted reset sorts as the newest, so that the
- * old segments form the log again once it is removed.
+ * Orders segment files by their first index. The new segment of an interrupted reset sorts as the newest file. Once
+ * that segment is removed, the old segments form the log again.
  */
 function byFirstIndex(a: string, b: string): number {
   return (firstIndexOf(a) ?? Infinity) - (firstIndexOf(b) ?? Infinity);
@@ -63,8 +64,8 @@ const MARK_ID_AT = 8;
 
 /**
  * Estimates the highest index that a damaged log may have contained.
- * @returns an upper bound for the index of its last entry: the index of the last intact batch or flush mark, plus the
- * number of batches that would fit into the unreadable bytes after it; 0 if there are no entries
+ * @returns an upper bound for the index of the log's last entry: the index of the last intact batch or flush mark, plus
+ * the number of batches that would fit into the unreadable bytes after it; 0 if there are no entries
  */
 export async function highestIndexIn(files: FileSystem, directory: string): Promise<number> {
   const names = await listIfExists(files, directory);
@@ -121,8 +122,8 @@ class HighestIndexScanner {
   }
 
   /**
-   * Takes account of a possible flush mark, which records how many entries follow it even if they are unreadable. Any
-   * segment id is accepted.
+   * Checks for a flush mark at this position. A mark says how many entries follow it, even if those entries are
+   * unreadable. A mark with any segment id is accepted.
    */
   private visitMark(bytes: Buffer, at: number, position: number): void {
     const id = bytes.subarray(at + MARK_ID_AT, at + MARK_ID_AT + SEGMENT_ID_BYTES);

@@ -26,7 +26,10 @@ import { keepCopy, keepCopyIfSpace } from './torn-files';
 
 /** The problems that were found and repaired when the log was opened. */
 export interface LogRecovery {
-  /** The torn tail that was removed. `keptAs` is the path of a copy of it, which is missing if the disk was full. */
+  /**
+   * The torn tail (the incomplete last write) that was removed. `keptAs` is the path of a copy of the removed bytes.
+   * `keptAs` is absent if the disk was too full for a copy.
+   */
   readonly torn?: {
     readonly file: string;
     readonly position: number;
@@ -34,10 +37,10 @@ export interface LogRecovery {
     readonly keptAs?: string;
   };
   /**
-   * This node may have acknowledged entries up to this index that are now missing. Until a leader has sent them again,
-   * or a majority has shown that they were never committed, the node must neither become leader with a shorter log nor
-   * vote for a candidate with a shorter log. This is reported every time the log is opened, until `settleLoss` is
-   * called.
+   * This node may have acknowledged entries up to this index that are now missing. The node must not become leader, or
+   * vote for a candidate, with a log that ends before this index. That restriction ends when a leader has sent the
+   * entries again, or a majority has shown that they were never committed. The loss is reported every time the log is
+   * opened, until `clearRecordedLoss` is called.
    */
   readonly lostAcknowledged?: number;
 }
@@ -52,7 +55,7 @@ export interface OpenedLog {
 export interface RecoveryOptions {
   readonly group: number;
   readonly firstSegmentBytes: number;
-  /** Number of most recent segments in which every SHA-256 is verified. */
+  /** Every SHA-256 hash is verified in this many of the newest segments. */
   readonly hashedSegments: number;
 }
 
@@ -149,8 +152,8 @@ class Recovery {
   }
 
   /**
-   * Completes a truncation that a crash interrupted. If the truncation's sync failed, the file can also regain its full
-   * length after a later power loss, even when newer segments exist.
+   * Completes a truncation that a crash interrupted. If the truncation's sync failed, a later power loss can also
+   * restore the file to its full length. So this can be needed even when newer segments exist.
    * @returns the size of the file
    */
   private async finishTruncation(file: RandomAccessFile, { fileBytes }: SegmentHeader): Promise<number> {
@@ -208,7 +211,10 @@ class Recovery {
     );
   }
 
-  /** Checks a segment that has a successor. All of it was once durable, so anything that is missing is corruption. */
+  /**
+   * Checks a segment that is not the last segment. The whole segment was once durable, so any missing part means
+   * corruption.
+   */
   private async checkComplete(segment: Segment, file: RandomAccessFile, scan: Scan, nextFirst: number): Promise<void> {
     if (scan.end.index === nextFirst - 1) return;
     const { path, header } = segment;
@@ -243,21 +249,25 @@ class Recovery {
       await this.files.truncate(path, from);
       this.torn = { file: path, position: from, bytes: to - from, ...(keptAs !== undefined && { keptAs }) };
     }
-    // If the last flush was incomplete, the segment ends with its last good batch and the log continues in a new one.
+    // If the last flush was incomplete, the segment ends with its last good batch and the log continues in a new
+    // segment.
     if (analysis.verdict === 'cut' || scan.problem !== undefined) segment.close();
   }
 
   /**
    * Syncs a segment's file. If a process is killed between a write and its fsync, the bytes can be read but may still
-   * be lost. Recovery treats everything it reads as durable, so the sync has to come first. Only the newest two
-   * segments can contain such bytes.
+   * be lost. Recovery treats everything that it reads as durable, so the file must be synced before it is read. Only
+   * the newest two segments can contain such bytes.
    */
   private async makeDurable(path: string): Promise<void> {
     await withFile(this.files.files, path, 'update', (file) => file.datasync());
     await this.files.syncDirectory();
   }
 
-  /** Rewrites what a failed sync may not have written: the last flush, or the header after a truncation. */
+  /**
+   * Writes again the data that may not have reached the disk if a sync failed. That data is the last flush or, after a
+   * truncation, the segment header.
+   */
   private async writeLastAgain(path: string, mark: FlushMark | undefined): Promise<void> {
     await withFile(this.files.files, path, 'update', async (file) => {
       await rewrite(file, 0, SEGMENT_HEADER_BYTES);

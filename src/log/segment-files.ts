@@ -3,7 +3,8 @@
  * - A segment is preallocated, given its header and synced under a temporary name. Its unwritten part reads as zeros.
  *   It is then renamed, so a `.log` file is always complete.
  * - Every change to the directory is synced before the next one, so a power loss preserves a prefix of the changes.
- * - A reset is committed by a single rename. If it is interrupted after that, it is completed when the log is opened.
+ * - A reset is committed by a single rename. If the reset is interrupted after that rename, the reset is completed when
+ *   the log is opened.
  * - If the disk is full, creating a segment waits for free space. Nothing depends on the file until it has its final
  *   name, so after an error the file is deleted and created again.
  */
@@ -34,7 +35,10 @@ import {
   segmentName,
 } from './segment-header';
 
-/** Suffix of a file that is preallocated for the next segment. Leftovers are deleted when the log is opened. */
+/**
+ * Suffix of a file that is preallocated for the next segment. Leftover files with this suffix are deleted when the log
+ * is opened.
+ */
 export const SPARE_SUFFIX = '.spare';
 
 /** Temporary name of the new segment during a reset. Once a file has this name, the old segments must be removed. */
@@ -48,7 +52,7 @@ interface Spare {
 }
 
 export class SegmentFiles {
-  /** Number of fsyncs, except those that make appended batches durable. */
+  /** The number of fsyncs, not counting the fsyncs that make appended batches durable. */
   syncs = 0;
   private spare: Promise<Spare | undefined> | undefined;
   private spareCount = 0;
@@ -86,8 +90,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Starts preallocating a file for the next segment, unless that would use the disk's reserve. Errors are ignored: the
-   * file is created again when it is needed, and by then the cause may be gone.
+   * Starts preallocating a file for the next segment, unless that would use the disk's reserve. Errors are ignored,
+   * because the file is created again when it is needed, and by then the cause of the error may be gone.
    * @param forLargeBatches reserve the space without writing zeros. Small writes to such a file take twice as long, but
    * with large batches, writing the zeros would be half of the total work.
    */
@@ -108,15 +112,15 @@ export class SegmentFiles {
     await this.install(segment, segment.path, fill);
   }
 
-  /** Removes segments one by one in the given order, so that there is never a gap between the remaining ones. */
+  /** Removes segments one by one in the given order, so that there is never a gap between the remaining segments. */
   async remove(segments: readonly Segment[]): Promise<void> {
     for (const { path } of segments) await this.removeSegment(path);
   }
 
   /**
-   * Removes the oldest segments, in order. A snapshot covers their records, so a replay would not write their outcomes
-   * again. Each outcomes file is therefore removed after its segment. If power is lost in between, recovery removes the
-   * orphaned outcomes file.
+   * Removes the oldest segments, in order. A snapshot covers their records, so a replay would not write the outcomes of
+   * those records again. Each outcomes file is therefore removed after its segment. If power is lost in between,
+   * recovery removes the orphaned outcomes file.
    */
   async removeOldest(segments: readonly Pick<Segment, 'path'>[]): Promise<void> {
     for (const { path } of segments) {
@@ -126,7 +130,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Frees space for a reset on a full disk by removing the segments that the snapshot covers. The last segment is kept.
+   * Frees space for a reset on a full disk, by removing the segments that the snapshot covers. The last segment is
+   * always kept.
    */
   private async removeCoveredSegments(upTo: number): Promise<void> {
     const names = (await this.files.list(this.directory)).filter((name) => firstIndexOf(name) !== undefined);
@@ -135,8 +140,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Truncates a segment to `bytes`, durably. The new size is written to the header first: opening the log truncates a
-   * file that is longer than its header says, but treats a shorter one as damaged.
+   * Truncates a segment to `bytes`, durably. The new size is written to the header first. The order matters because
+   * opening the log truncates a file that is longer than its header says, but treats a shorter file as damaged.
    */
   async truncate(path: string, bytes: number): Promise<void> {
     await withFile(this.files, path, 'update', async (file) => {
@@ -154,8 +159,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Replaces all segments with this one. After a power loss, either the old segments or the new one are present. If the
-   * disk was full, only the last of the old segments may be left.
+   * Replaces all segments with `segment`. After a power loss, the disk holds either the old segments or the new
+   * segment. If the disk was full, all old segments except the last may already have been removed.
    */
   async restart(segment: SegmentFile): Promise<RandomAccessFile> {
     const path = join(this.directory, RESET_MARKER_FILE);
@@ -164,7 +169,7 @@ export class SegmentFiles {
     return this.files.open(segment.path, 'update');
   }
 
-  /** Completes a reset after the new segment has the name {@link RESET_MARKER_FILE}. */
+  /** Completes a reset, once the new segment's file has been renamed to {@link RESET_MARKER_FILE}. */
   async finishReset(path: string): Promise<void> {
     for (const name of await this.files.list(this.directory)) {
       if (firstIndexOf(name) !== undefined) await this.removeSegment(join(this.directory, name));
@@ -195,8 +200,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Removes a segment and its outcomes. The outcomes go first, because they could otherwise be mistaken for those of a
-   * later segment with the same name.
+   * Removes a segment and its outcomes. The outcomes are removed first, because they could otherwise be mistaken for
+   * the outcomes of a later segment with the same name.
    */
   private async removeSegment(path: string): Promise<void> {
     await this.removeOutcomes(path);
@@ -263,7 +268,7 @@ export class SegmentFiles {
     });
   }
 
-  /** Runs `make`. If that fails because the disk is full, deletes the file to give its space back. */
+  /** Runs `make`. If `make` fails because the disk is full, deletes the file to free its space. */
   private async removeOnDiskFull<T>(file: RandomAccessFile, make: () => Promise<T>): Promise<T> {
     try {
       return await make();
@@ -273,7 +278,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Takes the prepared file if there is one with a suitable size. Otherwise creates one. */
+  /** Returns the preallocated spare file if there is one and its size is suitable. Otherwise creates a new file. */
   private async takeSpare(bytes: number): Promise<Spare> {
     const prepared = this.spare;
     this.spare = undefined;

@@ -1,7 +1,7 @@
 /**
  * A segment is a file `<first index, 20 digits>.log`. Its header takes the first 512 bytes, which is one sector, and
- * flushes follow. The header is written and synced before the file gets its name, and changed only before the file is
- * truncated. Little-endian:
+ * flushes follow. The header is written and synced before the file gets its name, and is changed later only when the
+ * file is about to be truncated. Little-endian:
  * ```
  *   0 u32 magic "1LSG"   4 u32 format version   8 u32 CRC-32 over [0, 8) and [12, 512)   12 u32 group
  *  16 16 bytes: random id of the segment
@@ -47,7 +47,10 @@ const FILE_NAME_PATTERN = new RegExp(`^(\\d{${NAME_DIGITS}})\\${SEGMENT_SUFFIX}$
 export interface SegmentHeader {
   readonly group: number;
   readonly id: Buffer;
-  /** The end of the log before this segment. Its index is the first index minus 1. */
+  /**
+   * The boundary at which the log ends just before this segment. The boundary's index is the segment's first index
+   * minus 1.
+   */
   readonly before: LogBoundary;
   /** Size of the file, including the header. */
   readonly fileBytes: number;

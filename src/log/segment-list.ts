@@ -36,7 +36,7 @@ export class SegmentList {
     return this.segments[lastIndexWhere(this.segments, (s) => s.firstIndex <= segment.firstIndex)] === segment;
   }
 
-  /** Appends a segment. If the last segment is empty, the new one replaces it. */
+  /** Appends a segment. If the last segment is empty, the new segment replaces that empty segment. */
   push(segment: Segment): void {
     if (this.last.isEmpty) this.segments.pop();
     this.segments.push(segment);
@@ -48,7 +48,10 @@ export class SegmentList {
     return segment && index <= segment.lastIndex ? segment : undefined;
   }
 
-  /** The last segment that begins at or before the offset. Also works for the offset of the next record. */
+  /**
+   * Returns the last segment that begins at or before `offset`. `offset` may also be the offset that the next appended
+   * record will get.
+   */
   ofOffset(offset: number): Segment | undefined {
     return this.segments[lastIndexWhere(this.segments, (s) => s.before.nextOffset <= offset)];
   }
@@ -72,7 +75,7 @@ export class SegmentList {
     return this.segments.splice(0, dropCount);
   }
 
-  /** Replaces all segments with this one, and returns the old segments. */
+  /** Replaces all segments with `segment`, and returns the old segments. */
   replaceAll(segment: Segment): Segment[] {
     return this.segments.splice(0, this.segments.length, segment);
   }
@@ -101,7 +104,7 @@ export class SegmentPlanner {
     return Math.min(segmentBytes, Math.max(firstSegmentBytes, 2 * file.capacity));
   }
 
-  /** Preallocates the file of the next segment once enough of the given segment is used. */
+  /** Preallocates the file for the next segment, once `segment` is full enough. */
   prepareAfter(segment: Segment): void {
     this.largeBatches = segment.hasLargeBatches ?? this.largeBatches;
     const { position, file } = segment;
@@ -109,7 +112,7 @@ export class SegmentPlanner {
     this.files.prepareSpare(this.capacityAfter(segment), this.largeBatches);
   }
 
-  /** Plans the next segment for a batch that cannot be added to the last one. */
+  /** Plans a new segment for a batch that cannot be added to the last segment. */
   forBatch(end: LogBoundary, last: Segment, batch: BatchHeader): Segment {
     const preferredCapacity = last.isClosed ? this.capacityAfter(last) : this.adaptedCapacity(last);
     // A nearly full disk may still have space for a small segment.
@@ -118,7 +121,7 @@ export class SegmentPlanner {
     return new Segment(this.files.plan(end, Math.max(capacity, Segment.minCapacityFor(batch.length))));
   }
 
-  /** Plans the next segment when the last one has reached its maximum age. */
+  /** Plans a new segment when the last segment has reached its maximum age. */
   forAge(end: LogBoundary, last: Segment): Segment {
     return new Segment(this.files.plan(end, this.adaptedCapacity(last)));
   }
@@ -129,7 +132,8 @@ export class SegmentPlanner {
   }
 
   /**
-   * Returns the size of the next segment. If the last one was less than half full, the size is twice the used space.
+   * Returns the size of the next segment. If the last segment was less than half full, the new size is twice the space
+   * that the last segment used.
    */
   private adaptedCapacity(last: Segment): number {
     const { firstSegmentBytes } = this.sizes;

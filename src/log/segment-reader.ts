@@ -1,4 +1,7 @@
-/** Finds and reads batches in a segment: starts at an entry of the sparse index and continues from header to header. */
+/**
+ * Finds and reads batches in a segment. A search starts at a position from the sparse index, and then skips from one
+ * batch header to the next.
+ */
 import type { FileSystem, RandomAccessFile } from '../platform/files';
 import {
   BATCH_HEADER_BYTES,
@@ -18,8 +21,8 @@ import { SEGMENT_HEADER_BYTES } from './segment-header';
 import { SegmentWindow } from './segment-window';
 
 /**
- * Maximum distance to scan from an entry of the sparse index to reach the wanted batch, including headers and a flush
- * mark.
+ * The most bytes that a search has to scan to get from a position in the sparse index to the wanted batch. This
+ * includes batch headers and a flush mark.
  */
 const MAX_SEEK_BYTES = 65 * 1024;
 
@@ -40,7 +43,8 @@ export class SegmentReader {
   }
 
   /**
-   * Reads at least the batch at `from`, and more up to `upTo` as long as they fit into `maxBytes`.
+   * Reads the batch at index `from`. Also reads the following batches, up to index `upTo`, as long as the total size
+   * fits into `maxBytes`.
    * @returns views of memory that is not reused
    * @throws LogDamageError if the batches are not in the file as they were written
    */
@@ -72,7 +76,7 @@ export class SegmentReader {
     return position + header.length;
   }
 
-  /** Finds the first batch from `at` on for which `test` is true. It must exist. */
+  /** Finds the first batch at or after position `at` for which `test` is true. Such a batch must exist. */
   private async find(at: number, test: (header: BatchHeader) => boolean, wantedIndex: number): Promise<FoundBatch> {
     for (let position = at; ;) {
       const bytes = await this.window.upTo(position, MAX_SEEK_BYTES);
@@ -99,8 +103,8 @@ export class SegmentReader {
 }
 
 /**
- * Returns the log boundary after entry `index`. Synchronous, because a truncation must take effect immediately. It
- * reads only {@link MAX_SEEK_BYTES}, and is needed only if the entry is no longer in memory.
+ * Returns the log boundary after entry `index`. The function is synchronous, because a truncation must take effect
+ * immediately. It reads at most {@link MAX_SEEK_BYTES} bytes, and is needed only if the entry is no longer in memory.
  */
 export function readBoundarySync(files: FileSystem, segment: Segment, index: number): LogBoundary {
   const start = segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;
@@ -113,7 +117,7 @@ export function readBoundarySync(files: FileSystem, segment: Segment, index: num
   throw damageError(segment, start, index, 'The header of the entry was not found.');
 }
 
-/** Converts format errors to a LogDamageError with the file and the entry. */
+/** Converts a format error into a LogDamageError that names the file and the entry. */
 function withDamageContext<T>(segment: Segment, position: number, wantedIndex: number, operation: () => T): T {
   try {
     return operation();

@@ -1,7 +1,7 @@
 /**
  * Repairs a corrupt segment by combining its intact batches with entries from another node. A batch has the same bytes
- * on every node and contains the hash of the previous batch, so a batch that fits between two intact ones must be the
- * original.
+ * on every node and contains the hash of the previous batch, so a batch that fits between two intact batches must be
+ * the original.
  */
 
 import { join } from 'node:path';
@@ -42,8 +42,8 @@ export interface RepairOptions {
   readonly before?: LogBoundary;
   /**
    * The given entries are committed up to this index. An entry whose hash is not confirmed by an intact batch in this
-   * log is used only if it is committed. Otherwise it could be another leader's uncommitted entry, and would replace
-   * one that this node has acknowledged.
+   * log is used only if it is committed. An uncommitted entry could come from another leader, and could then replace an
+   * entry that this node has acknowledged.
    */
   readonly committed: number;
 }
@@ -97,7 +97,10 @@ class SegmentRepair {
   /** Positions of the good batches in the damaged file, by index. */
   private readonly intactPositions = new Map<number, number>();
   private readonly receivedChunks = new Map<number, Buffer>();
-  /** The last entry that was certainly durable and the last one that may have been, according to the flush marks. */
+  /**
+   * What the flush marks say about the end of the segment. `durable` is the last index that was certainly durable, and
+   * `possible` is the last index that may have been durable.
+   */
   private flushMarkBounds = { durable: 0, possible: 0 };
 
   constructor(
@@ -123,8 +126,8 @@ class SegmentRepair {
       Math.max(this.size, SEGMENT_HEADER_BYTES + requiredBytes + FLUSH_MARK_BYTES),
     );
     await keepCopy(this.files, this.source, damage.position, this.size);
-    // These entries are lost, but the last mark shows that they may have been acknowledged. Votes must take that into
-    // account.
+    // These entries are lost, but the last mark shows that they may have been acknowledged. Record the loss, so that
+    // this node takes it into account when it votes.
     if (this.flushMarkBounds.possible > last) await recordLoss(this.files, this.flushMarkBounds.possible);
     await this.files.replace({ ...planned, path: damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);
@@ -136,8 +139,8 @@ class SegmentRepair {
         await file.write([mark, batch], position);
         position = nextMarkPosition(position + FLUSH_MARK_BYTES + batch.length);
       }
-      // The final mark states that everything before it is durable. That will be true by the time the file gets its
-      // final name.
+      // The final mark states that everything before the mark is durable. That will be true by the time the file gets
+      // its final name.
       writeFlushMark(mark, planned.header.id, { position, firstIndex: last + 1, bytes: 0, batches: 0, zeroSectors: 0 });
       await file.write([mark], position);
     });
@@ -176,8 +179,9 @@ class SegmentRepair {
   }
 
   /**
-   * Finds the flush marks outside of batches. The segment's id may be unknown because the header is damaged, so any id
-   * is accepted: the file was filled with zeros before use, so it cannot contain marks of other segments.
+   * Finds the flush marks outside of batches. The segment's id may be unknown because the header is damaged, so a mark
+   * with any id is accepted. That is safe because the file was filled with zeros before use, so it cannot contain marks
+   * of other segments.
    */
   private async findMarks(): Promise<void> {
     const batches = [...this.intactPositions.values()].sort((a, b) => a - b);
@@ -237,8 +241,8 @@ class SegmentRepair {
   }
 
   /**
-   * Checks that the last entry is confirmed: by a later intact batch of this node, by the next segment, or by being
-   * committed.
+   * Checks that the last entry is known to be the original. Any of three things confirms that: a later intact batch on
+   * this node, the header of the next segment, or the entry being committed.
    */
   private async checkEnd(before: LogBoundary, end: LogBoundary): Promise<void> {
     const lastOwnIndex = Math.max(
@@ -248,7 +252,8 @@ class SegmentRepair {
     if (lastOwnIndex >= end.index || end.index === before.index) return;
     const next = await this.boundaryOfNext(before);
     if (next?.index === end.index && next.hash.equals(end.hash)) return;
-    // If the given entry is committed, the entries in later segments were not, and must be removed as well.
+    // If the given entry is committed, then the entries in later segments were never committed, and must be removed as
+    // well.
     if (next) {
       throw new RepairRefusedError('differs', `The next segment does not continue after the given entry ${end.index}.`);
     }

@@ -23,7 +23,10 @@ export interface ScanOptions {
   readonly file: Pick<RandomAccessFile, 'path' | 'read'>;
   readonly size: number;
   readonly header: SegmentHeader;
-  /** Whether to verify every SHA-256. If not, only CRCs are verified, which also cover the hashes in the headers. */
+  /**
+   * Whether to verify every SHA-256. If false, only the CRCs are verified. A batch's CRC also covers the hashes stored
+   * in its header.
+   */
   readonly hashes: boolean;
   readonly onBatch: (header: BatchHeader, position: number) => void;
 }
@@ -35,7 +38,10 @@ export interface Scan {
   readonly endPosition: number;
   /** The last valid flush mark, even if its batches are damaged. */
   readonly lastMark: FlushMark | undefined;
-  /** Why the scan ended before the last batch of `lastMark`; undefined if it ended after a complete flush. */
+  /**
+   * The reason why the scan stopped before it had read all batches of `lastMark`. Undefined if the scan ended after a
+   * complete flush.
+   */
   readonly problem: string | undefined;
 }
 

@@ -11,8 +11,9 @@ import {
 const WINDOW_BYTES = 1024 * 1024;
 
 /**
- * A read buffer over part of a file. It moves forward in steps of 1 MiB and grows only if a batch needs more. With
- * `keepViews`, every step allocates new memory, so that earlier views remain valid. Otherwise the memory is reused.
+ * A read buffer over part of a file. The window moves forward in steps of 1 MiB and grows only if a batch needs more.
+ * With `keepViews`, every step allocates new memory, so that earlier views remain valid. Otherwise the memory is
+ * reused.
  */
 export class SegmentWindow {
   private buffer: Buffer = Buffer.alloc(0);

@@ -14,15 +14,18 @@ export interface SegmentFile {
 }
 
 /**
- * The in-memory state of a segment. When a batch is appended, its segment is chosen and space is reserved, although the
- * batch is written later. The reserved space is enough to flush the batch on its own. Flushing several batches together
- * needs slightly less.
+ * The in-memory state of a segment. When a batch is appended, a segment is chosen for the batch and space is reserved
+ * in that segment. The batch is written later. The reserved space is enough to flush the batch on its own. Flushing
+ * several batches together needs slightly less.
  */
 export class Segment {
   readonly path: string;
   readonly header: SegmentHeader;
   readonly index = new SparseIndex();
-  /** Index of the last appended batch, the offset after it, and its time. */
+  /**
+   * `lastIndex` is the index of the last appended batch, `nextOffset` is the offset after that batch, and `lastTime` is
+   * that batch's time.
+   */
   lastIndex: number;
   nextOffset: number;
   lastTime: number;
@@ -32,12 +35,18 @@ export class Segment {
   private reserved = 0;
   private firstTime: number | undefined;
   private closed = false;
-  /** The bytes that this process has written to the segment, and how many of them were in large flushes. */
+  /**
+   * The number of bytes that this process has written to the segment. `largeFlushBytes` counts how many of these bytes
+   * were written in large flushes.
+   */
   private writtenBytes = 0;
   private largeFlushBytes = 0;
-  /** Whether the file ends with a mark or the header, which proves that everything before it is durable. */
+  /**
+   * Whether the last thing written to the file is a flush mark or the segment header. If so, recovery can tell that
+   * everything earlier in the file is durable.
+   */
   endsWithMark = true;
-  /** Whether its file exists. A segment is planned before its file is created. */
+  /** Whether the segment's file exists yet. A segment is planned in memory before its file is created. */
   isOnDisk = false;
 
   constructor(readonly file: SegmentFile) {
@@ -86,7 +95,8 @@ export class Segment {
   }
 
   /**
-   * Returns the minimum file size for a batch of this size plus the flush mark that is written when the log is closed.
+   * Returns the smallest file size that can hold a batch of `batchBytes` bytes, plus the flush mark that is written
+   * when the log is closed.
    */
   static minCapacityFor(batchBytes: number): number {
     return SEGMENT_HEADER_BYTES + Segment.spaceFor(batchBytes) + FLUSH_MARK_BYTES;
@@ -94,7 +104,8 @@ export class Segment {
 
   /**
    * Whether the batch can be added to this segment.
-   * @param maxAge maximum time between the first batch of a segment and any other, in microseconds
+   * @param maxAge maximum time between the first batch of a segment and any later batch in that segment, in
+   * microseconds
    */
   accepts(batch: BatchHeader, maxAge: number): boolean {
     if (this.closed) return false;
@@ -158,15 +169,18 @@ export class Segment {
 const SPACING_BYTES = 64 * 1024;
 
 /**
- * The positions of some of a segment's batches. It is not stored, but rebuilt when the log is opened. It needs three
- * numbers for every 64 KiB, about 40 MB for 100 GB of log.
+ * The positions of some of a segment's batches. The index is not stored on disk, but is rebuilt when the log is opened.
+ * The index needs three numbers for every 64 KiB of log, or about 40 MB for 100 GB of log.
  */
 export class SparseIndex {
   private readonly indexes: number[] = [];
   private readonly offsets: number[] = [];
   private readonly positions: number[] = [];
 
-  /** Offers a batch to the index. Batches must be added in order. */
+  /**
+   * Adds a batch to the index if the batch is far enough from the last indexed batch. Batches must be passed in log
+   * order.
+   */
   add(header: BatchHeader, position: number): void {
     const last = this.positions.at(-1);
     if (last !== undefined && position - last < SPACING_BYTES) return;
@@ -181,7 +195,10 @@ export class SparseIndex {
     for (const column of [this.indexes, this.offsets, this.positions]) column.length = keepCount;
   }
 
-  /** Returns the position from which to search for an entry, or undefined if no batch at or before it is indexed. */
+  /**
+   * Returns the file position at which to start searching for the entry at `index`. Returns undefined if no indexed
+   * batch is at or before that entry.
+   */
   positionOfIndex(index: number): number | undefined {
     return this.positions[lastIndexWhere(this.indexes, (value) => value <= index)];
   }

@@ -26,16 +26,19 @@ export interface SegmentedLogOptions {
   readonly segmentBytes?: number;
   readonly firstSegmentBytes?: number;
   /**
-   * The fraction of a segment that must be used before the file of the next one is preallocated. The default is 0, so
-   * the next file exists from the start, which helps when the disk fills up.
+   * The fraction of a segment that must be used before the file of the next segment is preallocated. The default is 0,
+   * so the next file exists from the start, which helps when the disk fills up.
    */
   readonly usedBeforeNext?: number;
   /** The newest batches are kept in memory up to this size. Batches that are not written yet are always kept. */
   readonly cacheBytes?: number;
-  /** Maximum time between the first batch of a segment and any other, in microseconds. See also `rollBefore`. */
+  /**
+   * Maximum time between the first batch of a segment and any later batch in that segment, in microseconds. See also
+   * `rollBefore`.
+   */
   readonly segmentAge?: number;
   /**
-   * Number of most recent segments in which every SHA-256 is verified when the log is opened. In older segments, only
+   * When the log is opened, every SHA-256 hash is verified in this many of the newest segments. In older segments, only
    * the CRCs and the hash chain are checked.
    */
   readonly hashedSegments?: number;
@@ -246,7 +249,7 @@ export class SegmentedLog implements LogStore {
     this.terms.truncatePrefix(before.index);
     this.cache.truncatePrefix(firstIndex);
     this.reads.compactedTo(firstIndex);
-    // Remove a segment only once a later one exists on disk. Otherwise the log could be empty at the next start.
+    // Remove a segment only once a later segment exists on disk. Otherwise the log could be empty at the next start.
     const hasSuccessorOnDisk = (_: Segment, at: number): boolean => (dropped[at + 1] ?? this.segments.first).isOnDisk;
     const removableNow = dropped.filter(hasSuccessorOnDisk);
     const removableLater = dropped.slice(removableNow.length);
@@ -302,8 +305,8 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Starts a new segment if the last one contains an entry from before `time`, in microseconds since the Unix epoch.
-   * The last segment is never dropped, so without this an idle log could not drop its old entries.
+   * Starts a new segment if the last segment contains an entry from before `time`, in microseconds since the Unix
+   * epoch. The last segment is never dropped, so without this an idle log could not drop its old entries.
    */
   async rollBefore(time: number): Promise<void> {
     this.assertOpen('to begin a segment');
@@ -319,7 +322,8 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Creates a scrub of the complete segments. The caller controls its speed by calling `tick`.
+   * Creates a scrub, which is a background check of the complete segments for corruption. The caller controls the
+   * scrub's speed by calling `tick`.
    * @param busy whether the disk currently has more urgent work
    * @param onFailed called when a read fails for a reason other than corruption
    */
@@ -336,7 +340,7 @@ export class SegmentedLog implements LogStore {
     if (!this.closing) this.writer.checkFileStillExists();
   }
 
-  /** The segments that exist on the disk, oldest first. Retention is based on them. */
+  /** Returns the segments that exist on the disk, oldest first. Retention uses this list to decide what to drop. */
   segmentViews(): SegmentView[] {
     return this.segments
       .all()
@@ -344,7 +348,10 @@ export class SegmentedLog implements LogStore {
       .map(viewOf);
   }
 
-  /** The segment of a record. It is known as soon as the record is appended. See OutcomeSegments. */
+  /**
+   * Returns the segment that holds the record at `offset`. The segment is known as soon as the record is appended. See
+   * OutcomeSegments.
+   */
   segmentOfOffset(offset: number): Segment | undefined {
     return offset < this.nextOffset ? this.segments.ofOffset(offset) : undefined;
   }
@@ -354,8 +361,8 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Clears {@link LogRecovery.lostAcknowledged} once Raft no longer has to take it into account, so that it is not
-   * reported the next time the log is opened.
+   * Clears {@link LogRecovery.lostAcknowledged} once Raft no longer has to take the loss into account, so that the loss
+   * is not reported the next time the log is opened.
    */
   async clearRecordedLoss(): Promise<void> {
     this.assertOpen('to settle a loss');
@@ -407,7 +414,10 @@ export class SegmentedLog implements LogStore {
     this.cache.shrink(this.lastDurableIndex);
   }
 
-  /** Returns the log boundary after entry `index`. Synchronous, because a truncation must take effect immediately. */
+  /**
+   * Returns the log boundary after entry `index`. The method is synchronous, because a truncation must take effect
+   * immediately.
+   */
   private boundaryAt(index: number): LogBoundary {
     const { before } = this.segments.first;
     if (index === before.index) return before;

@@ -1,7 +1,7 @@
 /**
- * Decides what to do with the bytes after the last intact batch of a log. If power was lost while they were being
- * written, they were never acknowledged and are removed. If they were once intact and have been corrupted since, they
- * must not be removed as long as intact batches follow. flush-mark.ts explains how to tell the difference.
+ * Decides what to do with the bytes after the last intact batch of a log. If power was lost while these bytes were
+ * being written, they were never acknowledged and are removed. If the bytes were once intact and were corrupted later,
+ * they must not be removed when intact batches follow them. flush-mark.ts explains how to tell the difference.
  */
 
 import type { RandomAccessFile } from '../platform/files';
@@ -27,7 +27,7 @@ export type TailAnalysis =
    * `lostAcknowledged` is the highest index that may be lost.
    */
   | { readonly verdict: 'cut'; readonly from: number; readonly to: number; readonly lostAcknowledged?: number }
-  /** Good batches follow the damage, or a mark proves that the damaged ones were durable. `toIndex` is inclusive. */
+  /** Good batches follow the damage, or a mark proves that the damaged batches were durable. `toIndex` is inclusive. */
   | { readonly verdict: 'damaged'; readonly from: number; readonly toIndex: number };
 
 const STEP_BYTES = 64 * 1024;
@@ -109,7 +109,7 @@ class TailAnalyzer {
 
   /** Analyzes non-zero bytes at or after the position where the next flush mark should be. */
   private async analyzeWithoutMark(markAt: number, dirtyEnd: number): Promise<TailAnalysis> {
-    // A mark lies within one sector, so it is written atomically. If it is missing, the flush never completed.
+    // A mark lies within one sector, so it is written atomically. If the mark is missing, the flush never completed.
     if (await this.isZero(markAt, markAt + FLUSH_MARK_BYTES)) return this.cut(dirtyEnd);
     const validBatch = await this.findBatch(markAt + FLUSH_MARK_BYTES, dirtyEnd);
     if (validBatch) return this.damaged(validBatch.index);
@@ -162,7 +162,10 @@ class TailAnalyzer {
     return undefined;
   }
 
-  /** Returns the first intact batch between `from` and `to` whose index is high enough to follow the corruption. */
+  /**
+   * Returns the first intact batch between the positions `from` and `to` whose index is high enough that the batch
+   * could come after the corrupt entries.
+   */
   private async findBatch(from: number, to: number): Promise<BatchHeader | undefined> {
     for (let start = from; start < to; start += STEP_BYTES) {
       const bytes = await this.window.view(start, Math.min(STEP_BYTES, this.size - start));

@@ -2,10 +2,13 @@ import { lastIndexWhere } from './binary-search';
 
 /**
  * Keeps the newest batches in memory, up to a total size. Batches that are not written yet are always kept, because
- * they exist nowhere else. Raft limits how many there can be.
+ * they exist nowhere else. Raft limits how many unwritten batches there can be.
  */
 export class TailCache {
-  /** A queue. `batches[head]` is the oldest batch; the unused part before it is removed from time to time. */
+  /**
+   * A queue in which `batches[head]` is the oldest batch. The unused elements before `head` are removed from time to
+   * time.
+   */
   private batches: (Buffer | undefined)[] = [];
   private head = 0;
   private bytes = 0;
@@ -44,7 +47,7 @@ export class TailCache {
     this.shrink(writtenTo);
   }
 
-  /** Removes the oldest written batches until the rest fits. */
+  /** Evicts the oldest batches that are already on disk, until the cache is within its size limit. */
   shrink(writtenTo: number): void {
     while (this.bytes > this.maxBytes && this.firstIndex <= writtenTo && this.head < this.batches.length)
       this.dropOldest();

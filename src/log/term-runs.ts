@@ -6,14 +6,15 @@ interface Run {
 }
 
 /**
- * The terms of all entries, run-length encoded, so that memory grows with the number of elections rather than entries.
+ * The terms of all entries, run-length encoded. Memory use therefore grows with the number of elections, not with the
+ * number of entries.
  */
 export class TermRuns {
   private readonly runs: Run[];
 
   /**
    * Creates the term list of an empty log.
-   * @param boundary index of the entry before the first one, whose term is known as well
+   * @param boundary index of the entry just before the log's first entry. That entry's term is stored too.
    */
   constructor(
     boundary: number,
@@ -38,7 +39,7 @@ export class TermRuns {
     return this.runs[this.runAt(index)]!.term;
   }
 
-  /** Removes the entries from `from` on, but never the boundary. */
+  /** Removes the entries at or after `from`. The entry at `boundary` is always kept. */
   truncateSuffix(from: number): void {
     if (from > this.last) return;
     this.last = from - 1;
@@ -58,7 +59,9 @@ export class TermRuns {
     this.runs.splice(0, at + 1, { from: boundary, term });
   }
 
-  /** The last run that begins at or before `index`, or the first one. */
+  /**
+   * Finds the last run of equal terms that begins at or before `index`. If there is no such run, returns the first run.
+   */
   private runAt(index: number): number {
     return Math.max(
       0,

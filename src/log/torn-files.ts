@@ -2,7 +2,7 @@ import { basename, join } from 'node:path';
 import { isDiskFull, type RandomAccessFile } from '../platform/files';
 import type { SegmentFiles } from './segment-files';
 
-/** Maximum number of copies. The oldest ones are deleted. */
+/** The maximum number of copies of removed log bytes to keep. The oldest copies are deleted first. */
 const MAX_COPIES = 8;
 
 const COPY_BYTES = 1024 * 1024;

@@ -1,8 +1,9 @@
 import type { Random } from './environment';
 
 /**
- * Exponential backoff with jitter. The upper bound doubles with each failure, and each delay is a random value between
- * the bound and a fraction of it, so that nodes that lost the same peer do not all reconnect at the same moment.
+ * Exponential backoff with jitter. The upper bound of the delay doubles with each failure. Each delay is chosen at
+ * random between a fraction of that bound and the full bound, so that nodes that lost the same peer do not all
+ * reconnect at the same moment.
  */
 export class Backoff {
   private failures = 0;
@@ -11,11 +12,11 @@ export class Backoff {
     private readonly random: Random,
     private readonly minMs: number,
     private readonly maxMs: number,
-    /** The fraction of the bound by which a delay may be shorter. */
+    /** How much shorter than the upper bound a delay may be, as a fraction of that bound. */
     private readonly jitter = 0.5,
   ) {}
 
-  /** Call it after each failure. Returns the milliseconds until the next attempt. */
+  /** Returns the number of milliseconds to wait before the next attempt. Call this after each failure. */
   next(): number {
     const bound = Math.min(this.maxMs, this.minMs * 2 ** Math.min(this.failures, 30));
     this.failures += 1;

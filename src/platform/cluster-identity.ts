@@ -16,8 +16,8 @@ export function isClusterName(text: string): boolean {
 }
 
 /**
- * Returns the reason why two nodes must not communicate, or undefined if they may. A node without a cluster id may
- * contact any cluster that has the same cluster name, because that is how it joins.
+ * Returns the reason why two nodes must not communicate, or undefined if they may communicate. A node without a cluster
+ * id may contact any cluster that has the same cluster name, because that is how a new node joins.
  */
 export function clusterConflict(own: ClusterIdentity, other: ClusterIdentity): 'id' | 'name' | undefined {
   if (own.clusterId !== '' && other.clusterId !== '' && own.clusterId !== other.clusterId) return 'id';
@@ -31,8 +31,8 @@ export function clusterConflict(own: ClusterIdentity, other: ClusterIdentity): '
 }
 
 /**
- * Describes a cluster name mismatch in words that either node can log. Nodes are given as `node "node-1"` or by
- * address.
+ * Describes a cluster name mismatch in words that either node can log. Each node is referred to by its name, as in
+ * `node "node-1"`, or by its address.
  */
 export function nameConflictText(
   one: string,

@@ -1,12 +1,13 @@
 /**
- * Monitors the free space of a disk, so that a full disk does not terminate the process. While the alarm is raised, new
- * writes are refused, and writes that need a new file wait here until there is space. The alarm is raised while a
- * reserve is still free, because votes and writes that were already accepted need that reserve.
+ * Monitors the free space of a disk, so that a full disk does not terminate the process. When space runs low, an alarm
+ * is raised. While the alarm is on, new writes are refused, and writes that need a new file wait here until there is
+ * space. The alarm is raised before the disk is completely full, because votes and already accepted writes need the
+ * remaining space (the reserve).
  */
 
 import type { FileSystem } from './files';
 
-/** The part of the disk monitor that is needed by code that writes files. */
+/** The disk monitor's interface for code that writes files. */
 export interface FreeSpaceMonitor {
   /** Measures the free space now. Call this before large writes, in addition to the regular checks. Never rejects. */
   refresh(): Promise<void>;
@@ -15,8 +16,8 @@ export interface FreeSpaceMonitor {
    */
   hasSpaceFor(bytes: number): boolean;
   /**
-   * The part of the reserve that new segments must not use. It is kept for the writes that must happen before old
-   * segments can be removed, such as a snapshot.
+   * The part of the reserve that new segments must not use. This space is kept for the writes that must happen before
+   * old segments can be removed, such as a snapshot.
    */
   readonly cleanupHeadroomBytes: number;
   /**
@@ -26,7 +27,7 @@ export interface FreeSpaceMonitor {
   waitForSpace(bytes: number): Promise<void>;
 }
 
-/** One user's handle to the disk monitor. */
+/** A handle to the disk monitor. Each user of the monitor has its own handle. */
 export interface WatchedDisk extends FreeSpaceMonitor {
   /** Whether the alarm is raised and new writes must be refused. */
   readonly full: boolean;
@@ -42,19 +43,25 @@ interface DiskSpaceOptions {
   readonly files: Pick<FileSystem, 'freeBytes'>;
   /** Any folder on the disk. */
   readonly directory: string;
-  /** The alarm is raised when less than this is free, and cleared when 25% more than this is free. */
+  /**
+   * The alarm is raised when the free space falls below this many bytes, and is cleared when the free space is 25%
+   * above that level.
+   */
   readonly reserveBytes: number;
   /** Runs a task at regular intervals until the returned function is called. */
   readonly every: (intervalMs: number, task: () => void) => () => void;
   /** Called when the alarm is raised or cleared. */
   readonly onChange?: (full: boolean, freeBytes: number) => void;
-  /** Called once per outage when the free space cannot be measured. The last known value is used in the meantime. */
+  /**
+   * Called when measuring the free space starts to fail, and not again until a measurement has succeeded. The last
+   * known value is used in the meantime.
+   */
   readonly onMeasureError?: (error: unknown) => void;
 }
 
 interface Waiter {
   readonly bytes: number;
-  /** Number of the first check after which the write may be retried. */
+  /** The write may not be retried until the free-space check with this sequence number has run. */
   readonly notBefore: number;
   readonly resolve: () => void;
   readonly reject: (error: DiskFullError) => void;
@@ -160,7 +167,8 @@ export class DiskSpace implements WatchedDisk {
     this.checkCount += 1;
     this.updateAlarm();
     const ready = this.waiters.filter((waiter) => this.mayRetry(waiter));
-    // The waiters retry their writes now. The alarm stays on until the next check, in case those writes fail again.
+    // The waiting callers retry their writes now. The alarm stays on until the next check, in case those writes fail
+    // again.
     this.waiters = this.waiters.filter((waiter) => !ready.includes(waiter));
     for (const waiter of ready) waiter.resolve();
   }
@@ -234,7 +242,7 @@ function shutdownError(): DiskFullError {
 
 /**
  * Thrown if a write could not be completed because the disk is full. Nothing that depends on the write was
- * acknowledged: it was refused, or it can be repeated.
+ * acknowledged. The write was either refused or can be repeated.
  */
 export class DiskFullError extends Error {
   override readonly name = 'DiskFullError';

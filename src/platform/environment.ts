@@ -19,7 +19,7 @@ export interface Random {
   next(): number;
 }
 
-/** Writes log lines with structured fields. Consensus never waits for it. */
+/** Writes log lines with structured fields. Consensus never waits for logging. */
 export interface EventLog {
   debug(fields: Readonly<Record<string, unknown>>, message: string): void;
   info(fields: Readonly<Record<string, unknown>>, message: string): void;
@@ -28,15 +28,16 @@ export interface EventLog {
 }
 
 /**
- * If the wall clock drifts from the monotonic clock by more than this, the wall clock is assumed to have been stepped.
+ * If the wall clock drifts from the monotonic clock by more than this, the wall clock is assumed to have been set to a
+ * new time.
  */
 const CLOCK_STEP_THRESHOLD_MS = 20;
 let originMs = performance.timeOrigin;
 
 /**
  * Returns the wall clock in microseconds. The wall clock has only millisecond resolution, so the microseconds come from
- * the monotonic clock. The result follows steps of the wall clock, because a clock correction would otherwise have no
- * effect until the next restart.
+ * the monotonic clock. When the wall clock is set to a new time, the result jumps too, because a clock correction would
+ * otherwise have no effect until the next restart.
  */
 function wallMicros(): number {
   const monotonic = performance.now();

@@ -1,10 +1,10 @@
 /**
  * The file system operations that durable storage needs. Tests supply an implementation that simulates power loss.
  *
- * Assumptions: after `datasync`, previously written bytes survive a power failure, and so does the file's length if it
- * is needed to read them. After `sync`, all of the file's data and metadata survive. File names are durable after
- * `syncDirectory` on their folder. `rename` replaces its target atomically. Writes that were not synced may be
- * complete, missing or partial, in any order.
+ * Assumptions: after `datasync`, previously written bytes survive a power failure. The file's length also survives, if
+ * the length is needed to read those bytes. After `sync`, all of the file's data and metadata survive. File names are
+ * durable after `syncDirectory` on their folder. `rename` replaces its target atomically. Writes that were not synced
+ * may be complete, missing or partial, in any order.
  */
 
 import { errorCode } from './error-text';
@@ -27,8 +27,8 @@ export interface RandomAccessFile {
   truncate(length: number): Promise<void>;
   size(): Promise<number>;
   /**
-   * Whether this file is still at `path`, meaning that it was neither deleted nor replaced. Synchronous, for use after
-   * a sync.
+   * Whether this file is still at `path`, meaning that it was neither deleted nor replaced. The method is synchronous,
+   * and is meant to be called after a sync.
    * @param maxAgeMs maximum age of a cached result; 0 by default
    */
   isStillAtPath(maxAgeMs?: number): boolean;
@@ -58,10 +58,10 @@ export interface FileSystem {
    * @throws FileSystemError with code ENOENT
    */
   unlink(path: string): Promise<void>;
-  /** Removes the folder with everything in it, if it exists. After a crash, a part of it may still be there. */
+  /** Removes the folder with everything in it, if it exists. After a crash, part of the folder may still be there. */
   removeFolder(directory: string): Promise<void>;
   /**
-   * Sets the length of an empty file and allocates its disk space without writing to it. Reads return zeros.
+   * Sets the length of an empty file and allocates its disk space without writing any data. Reads return zeros.
    * @returns false if that is not possible
    */
   reserve?(path: string, bytes: number): Promise<boolean>;
@@ -147,22 +147,22 @@ export function isDiskFull(error: unknown): boolean {
 }
 
 /**
- * The buffer for zero-filling, whose size is the size of each write. Linux caches the data of one write in one large
- * page, and later processes that whole page for every small write to it and for every sync, so the buffer must not be
- * too large.
+ * The buffer of zeros that is used to fill files. Each write has the size of this buffer. The buffer must not be too
+ * large, because Linux caches the data of one write in one large page. Linux later processes that whole page for every
+ * small write to the page, and for every sync.
  */
 const ZEROS = Buffer.alloc(128 * 1024);
 
 /**
- * Bytes written between syncs while zero-filling. With more, syncs of other files are delayed by 20 ms or longer. With
- * less, zero-filling takes ten times as long.
+ * The number of bytes that are written between syncs while a file is filled with zeros. A larger value delays syncs of
+ * other files by 20 ms or longer. A smaller value makes the filling take ten times as long.
  */
 const ALLOCATE_BYTES = 4 * 1024 * 1024;
 
 /**
- * Writes zeros from `from` to `to` and syncs the file's length. Later writes then take at most half as long as writes
- * that grow the file. Syncs periodically, so that syncs of other files on the disk don't have to wait for the whole
- * range.
+ * Writes zeros from `from` to `to` and syncs the file's length. A later write into this range takes at most half as
+ * long as a write that grows the file. Syncs periodically, so that syncs of other files on the disk don't have to wait
+ * for the whole range.
  * @param stopped returns true to end the work early
  * @returns the number of syncs
  */
@@ -191,8 +191,8 @@ const REWRITE_BUFFER_BYTES = 1024 * 1024;
 /**
  * Reads a range, writes it back to the same position and syncs it. After a failed sync, the operating system may mark
  * data as clean although it never reached the disk: the data can be read until the power fails, and no later sync
- * writes it (known as fsyncgate). The process that saw the error has exited, and the next process cannot know about it,
- * so it must rewrite everything that may be affected before relying on it.
+ * writes it (known as fsyncgate). The process that saw the error has exited, and the next process cannot know about the
+ * error. So the next process must rewrite any data that may be affected before relying on that data.
  * @param to end of the range in bytes; may be after the end of the file
  */
 export async function rewrite(file: RandomAccessFile, from: number, to: number): Promise<void> {

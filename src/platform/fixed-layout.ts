@@ -1,6 +1,7 @@
 /**
  * Derives the encoder and the decoder of a little-endian binary record from one list of its fields and their positions.
- * Bytes that belong to no field are zero. It is meant for headers and snapshots, and too slow for single transfers.
+ * Bytes that belong to no field are zero. This mechanism is meant for headers and snapshots. It is too slow to use once
+ * per transfer.
  */
 import { readU64, writeU64 } from './u64';
 
@@ -36,7 +37,10 @@ export class FixedLayout<T> {
     for (const [key, { at, write }] of this.entries) write(bytes, value[key], start + at);
   }
 
-  /** The caller must have checked that there are enough bytes. The result does not refer to them. */
+  /**
+   * Decodes a record. The caller must have checked that `bytes` is long enough. The result shares no memory with
+   * `bytes`.
+   */
   decode(bytes: Buffer, start = 0): T {
     const value = {} as Record<keyof T, unknown>;
     for (const [key, { at, read }] of this.entries) value[key] = read(bytes, start + at);

@@ -7,12 +7,15 @@ interface Job {
   dueAt: number;
 }
 
-/** Jobs that are due within this time run immediately, to avoid waking the process again. */
+/**
+ * When the timer fires, jobs that are due within this many milliseconds also run, to avoid waking the process again.
+ */
 const EARLY_RUN_MS = 5;
 
 /**
- * Runs periodic jobs at aligned times, the multiples of each job's interval. An idle node then wakes only a few times a
- * second instead of once per job. A job's first run may come before a full interval has passed.
+ * Runs each periodic job at times that are multiples of the job's interval, so that different jobs run together. An
+ * idle node then wakes only a few times a second instead of once per job. A job's first run may come before a full
+ * interval has passed.
  */
 export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
   private readonly jobs = new Set<Job>();

@@ -6,7 +6,7 @@ const ZEROS = Buffer.alloc(PAGE_BYTES);
 
 /**
  * A file system in this process's memory. Nothing survives the process. Ranges that only ever held zeros, such as the
- * unused end of a log segment, take no memory, but they count towards the capacity as they do on a disk.
+ * unused end of a log segment, take no memory, but these ranges still count towards the capacity as they do on a disk.
  */
 export class MemoryFiles implements FileSystem {
   private readonly names = new Map<string, FileContents>();

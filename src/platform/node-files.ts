@@ -14,8 +14,8 @@ const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
 /**
- * Milliseconds between two `stat` calls on the path of an open file. Only these detect a changed symbolic link or mount
- * in the path.
+ * Milliseconds between two `stat` calls on the path of an open file. Only a `stat` call detects a changed symbolic link
+ * or mount in the path.
  */
 const STAT_INTERVAL_MS = 1_000;
 
@@ -108,8 +108,8 @@ export class NodeFiles implements FileSystem {
 
 /**
  * Returns the unit in which a file system counts its blocks. Node.js reports only the preferred transfer size. On
- * network and FUSE file systems that can be a megabyte while blocks are 4 KiB, so a full disk would appear to have free
- * space. The `stat` command reports the correct size.
+ * network and FUSE file systems the transfer size can be a megabyte while blocks are 4 KiB, so a full disk would appear
+ * to have free space. The `stat` command reports the correct size.
  */
 function blockBytes(directory: string, transferBytes: number): Promise<number> {
   if (process.platform !== 'linux') return Promise.resolve(transferBytes);
@@ -279,8 +279,8 @@ class NodeFile implements RandomAccessFile {
   }
 
   async close(): Promise<void> {
-    // Wait for large writes, which use the descriptors several times. Closed descriptors are reused for the next file
-    // opened.
+    // Wait for large writes first, because each of them uses the file descriptors several times. Once a descriptor is
+    // closed, the system may reuse it for another file.
     await Promise.allSettled(this.largeWrites);
     const { directFd } = this;
     if (typeof directFd === 'number') await run<void>('close', this.path, (done) => fs.close(directFd, done));
@@ -300,7 +300,10 @@ export function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buf
   return first;
 }
 
-/** The rest of `parts` after `written` bytes, since the kernel may write less than requested. */
+/**
+ * Returns what is left of `parts` after skipping `written` bytes. This is needed because the kernel may write fewer
+ * bytes than requested.
+ */
 export function dropBytes(parts: readonly Buffer[], written: number): readonly Buffer[] {
   let skip = written;
   let i = 0;
@@ -318,7 +321,7 @@ function codeOf(error: unknown): string {
 }
 
 /**
- * Runs a file operation and returns a promise. It uses the callback API, which takes a third of the time of
+ * Runs a file operation and returns a promise. The callback API of `fs` is used, because it takes a third as long as
  * `fs/promises`.
  */
 function run<T>(operation: string, path: string, call: (done: Done<T>) => void): Promise<T> {

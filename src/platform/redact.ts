@@ -3,7 +3,10 @@
 /** The placeholder that replaces a secret in all output. */
 export const REDACTED = '***';
 
-/** Matches everything up to the last `@` of a URL, because passwords are often written without escaping. */
+/**
+ * Matches the user name and password in a URL. The match extends to the last `@`, because passwords often contain an
+ * unescaped `@`.
+ */
 const USER_INFO_PATTERN = /\b([a-z][a-z0-9+]{1,15}):\/\/(\S{1,2000})@/gi;
 /** Placeholders that our own messages use in example URLs. They are not redacted. */
 const EXAMPLE_USER_INFO_PATTERN = /^(user(:password)?|token)$/i;
@@ -28,8 +31,8 @@ export function redactSecrets(text: string): string {
 
 function redactUserInfo(scheme: string, userInfo: string): string {
   if (EXAMPLE_USER_INFO_PATTERN.test(userInfo)) return userInfo;
-  // In a Postgres URL the first part is a user name and can be shown. Other systems also accept an access token in its
-  // place.
+  // In a Postgres URL, the part before the colon is a user name and can be shown. Other systems also accept an access
+  // token in place of the user name, so that part is hidden too.
   if (!/^postgres/i.test(scheme)) return REDACTED;
   const colon = userInfo.indexOf(':');
   return colon < 0 ? userInfo : `${userInfo.slice(0, colon)}:${REDACTED}`;
@@ -44,8 +47,8 @@ export function redactJson(json: string): string {
 const MIN_PATH_TOKEN_CHARACTERS = 16;
 
 /**
- * Hides the parts of an HTTP URL where receivers of webhooks put their tokens: the user info, the values of the query, the
- * fragment, and long path segments that are not plain lower-case words.
+ * Hides the parts of an HTTP URL in which a webhook receiver may put its token: the user info, the query parameter
+ * values, the fragment, and long path segments that are not plain lower-case words.
  */
 export function redactUrl(text: string): string {
   if (!URL.canParse(text)) return REDACTED;

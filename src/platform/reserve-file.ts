@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { allocate, type FileSystem, unlinkIfExists, withFile } from './files';
 
 /**
- * Name of a file that reserves disk space and is deleted when the disk is full. Without it, a node on a full disk could
- * not even take its lock or open its database, and so could never remove old log segments.
+ * Name of a file that reserves disk space and is deleted when the disk is full. Without this file, a node on a full
+ * disk could not even take its lock or open its database, and so could never remove old log segments.
  */
 const RESERVE_FILE_NAME = 'ballast';
 export const RESERVE_FILE_BYTES = 8 * 1024 * 1024;
-/** Free space that a node needs at startup before it can free any more. */
+/** The free disk space that a node needs in order to start. The node cannot free more space until it has started. */
 const MIN_STARTUP_FREE_BYTES = 2 * 1024 * 1024;
 
 /**

@@ -5,7 +5,10 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Returns a copy without the fields that are undefined, for types whose optional fields must be absent or set. */
+/**
+ * Returns a copy of `fields` without the fields that are undefined. Use this for types in which an optional field may
+ * be absent, but may not be undefined.
+ */
 export function definedFields<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<object>;
 }
@@ -41,7 +44,10 @@ export function tryParseJson(text: string): unknown {
   }
 }
 
-/** Sets an entry as the most recent one, and removes the least recent entry if the map then has more than `limit`. */
+/**
+ * Sets a map entry and makes it the most recent entry. If the map then has more than `limit` entries, removes the least
+ * recent entry.
+ */
 export function setRecent<K, V>(map: Map<K, V>, key: K, value: V, limit: number): void {
   map.delete(key);
   map.set(key, value);

@@ -1,6 +1,6 @@
 /**
- * A proof of one account's closing balance, which its holder checks offline. A node signs these lines in UTF-8, each with a
- * line feed, with the key that also signs its heads:
+ * A proof of one account's closing balance. The account holder can check the proof offline. A node signs the following
+ * lines in UTF-8, each ending in a line feed. The node uses the same key as for signing log heads:
  *
  * ```
  * ledger-node seal 1
@@ -87,7 +87,10 @@ export function signSeal(seal: SealStatement, privateKey: KeyObject): SignedSeal
   return { ...seal, signature: sign(null, sealText(seal), privateKey) };
 }
 
-/** Throws ProofError unless a node with a published key has sealed this balance. */
+/**
+ * Verifies a balance proof. Throws ProofError unless the balance is part of a seal that was signed by a node whose key
+ * is published.
+ */
 export function verifyBalanceProof(proof: BalanceProof, published: PublishedKeys): ProvenBalance {
   const { account, balance, salt, index, path, seal } = proof;
   if (!isSignedWith(publishedKeyOf(seal, published, 'seal'), sealText(seal), seal.signature)) {

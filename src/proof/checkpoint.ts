@@ -1,6 +1,6 @@
 /**
  * Encodes heads in the checkpoint format of public transparency logs (c2sp.org/tlog-checkpoint), so that the witnesses
- * of such logs can verify and cosign them.
+ * of such logs can verify and cosign the heads.
  *
  * All nodes sign for the same log, each with its own key. The log's origin names the cluster and the group.
  */
@@ -29,7 +29,7 @@ export function signCheckpoint(head: CheckpointHead, privateKey: KeyObject): str
   return `${text}\n— ${origin} ${signature.toString('base64')}\n`;
 }
 
-/** The key with which a witness verifies a node's signatures: a "vkey" of c2sp.org/signed-note. */
+/** Returns the key that a witness uses to verify a node's signatures, in the "vkey" format of c2sp.org/signed-note. */
 export function verifierKey(origin: string, publicKey: Buffer): string {
   const key = Buffer.concat([ED25519, publicKey]).toString('base64');
   return `${origin}+${keyId(origin, publicKey).toString('hex')}+${key}`;

@@ -1,6 +1,6 @@
 /**
- * JSON format and verification of a consistency proof, which shows that the log of a newer head extends that of an
- * older head.
+ * JSON format and verification of a consistency proof, which shows that the log covered by a newer head is an extension
+ * of the log covered by an older head.
  */
 import { isConsistent } from './merkle-tree';
 import { type SignedHead } from './signed-head';
@@ -17,7 +17,7 @@ export interface ConsistencyProof {
 /** A node's response to a caller that already has the older head. */
 export interface Continuation {
   readonly path: readonly Buffer[];
-  /** The newer head. It is omitted if the caller already has it. */
+  /** The newer head. Omitted if the caller already has this head. */
   readonly newer?: SignedHead;
 }
 

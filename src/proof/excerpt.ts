@@ -1,8 +1,8 @@
 /**
  * An excerpt is a node's signed statement that the log covered by a head contains a given record with a given outcome.
- * It replaces the batch in the proof for a caller that has no permission to read the log. It does not contain the
- * batch's hash either, because that would let the caller test guesses about the other records of the batch and about
- * the next batch.
+ * If a caller has no permission to read the log, its proof contains an excerpt instead of the batch. An excerpt does
+ * not contain the batch's hash either, because the hash would let the caller test guesses about the other records of
+ * the batch and about the next batch.
  *
  * ```
  *  0 magic "LNX1"   4 u64 index of the log entry   12 u64 offset of the record   (little-endian)
@@ -45,8 +45,8 @@ export function signExcerpt(record: LoggedRecord, head: Head, privateKey: KeyObj
 }
 
 /**
- * Verifies and decodes an excerpt. Returns undefined unless it was signed with the head's key, for this head and this
- * outcome.
+ * Verifies and decodes an excerpt. Returns undefined unless the excerpt was signed with the head's key, and the
+ * signature covers this head and this outcome.
  * @param outcome exactly 64 bytes
  */
 export function openExcerpt(excerpt: Buffer, outcome: Buffer, head: SignedHead): LoggedRecord | undefined {
@@ -62,8 +62,8 @@ export function openExcerpt(excerpt: Buffer, outcome: Buffer, head: SignedHead):
 }
 
 /**
- * Returns the bytes that an excerpt's signature covers. Their first line distinguishes them from heads and checkpoints,
- * which are signed with the same key.
+ * Returns the bytes that an excerpt's signature covers. Heads and checkpoints are signed with the same key, so the
+ * first line marks these bytes as an excerpt.
  */
 function signedBytes(head: Head, outcome: Buffer, body: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`ledger-node excerpt 1\n${headText(head)}`, 'utf8'), outcome, body]);

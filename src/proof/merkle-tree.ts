@@ -1,8 +1,8 @@
 /**
  * The Merkle tree over the entries of a group's log, as in RFC 6962 (2.1). Leaf n - 1 is entry n, and the tree only
- * grows. It stores the leaves of the last block, the roots of blocks of 128 leaves, and all complete trees above them,
- * which takes half a byte per entry. If a proof needs the leaves of an earlier block, they are calculated again from
- * the log.
+ * grows. Leaves are grouped into blocks of 128. The tree stores the leaves of the last block, the root of each complete
+ * block, and the roots of all complete subtrees above the blocks. This takes half a byte per entry. If a proof needs
+ * the leaves of an earlier block, those leaves are calculated again from the log.
  */
 import { hash as digest } from 'node:crypto';
 import { BatchKind, type BatchHeader } from '../log/batch';
@@ -32,7 +32,7 @@ export function sha256(bytes: Buffer): Buffer {
  * The leaf of a log entry.
  * @param batchHash the SHA-256 in the batch's header, which covers index, term, offsets, time, payload and the previous
  *   batch
- * @param outcomesHash SHA-256 of the concatenated outcome rows of its records, if there are any
+ * @param outcomesHash SHA-256 of the concatenated outcome rows of the entry's records, if there are any
  */
 export function leafHash(batchHash: Buffer, outcomesHash: Buffer): Buffer {
   return sha256(Buffer.concat([LEAF_PREFIX, batchHash, outcomesHash]));
@@ -131,7 +131,8 @@ export class MerkleTree {
     const path: Buffer[] = [];
     const descend = (lo: number, hi: number): void => {
       if (hi === from) {
-        // A range that begins with leaf 0 is the older tree itself, whose root is known.
+        // If the range begins with leaf 0, it is the whole older tree. The verifier already knows that root, so the
+        // path leaves it out.
         if (lo > 0) path.push(this.rangeRoot(lo, hi, blocks));
         return;
       }
@@ -149,8 +150,8 @@ export class MerkleTree {
   }
 
   /**
-   * Returns the complete blocks that a tree of one of these sizes covers only partly. Proofs about such trees need the
-   * leaves of those blocks.
+   * Returns the complete blocks that are cut in two by one of `sizes`, meaning that a tree of that size ends in the
+   * middle of the block. Proofs about such trees need the leaves of those blocks.
    */
   blocksSplitBy(...sizes: readonly number[]): ReadonlySet<number> {
     const partialBlocks = sizes
@@ -159,7 +160,10 @@ export class MerkleTree {
     return new Set(partialBlocks.filter((block) => block < this.blocks));
   }
 
-  /** The range of entries whose leaves a proof of `leaf` needs; undefined if the tree still has them. */
+  /**
+   * Returns the range of entries whose leaves must be recalculated to prove `leaf`. Returns undefined if the tree still
+   * stores those leaves.
+   */
   leavesNeeded(leaf: number): { readonly first: number; readonly last: number } | undefined {
     const block = Math.floor(leaf / BLOCK_LEAVES);
     if (block >= this.blocks) return undefined;
@@ -220,7 +224,10 @@ export class MerkleTree {
     }
   }
 
-  /** The root of leaves [lo, hi), which must be a node in the tree at its current or an earlier size. */
+  /**
+   * Returns the root of the leaves [lo, hi). The range must be a subtree of the current tree, or of the tree at an
+   * earlier size.
+   */
   private rangeRoot(lo: number, hi: number, blocks: LeavesOfBlocks = NO_BLOCKS): Buffer {
     const size = hi - lo;
     if (size < BLOCK_LEAVES) {
@@ -252,7 +259,10 @@ const HASHES_PER_PAGE = 2048;
 
 const PAGE_BYTES = HASHES_PER_PAGE * HASH_BYTES;
 
-/** An append-only list of hashes in pages, so that growing never copies or changes existing ones. */
+/**
+ * An append-only list of hashes. The hashes are stored in pages, so that growing the list never copies or changes
+ * existing hashes.
+ */
 class HashList {
   private readonly pages: Buffer[] = [];
   private used = 0;
@@ -295,7 +305,7 @@ export function rootFromPath(leaf: Buffer, number: number, size: number, path: r
     if (last === 0) return undefined;
     if (at % 2 === 1 || at === last) {
       root = nodeHash(hash, root);
-      // A last node without a sibling moves up unchanged.
+      // If the last node on a level has no sibling, it moves up to the next level unchanged.
       while (at % 2 === 0 && at !== 0) [at, last] = [half(at), half(last)];
     } else {
       root = nodeHash(root, hash);
@@ -318,7 +328,8 @@ export function isConsistent(
   if (from === to) return path.length === 0 && older.equals(newer);
   let [at, last] = [from - 1, to - 1];
   while (at % 2 === 1) [at, last] = [half(at), half(last)];
-  // If the older tree is a complete subtree, it is itself the first node on the way up.
+  // If the older tree is a complete subtree of the newer tree, the path omits the older root. Use that root as the
+  // first hash.
   const [first, ...rest] = at === 0 ? [older, ...path] : path;
   if (first === undefined) return false;
   let [olderRoot, newerRoot] = [first, first];

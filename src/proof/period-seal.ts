@@ -1,6 +1,6 @@
 /**
- * The seal of a closed period: a Merkle tree (RFC 6962) of the closing balances, in the byte order of the account names. It
- * has a leaf for each account with a posting before the close:
+ * The seal of a closed period: a Merkle tree (RFC 6962) of the closing balances, in the byte order of the account
+ * names. The tree has a leaf for each account with a posting before the close:
  *
  * ```
  * SHA-256(0x00, salt, name, 0x00, credits minus debits in minor units as decimal digits)
@@ -33,14 +33,14 @@ export function balanceLeaf(salt: Buffer, name: string, balance: bigint): Buffer
 }
 
 /**
- * Hashes the totals. Nodes sign this hash instead of the totals, because the total of a type with one account would
- * reveal that account's balance.
+ * Hashes the totals. Nodes sign this hash instead of the totals, because if an account type has only one account, that
+ * type's total would reveal the account's balance.
  */
 export function totalsHash(salt: Buffer, totals: readonly bigint[]): Buffer {
   return sha256(Buffer.concat([salt, Buffer.from(totals.join(' '), 'utf8')]));
 }
 
-/** Orders names as the leaves are ordered, and as Postgres orders them in the collation "C". */
+/** Compares account names in the order of the seal's leaves. This is also the order of the Postgres collation "C". */
 export function compareNames(a: string, b: string): number {
   for (let i = 0; i < a.length && i < b.length; i++) {
     // Compare code points, because UTF-8 bytes sort in that order and UTF-16 code units do not.
@@ -49,7 +49,7 @@ export function compareNames(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** Builds the Merkle tree of a seal. It keeps 32 bytes for each account. */
+/** Builds the Merkle tree of a seal. The builder keeps 32 bytes for each account. */
 export class SealTree {
   private readonly tree = new MerkleTree();
   private readonly blocks: Buffer[] = [];
@@ -78,7 +78,7 @@ export class SealTree {
     return { root: this.tree.root(), accounts: this.tree.size, totals: this.totals };
   }
 
-  /** Returns the inclusion proof of a leaf, or undefined if the tree does not have it. */
+  /** Returns the inclusion proof of a leaf, or undefined if the tree does not contain the leaf. */
   prove(leaf: Buffer): { readonly index: number; readonly path: readonly Buffer[] } | undefined {
     for (const [number, block] of this.blocks.entries()) {
       const at = block.indexOf(leaf);

@@ -1,6 +1,7 @@
 /**
  * A head is a node's statement about the whole log of a group up to an entry, signed with the node's key (Ed25519, RFC
- * 8032). The signature covers these lines in UTF-8, each with a line feed, so that any program can verify it:
+ * 8032). The signature covers these lines in UTF-8, each ending in a line feed, so that any program can verify the
+ * signature:
  *
  * ```
  * ledger-node head 1
@@ -36,7 +37,7 @@ export interface SignedHead extends Head {
 }
 
 export const PUBLIC_KEY_BYTES = 32;
-/** Precedes the raw bytes of an Ed25519 key in DER (RFC 8410, SubjectPublicKeyInfo). */
+/** The bytes that come before a raw Ed25519 public key in its DER encoding (RFC 8410, SubjectPublicKeyInfo). */
 const DER_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
 
 export function headText(head: Head): string {
@@ -59,7 +60,10 @@ export function signHead(head: Head, privateKey: KeyObject): SignedHead {
   return { ...head, publicKey, signature: sign(null, Buffer.from(headText(head), 'utf8'), privateKey) };
 }
 
-/** Whether the head was signed with the key that it contains. The caller must still check that this key is trusted. */
+/**
+ * Whether the head was signed with the public key that the head itself contains. The caller must still check that this
+ * key is trusted.
+ */
 export function isSignedByItsKey(head: SignedHead): boolean {
   return isSignedWith(head.publicKey, Buffer.from(headText(head), 'utf8'), head.signature);
 }

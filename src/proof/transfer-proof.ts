@@ -5,19 +5,22 @@ import { splitProof } from './two-record-proof';
 import { messageOf } from '../platform/error-text';
 
 /**
- * The kind of proof. `batch` discloses all records that were written together with the transfer, and `excerpt` only the
- * transfer.
+ * The kind of proof. A `batch` proof discloses all records that were written together with the transfer. An `excerpt`
+ * proof discloses only the transfer.
  */
 export type ProofKind = 'batch' | 'excerpt';
 
 /**
- * The proof of a transfer. Both kinds have the same fields, so programs that only store or forward proofs need not
- * distinguish them.
+ * The proof of a transfer. Batch proofs and excerpt proofs have the same fields, so programs that only store or forward
+ * proofs need not distinguish the two kinds.
  */
 export interface TransferProof {
   /** The transfer id in its canonical text form. */
   readonly id: string;
-  /** The whole batch with the transfer, as in the log, or a signed excerpt with the transfer alone. See also two-record-proof.ts. */
+  /**
+   * Either the whole batch that contains the transfer, exactly as stored in the log, or a signed excerpt that contains
+   * only the transfer. See also two-record-proof.ts.
+   */
   readonly batch: Buffer;
   /** Zero-based position of the transfer's record in the batch. Always 0 for an excerpt. */
   readonly record: number;

@@ -1,7 +1,8 @@
 /**
- * A cross-partition transfer has two records in the payer's partition: the first has the transfer, and the second
- * decides it. Its proof is that of the decision, with the proof of the start put in front of `batch`. So it has the
- * same fields as any other proof, and programs that only store or forward proofs need not know about it.
+ * A cross-partition transfer has two records in the payer's partition: the first record (the start) holds the transfer,
+ * and the second record (the decision) settles its outcome. The transfer's proof is the proof of the decision, with the
+ * proof of the start inserted at the front of the `batch` field. The combined proof therefore has the same fields as
+ * any other proof, and programs that only store or forward proofs need not know about this format.
  *
  * ```
  *  0 magic "LNS1"   4 u32 record   8 u32 hashes in the path   12 u32 bytes of outcomes   16 u32 bytes of the batch
@@ -22,7 +23,10 @@ const MAGIC = Buffer.from('LNS1', 'latin1');
 const HEADER_BYTES = 20;
 const HASH_BYTES = 32;
 
-/** Combines the proofs of a transfer's start and decision into one. Both must have the same head. */
+/**
+ * Combines the proof of a transfer's start and the proof of its decision into one proof. Both proofs must have the same
+ * head.
+ */
 export function joinProofs<Proof extends RecordProof>(start: Proof, decision: Proof): Proof {
   const { record, path, outcomes, batch } = start;
   const header = Buffer.alloc(HEADER_BYTES);

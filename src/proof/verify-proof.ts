@@ -1,6 +1,6 @@
 /**
- * Verifies a proof offline, with only the published keys of the nodes. It trusts nothing that does not follow from a
- * signature.
+ * Verifies a proof offline, with only the published keys of the nodes. The verifier trusts only facts that follow from
+ * a signature.
  */
 import { BatchFormatError, payloadOf, verifyBatch, type BatchHeader } from '../log/batch';
 import { ChunkFormatError, iterateChunks, RecordType, type Chunk } from '../log/chunk';
@@ -45,7 +45,10 @@ export interface ProvenTransfer {
   readonly result: string;
   /** The amount moved, at the ledger's scale. */
   readonly amount: string;
-  /** Handles within the partition. For a payee in another partition, `creditHandle` is an in-transit account. */
+  /**
+   * The handles of the debited and credited accounts within the partition. If the payee is in another partition,
+   * `creditHandle` is the handle of an in-transit account.
+   */
   readonly debitHandle: number;
   readonly creditHandle: number;
   /** The requested transfer. */
@@ -53,7 +56,7 @@ export interface ProvenTransfer {
     /** @deprecated It is never set, and exists so that programs written for version 0.1.0 still compile. */
     readonly spread?: MultiPayerTransaction | undefined;
   };
-  /** The log entry with the transfer, and the number of entries that the head covers. */
+  /** The index of the log entry that contains the transfer. `size` is the number of entries that the head covers. */
   readonly entry: number;
   readonly size: number;
   /** The node that signed the head, and when. */
@@ -111,7 +114,10 @@ function transferOf({ id, record }: TransferProof, logged: LoggedRecord): Comman
   return transfer;
 }
 
-/** Returns the cross-partition transfer that `start` begins. Throws ProofError unless `decision` decides it. */
+/**
+ * Returns the cross-partition transfer that the record `start` begins. Throws ProofError unless the record `decision`
+ * is the decision for that transfer.
+ */
 function decidedTransfer({ id, record }: TransferProof, start: LoggedRecord, decision: LoggedRecord): Command {
   const started = decodeLogRecord(start.command)?.command;
   if (started?.kind !== 'start_crossing' || formatId(started.transfer.id) !== id) throw wrongTransferError(record, id);
@@ -182,7 +188,7 @@ export function publishedKeyOf(
   return key;
 }
 
-/** Throws ProofError unless the node that the head names has signed it. */
+/** Throws ProofError unless the head was signed by the node that is named in the head. */
 export function checkSignature(head: SignedHead, published: PublishedKeys): void {
   const key = publishedKeyOf(head, published, 'head');
   if (!key.equals(head.publicKey))

@@ -27,7 +27,8 @@ export interface ConsumerCoordinatorOptions extends Omit<ConsumerSessionsOptions
   /** The other members of group 0. */
   readonly others: () => readonly NodeId[];
   /**
-   * Whether the process of the given node has certainly exited, which also ends the consumer members that it served.
+   * Whether the process of the given node has certainly exited. If so, the consumer members on that node have ended
+   * too.
    */
   readonly hasEnded: (node: NodeId) => boolean;
 }
@@ -55,8 +56,8 @@ const HEARTBEAT_RESPONSE_SCHEMA = z.object({ createdAt: z.int(), partitions: POS
 const MEMBERS_SCHEMA = z.object({ beats: z.array(HEARTBEAT_SCHEMA) });
 
 /**
- * Joins this node's clients to named consumers. While this node leads group 0, it also handles the heartbeats of
- * members on other nodes.
+ * Joins this node's clients to named consumers. While this node leads group 0, this class also handles the heartbeats
+ * of members on other nodes.
  */
 export class ConsumerCoordinator {
   private readonly sessions: ConsumerSessions;

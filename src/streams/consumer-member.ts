@@ -36,7 +36,7 @@ export class ConsumerMember implements ConsumerMembership {
   private held: readonly AssignedPartition[] = [];
   /** Partitions that this member has stopped reading, but has not yet reported to the leader as released. */
   private gaveBack: readonly AssignedPartition[] = [];
-  /** For each assignment, the offset before which all records are processed. */
+  /** For each assigned partition, the offset up to which (exclusive) all records have been processed. */
   private readonly processedOffsets = new WeakMap<AssignedPartition, number>();
   private round = 0;
   private createdAt = 0;
@@ -80,7 +80,7 @@ export class ConsumerMember implements ConsumerMembership {
     return this.isLeaving || this.endError !== undefined;
   }
 
-  /** Returns the member's state, for a new leader. */
+  /** Returns the member's current state, so that a new leader of group 0 can restore the member. */
   report(): ConsumerHeartbeat {
     const { consumer, stream, name: member } = this.options;
     const { createdAt, round } = this;
@@ -176,7 +176,7 @@ export class ConsumerMember implements ConsumerMembership {
     return partitions.map((assigned) => ({ ...assigned, nextOffset: this.processedOffsetOf(assigned) }));
   }
 
-  /** Releases all partitions, because the leader may reassign them from now on. */
+  /** Releases all partitions, because the leader may reassign these partitions from now on. */
   private releaseAll(): void {
     this.gaveBack = [...this.gaveBack, ...this.held];
     this.setHeld([]);

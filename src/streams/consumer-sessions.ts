@@ -15,7 +15,7 @@ import { MetadataResult } from '../ledger/metadata/metadata-result';
 export interface HeartbeatResponse {
   /** When the stream was created. */
   readonly createdAt: number;
-  /** The assigned partitions. For a newly assigned one, `nextOffset` is where to start reading. */
+  /** The assigned partitions. For a newly assigned partition, `nextOffset` is where to start reading. */
   readonly partitions: readonly PartitionPosition[];
   /** Milliseconds until the next heartbeat is due. */
   readonly againMillis: number;
@@ -41,10 +41,10 @@ export interface ConsumerSessionsOptions {
   readonly after: (ms: number, task: () => void) => void;
   /**
    * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
-   * reassigned. It must be the same on all nodes.
+   * reassigned. The timeout must be the same on all nodes.
    */
   readonly sessionTimeoutMs: number;
-  /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
+  /** The number of ledger partitions. The default stream has the same number of partitions. Defaults to 1. */
   readonly ledgerPartitions?: number | undefined;
   /** Collects the members from all nodes. Never rejects. */
   readonly collectMembers: () => Promise<KnownMembers>;
@@ -52,8 +52,8 @@ export interface ConsumerSessionsOptions {
 
 const HEARTBEATS_PER_SESSION = 6;
 /**
- * Heartbeats per session timeout while a member waits for partitions. The rate is high, so that rebalancing finishes
- * quickly.
+ * How many heartbeats a member sends per session timeout while it waits for partitions. The rate is high, so that
+ * rebalancing finishes quickly.
  */
 const REBALANCE_HEARTBEATS_PER_SESSION = 30;
 const CATCH_UP_TIMEOUT_MS = 2_000;
@@ -122,7 +122,7 @@ export class ConsumerSessions {
         if (result === MetadataResult.UNKNOWN_NAME) throw consumerNotFound(consumer);
         if (result !== MetadataResult.OK) throw notCommitted(result, consumer, stream);
       } else {
-        // Each position is committed twice: the first one raises the epoch, and the second one sets the offset.
+        // Each position is committed twice: the first commit raises the epoch, and the second commit sets the offset.
         const positions = session.assignor.fence(to);
         await this.commit(name, session, positions, positions);
       }
@@ -136,8 +136,8 @@ export class ConsumerSessions {
   }
 
   /**
-   * Resolves when this node is the leader and has applied everything that earlier leaders committed. In a new term, it
-   * first rebuilds the sessions.
+   * Resolves when this node is the leader and has applied everything that earlier leaders committed. In a new term, the
+   * sessions are rebuilt first.
    */
   private async ensureLeadership(): Promise<void> {
     const { replica, now, sessionTimeoutMs, collectMembers } = this.options;
@@ -155,7 +155,8 @@ export class ConsumerSessions {
     this.discovery = undefined;
     this.term = term;
     this.sessions.clear();
-    // If a node did not respond, its members are unknown and keep their partitions for one session timeout.
+    // If a node did not respond, the consumer members on that node are unknown. They keep their partitions for one
+    // session timeout.
     this.discoveryEndsAt = isComplete ? 0 : now() + sessionTimeoutMs;
     for (const heartbeat of beats) this.restoreMember(heartbeat);
   }
@@ -164,7 +165,7 @@ export class ConsumerSessions {
     try {
       this.sessionWithCapacity(heartbeat).assignor.restoreMember(heartbeat, this.options.now());
     } catch (error) {
-      // The member's stream was deleted. Its next heartbeat will get that error.
+      // The member's stream was deleted. The member's next heartbeat will get that error.
       if (!(error instanceof NodeError)) throw error;
     }
   }

@@ -9,13 +9,13 @@ export interface ConsumerHeartbeat {
   readonly consumer: string;
   readonly stream: string;
   /**
-   * The stream's creation time, from the first response. It detects a stream that was deleted and recreated under the
-   * same name.
+   * The stream's creation time, copied from the leader's first response. The leader uses this time to detect a stream
+   * that was deleted and recreated under the same name.
    */
   readonly createdAt: number;
   /** A random name that is unique to this member. */
   readonly member: string;
-  /** Sequence number of the heartbeat, so that the leader can ignore a delayed one. */
+  /** Sequence number of the heartbeat, so that the leader can ignore a delayed heartbeat. */
   readonly round: number;
   /** The partitions that the member is reading, with its position in each. */
   readonly holds: readonly PartitionPosition[];
@@ -33,7 +33,7 @@ interface Member {
 }
 
 interface Slot {
-  /** The member that owns the partition, or is about to. */
+  /** The member that owns the partition, or that is about to become its owner. */
   owner?: Member | undefined;
   /** The highest epoch that was ever assigned for the partition. */
   epoch: number;
@@ -53,22 +53,26 @@ interface Changes {
 
 /**
  * Assigns the partitions of a stream to the members of one consumer. A partition moves to another member only after its
- * owner has released it, has left, or has timed out. The new owner gets a higher epoch, which it needs to commit
- * positions.
+ * owner has released it, has left, or has timed out. The new owner gets a higher epoch, and only a member with that
+ * epoch can commit positions.
  *
- * This state exists only in the memory of the leader of group 0. The next leader rebuilds it from the heartbeats.
+ * This state exists only in the memory of the leader of group 0. The next leader rebuilds the state from the
+ * heartbeats.
  */
 export class PartitionAssignor {
   private readonly members = new Map<string, Member>();
   private readonly slots: readonly Slot[];
   private readonly discoveryEndsAt: number;
-  /** Number of claim writes that are not committed yet, or whose outcome is unknown. */
+  /**
+   * The number of writes of claims (new epochs for partitions) that are not committed yet, or whose outcome is unknown.
+   */
   private unconfirmedClaims = 0;
 
   /**
    * Creates an assignor without members.
    * @param epochs the committed epoch of each partition
-   * @param discoveryEndsAt until this time, members may appear that own partitions assigned by an earlier leader
+   * @param discoveryEndsAt until this time, unknown members may still report partitions that an earlier leader assigned
+   * to them
    */
   constructor(
     epochs: readonly number[],
@@ -110,7 +114,7 @@ export class PartitionAssignor {
     return { done, claims };
   }
 
-  /** Whether there is a member, or may be one that this leader has not heard from yet. */
+  /** Whether the consumer has a member, or may have a member that this leader has not heard from yet. */
   mayHaveMembers(now: number): boolean {
     this.expire(now);
     return this.members.size > 0 || now < this.discoveryEndsAt;
@@ -118,7 +122,7 @@ export class PartitionAssignor {
 
   /**
    * Raises the epoch of each of these partitions, so that late commits from earlier members are ignored. The caller
-   * must commit the result and pass it to `resolveClaims`, like the claims of a member.
+   * must commit the result and pass it to `resolveClaims`, just as it does with a member's claims.
    */
   fence(positions: readonly Omit<PartitionPosition, 'epoch'>[]): readonly PartitionPosition[] {
     const claims = positions.flatMap(({ partition, nextOffset }) => {
@@ -130,8 +134,8 @@ export class PartitionAssignor {
   }
 
   /**
-   * Restores a member that joined under an earlier leader. The heartbeat that it sent last may still arrive, and must
-   * be accepted.
+   * Restores a member that joined under an earlier leader. The member's most recent heartbeat may still arrive, and
+   * must be accepted.
    */
   restoreMember({ member: name, round, holds }: ConsumerHeartbeat, now: number): void {
     const member = this.members.get(name) ?? { name, round: round - 1, seenAt: now, slots: 0 };
@@ -175,7 +179,10 @@ export class PartitionAssignor {
     for (const slot of this.slotsOf(member)) release(slot);
   }
 
-  /** Lets a member keep the partitions that an earlier leader assigned to it, unless another member owns them now. */
+  /**
+   * Lets a member keep each partition that an earlier leader assigned to the member, unless another member now owns
+   * that partition.
+   */
   private adopt(holds: readonly PartitionPosition[], member: Member): void {
     for (const { partition, epoch } of holds) {
       const slot = this.slots[partition];
@@ -220,8 +227,8 @@ export class PartitionAssignor {
   }
 
   /**
-   * Returns how many partitions the member should own. Shares differ by at most one, and the larger ones go to the
-   * members that already own the most, so that few partitions move.
+   * Returns how many partitions the member should own. The members' shares differ by at most one partition. The larger
+   * shares go to the members that already own the most partitions, so that few partitions move.
    */
   private shareOf(member: Member): number {
     const { members, slots } = this;

@@ -12,8 +12,8 @@ import { type Replica } from '../raft/replica/replica';
 
 interface PositionWriterOptions {
   /**
-   * The local replica of group 0. Writes are never forwarded, because a later leader may have assigned the same epochs
-   * to other members.
+   * The local replica of group 0. Writes are never forwarded to another node, because a later leader may have assigned
+   * the same epochs to other members.
    */
   readonly replica: Pick<Replica, 'submit' | 'leaderId'> & { status(): Pick<CoreStatus, 'term'> };
   /** Runs `task` once after `ms` milliseconds. */
@@ -41,7 +41,7 @@ export class PositionWriter {
   /**
    * Resolves when the command is committed and applied on this node. Rejects with ReplicaError.
    * @param term the term in which this node assigned the partitions. The write is rejected in a later term, because
-   * another leader may have reassigned them.
+   * another leader may have reassigned the partitions.
    */
   write(command: PendingWrite['command'], term: number): Promise<ResultCode> {
     return new Promise((resolve, reject) => {

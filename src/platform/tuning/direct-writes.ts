@@ -3,8 +3,8 @@ import { FileSystemError } from '../files';
 import { copyInto } from './rarely-counted-memory';
 
 /**
- * Minimum size of a direct write. Smaller writes use the page cache, where coalescing them and reading them back is
- * cheap.
+ * Minimum size of a direct write. Smaller writes use the page cache, which makes it cheap to combine small writes and
+ * to read their data back.
  */
 const MIN_BYTES = 256 * 1024;
 
@@ -37,7 +37,7 @@ export type WriteCall = (bytes: Buffer, position: number) => Promise<number>;
 /**
  * Writes large buffers with O_DIRECT, bypassing the page cache. Data written in bulk is rarely read soon, and
  * allocating cache pages for it takes several times as much CPU time as the write itself, especially in a virtual
- * machine. Without direct writes, that took up to 15% of the CPU time of packed transfers.
+ * machine. Without direct writes, allocating these pages took up to 15% of the CPU time of packed transfers.
  *
  * Only whole blocks can be written this way. The kernel keeps the page cache consistent, so the unaligned ends of a
  * write, smaller writes and reads use the cache as usual.

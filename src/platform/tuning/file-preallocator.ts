@@ -13,7 +13,7 @@ const SHELL_SCRIPT =
 /**
  * Allocates disk space for files without writing to them. Node.js has no API for that, so this uses the Linux
  * `fallocate` command. The command is run by a long-lived shell, because spawning a process copies this process's page
- * tables, which blocks it for a tenth of a second once it uses two gigabytes of memory.
+ * tables, and that blocks this process for a tenth of a second if it uses two gigabytes of memory.
  */
 export class FilePreallocator {
   private shell: ChildProcessByStdio<Writable, Readable, null> | undefined;
@@ -57,7 +57,7 @@ export class FilePreallocator {
     for (const resolve of this.waiting.splice(0)) resolve(false);
   }
 
-  /** Makes the shell keep this process alive while the shell is busy, but not while it is idle. */
+  /** Lets the shell keep this Node.js process from exiting while the shell is busy, but not while the shell is idle. */
   private keepAlive(isBusy: boolean): void {
     const { shell } = this;
     if (!shell) return;

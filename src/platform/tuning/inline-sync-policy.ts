@@ -1,36 +1,40 @@
 /**
- * Threshold for a fast sync. A small sync on a healthy disk takes less, even with CPU scheduling delays on a busy
- * machine.
+ * A sync counts as fast if it takes less than this. A small sync on a healthy disk stays below this time, even with CPU
+ * scheduling delays on a busy machine.
  */
 const FAST_SYNC_MS = 5;
 const MIN_CONSECUTIVE_FAST_SYNCS = 16;
 const MAX_BYTES = 32 * 1024;
 
 /**
- * Maximum fraction of its time that the main thread may spend in syncs, and the burst that is allowed above that rate.
+ * The largest fraction of its time that the main thread may spend in syncs. MAX_BURST_MS is the short burst that is
+ * allowed beyond that fraction.
  */
 const MAX_TIME_FRACTION = 0.25;
 const MAX_BURST_MS = 10;
 
 const SLOW_SYNC_MS = 20;
-/** After a slow inline sync, syncs go to the thread pool for this multiple of its duration. */
+/**
+ * After a slow inline sync, later syncs go to the thread pool for a while. That period is this factor times the
+ * duration of the slow sync.
+ */
 const PAUSE_FACTOR = 200;
 const MAX_PAUSE_MS = 60_000;
 
 /**
  * Decides which syncs run inline on the main thread instead of in the thread pool. On a healthy disk, a small sync
  * takes about as long as the round trip to another thread, so running it inline lowers the latency for a single caller.
- * But it blocks the whole process, including heartbeats. A sync therefore runs inline only if recent syncs were fast,
- * no other sync is in flight, and the time budget that all groups of a node share is not used up. After a slow sync,
- * the next few go to the thread pool, or all syncs for up to a minute if it was very slow.
+ * But an inline sync blocks the whole process, including heartbeats. A sync therefore runs inline only if recent syncs
+ * were fast, no other sync is in flight, and the time budget that all groups of a node share is not used up. After a
+ * slow sync, the next few syncs go to the thread pool. After a very slow sync, all syncs go there for up to a minute.
  *
  * Measured with 256-byte writes on a virtual machine with two cores: a write and its sync took 27 to 57 µs of CPU time
  * with the sync inline, and 57 to 85 µs with the sync in the thread pool.
  *
  * If the disk hangs during an inline sync, the node is unresponsive until the disk recovers: the other nodes elect a
- * new leader, and callers move there. With the sync in the thread pool, the node could send heartbeats and would remain
- * leader, but it could not acknowledge writes either. A disk that often hangs for an election timeout thus blocks a
- * node at most once a minute, and each time only for as long as the disk hangs.
+ * new leader, and callers move to that leader. With the sync in the thread pool, the node could send heartbeats and
+ * would remain leader, but it could not acknowledge writes either. A disk that often hangs for an election timeout thus
+ * blocks a node at most once a minute, and each time only for as long as the disk hangs.
  */
 export class InlineSyncPolicy {
   private consecutiveFastSyncs = 0;
@@ -69,8 +73,9 @@ export class InlineSyncPolicy {
   }
 
   /**
-   * Runs a sync in the thread pool and uses its duration to estimate the speed of the disk. A slow one does not pause
-   * inline syncs, because it did not block the main thread and may only have seemed slow because that thread was busy.
+   * Runs a sync in the thread pool and uses its duration to estimate the speed of the disk. A slow sync in the thread
+   * pool does not pause inline syncs. Such a sync did not block the main thread, and may only have seemed slow because
+   * the main thread was busy.
    */
   async runInThreadPool(bytes: number, sync: () => Promise<void>): Promise<void> {
     const startedAt = this.nowMs();

@@ -1,6 +1,9 @@
 const MAX_BYTES = 32 * 1024;
 const SLOW_WRITE_MS = 2;
-/** Time budget for slow inline writes, and the rate at which it is replenished per millisecond. */
+/**
+ * The time budget for slow inline writes. BUDGET_REFILL_PER_MS is the amount by which the budget refills each
+ * millisecond.
+ */
 const MAX_BLOCKED_MS = 50;
 const BUDGET_REFILL_PER_MS = 0.01;
 const PAUSE_MS = 10_000;

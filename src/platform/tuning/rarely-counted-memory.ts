@@ -1,6 +1,6 @@
 /**
- * Buffers below this size are allocated normally. They hardly matter, because the garbage collector counts in
- * megabytes.
+ * Buffers below this size are allocated normally. Such small buffers hardly matter, because the garbage collector
+ * counts in megabytes.
  */
 const MIN_BYTES = 64 * 1024;
 
@@ -12,10 +12,10 @@ let randomState = 1;
 /**
  * Allocates zeroed memory in a way that hides most large buffers from V8's external memory accounting.
  *
- * V8 marks its whole heap whenever 64 MiB of counted memory have been allocated, which takes a node under load only
- * half a second. A SharedArrayBuffer is not counted, so it is used here although no other thread receives it. But if no
- * buffer were counted, long-lived buffers would never be freed. One buffer in three is therefore an ordinary
- * ArrayBuffer, chosen at random so that no allocation pattern gets only one kind.
+ * V8 marks its whole heap whenever 64 MiB of counted memory have been allocated. A node under load allocates that much
+ * in half a second. A SharedArrayBuffer is not counted, so it is used here although no other thread receives it. But if
+ * no buffer were counted, long-lived buffers would never be freed. One buffer in three is therefore an ordinary
+ * ArrayBuffer, chosen at random so that no allocation pattern always gets the same kind of buffer.
  *
  * Note that `postMessage` would share such memory instead of copying it.
  */
@@ -33,9 +33,9 @@ export function rarelyCountedBuffer(bytes: number): Buffer {
 }
 
 /**
- * Copies all of `source` into `target` and returns its length. Use this for large buffers, which may be backed by
- * {@link rarelyCountedMemory}: `Buffer.copy` copies shared memory byte by byte unless both sides have the same
- * alignment, which takes twenty times as long as `fill`.
+ * Copies all of `source` into `target` and returns the length of `source`. Use this for large buffers, which may be
+ * backed by {@link rarelyCountedMemory}: `Buffer.copy` copies shared memory byte by byte unless both sides have the
+ * same alignment, which takes twenty times as long as `fill`.
  */
 export function copyInto(target: Buffer, at: number, source: Uint8Array): number {
   if (target.length < MIN_BYTES || source.length === 0) target.set(source, at);

@@ -11,11 +11,11 @@
  * in this order:
  * - one HEADER frame with JSON
  * - SNAPSHOT frames with the snapshot file followed by its attachments, if there is a snapshot
- * - LOG frames with whole batches as in the segments. If they hold records, an OUTCOMES frame follows each: u64 offset
- *   of the first row, then 64-byte rows
+ * - LOG frames with whole batches as in the segments. If a LOG frame holds records, an OUTCOMES frame follows it: u64
+ *   offset of the first row, then 64-byte rows
  * - one END frame: u64 number of frames before it, u64 bytes before it, SHA-256 over those bytes
  *
- * The backup of a node is that of group 0, followed by those of its other groups.
+ * A node's backup consists of the backup of group 0, followed by the backups of the node's other groups.
  */
 
 import { crc32 } from 'node:zlib';
@@ -28,7 +28,10 @@ import { type Configuration, ConfigurationFormatError, decodeConfiguration } fro
 
 export const BACKUP_PREFACE_BYTES = 8;
 export const FRAME_HEADER_BYTES = 16;
-/** Maximum frame length. It fits the largest batch, and keeps a corrupt length field from causing a huge allocation. */
+/**
+ * The maximum frame length. The limit is large enough for the largest batch, and keeps a corrupt length field from
+ * causing a huge allocation.
+ */
 export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 export const END_BYTES = 16 + HASH_BYTES;
 
@@ -47,14 +50,14 @@ export interface BackupHeader {
   readonly partitions: number;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
-  /** The entry before the first one in the backup; index 0 if the log begins with entry 1. */
+  /** The entry just before the backup's first entry. Its index is 0 if the backup's log begins with entry 1. */
   readonly before: LogBoundary;
   /** Index of the last entry. `nextOffset` is the offset after that entry's records. */
   readonly lastIndex: number;
   readonly nextOffset: number;
   /** Entries up to this index are known to be committed. */
   readonly commitIndex: number;
-  /** The configuration at the last entry. */
+  /** The membership configuration as of the backup's last entry. */
   readonly configuration: Configuration;
   readonly snapshot: BackedUpSnapshot | undefined;
 }
@@ -158,7 +161,7 @@ export function encodeBackupHeader(header: BackupHeader): Buffer {
 }
 
 const countSchema = z.int().min(0);
-/** A boundary in JSON, with its hash in hexadecimal digits. */
+/** The JSON form of a `LogBoundary`, in which the hash is written in hexadecimal digits. */
 export const BOUNDARY_SCHEMA = z.object({
   index: countSchema,
   term: countSchema,

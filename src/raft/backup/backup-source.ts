@@ -12,8 +12,8 @@ export interface BackedUpEntries {
 export interface BackupSource {
   readonly header: BackupHeader;
   /**
-   * Yields the snapshot file followed by its attachments, or nothing if there is no snapshot. The caller must consume
-   * it completely before calling `entries`.
+   * Yields the snapshot file followed by its attachments, or nothing if there is no snapshot. The caller must read all
+   * of these bytes before calling `entries`.
    */
   snapshot(): AsyncIterable<Buffer>;
   /** The entries after `header.before`, up to `header.lastIndex`. */

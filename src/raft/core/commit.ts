@@ -4,9 +4,9 @@ import { quorumIndex } from './membership/quorum';
 import type { RaftState } from './raft-state';
 
 /**
- * Commits the entries that a majority has on disk, provided that the last of them is from this term. An older entry can
- * still be overwritten even if a majority has it (3.6.2, figure 3.7); it is committed together with the first entry of
- * this term.
+ * Commits the entries that a majority has on disk, provided that the last of these entries is from the current term. An
+ * entry from an earlier term can still be overwritten even if a majority has it (3.6.2, figure 3.7). Such an entry is
+ * committed together with the first entry of the current term.
  */
 export function advanceCommit(r: RaftState): void {
   const index = quorumIndex(r.configuration, r.matchOf);
@@ -24,8 +24,8 @@ export function hasCommittedInTerm(r: RaftState): boolean {
 }
 
 /**
- * Clears `mayHaveLost`, the mark that acknowledged entries may have been lost, once the durable log is at least as up
- * to date as the lost one.
+ * Clears `mayHaveLost`, the mark that says that this node may have lost acknowledged entries. The mark is cleared once
+ * the log on disk is at least as up to date as the log was before the loss.
  */
 export function clearLossIfRecovered(r: RaftState): void {
   if (r.lost === undefined || r.installing !== undefined) return;

@@ -29,8 +29,8 @@ import type {
 
 /**
  * The Raft consensus logic of one node, with no clock, disk, socket or randomness of its own. The replica passes in
- * messages and ticks, fetches a Ready after each call or batch of calls, executes it and reports the results. The class
- * is not reentrant.
+ * messages and ticks, fetches a Ready after each call or batch of calls, executes that Ready and reports the results.
+ * The class is not reentrant.
  *
  * If a method throws RaftInvariantError, the state can no longer be trusted and the process must exit.
  */
@@ -55,13 +55,17 @@ export class RaftCore {
     else tickElection(this.r);
   }
 
-  /** Whether the node is quiescent. Ticks have no effect until it wakes up, so the caller may stop sending them. */
+  /**
+   * Whether the node is quiescent (paused because its group is idle). A quiescent node ignores ticks until it wakes up,
+   * so the caller may stop calling `tick`.
+   */
   get isQuiescent(): boolean {
     return this.r.quiescent;
   }
 
   /**
-   * Reports that the connection to this peer was lost or re-established, as seen by CoreOptions.quiescence.isLinked.
+   * Reports that the connection to this peer was lost or re-established, that is, that the result of
+   * CoreOptions.quiescence.isLinked has changed.
    */
   linkChanged(peer: NodeId): void {
     linkChanged(this.r, peer);
@@ -91,8 +95,8 @@ export class RaftCore {
   }
 
   /**
-   * Appends a membership change. Each node uses the new configuration as soon as the entry is in its log, so the leader
-   * uses it immediately.
+   * Appends a membership change. Each node uses the new configuration as soon as the entry is in that node's log, so
+   * the leader uses the new configuration immediately.
    */
   proposeConfiguration(change: ConfigurationChange): Proposed | ConfigurationRefusal {
     return proposeConfiguration(this.r, change);
@@ -108,8 +112,8 @@ export class RaftCore {
   }
 
   /**
-   * Starts a leadership transfer. Returns undefined if it has started, otherwise the reason for the refusal. The
-   * transfer ends when a new leader is elected, or after the minimum election timeout.
+   * Starts a leadership transfer. Returns undefined if the transfer has started, otherwise the reason for the refusal.
+   * The transfer ends when a new leader is elected, or after the minimum election timeout.
    */
   transferLeadership(to: NodeId): TransferRefusal | undefined {
     return transferLeadership(this.r, to);
@@ -134,12 +138,15 @@ export class RaftCore {
     return takeReady(r, this.reported);
   }
 
-  /** Reports that the writes of the Ready with this `ack`, and of all earlier Readys, are durable. */
+  /**
+   * Reports that the writes of one Ready, identified by `ack`, are durable. The writes of all earlier Readys must be
+   * durable too.
+   */
   appended(ack: StorageAck): void {
     const { r } = this;
     if (ack.hardState !== undefined) r.stored = ack.hardState;
-    // If the term has changed since, the entries may have been replaced, even twice (the ABA problem). Ignoring this
-    // acknowledgement is safe, because the Ready with the new term has its own.
+    // If the term has changed since the write, the entries may have been replaced, even twice (the ABA problem).
+    // Ignoring this acknowledgement is safe, because the Ready with the new term has an acknowledgement of its own.
     if (ack.term !== r.term) return;
     if (r.installing === undefined) r.log.durableTo(ack.index, ack.entryTerm);
     if (ack.hardState !== undefined) ownVoteDurable(r, ack.hardState.term, ack.hardState.vote);
@@ -148,8 +155,8 @@ export class RaftCore {
   }
 
   /**
-   * Returns the commit index if this node is the leader and has not yet sent that index to every follower in the
-   * `replicate` state. Otherwise returns 0.
+   * Returns the commit index if this node is the leader and some follower in the `replicate` state has not been sent
+   * that index yet. Otherwise returns 0.
    */
   unannouncedCommit(): number {
     const { progress, log, isLeader } = this.r;
@@ -177,8 +184,8 @@ export class RaftCore {
   }
 
   /**
-   * Reports whether a snapshot requested in Ready.snapshotsToSend was sent, and its index. The report is ignored if no
-   * snapshot was requested.
+   * Reports the result of sending a snapshot that Ready.snapshotsToSend asked for. `ok` says whether the snapshot was
+   * sent, and `index` is the snapshot's index. The report is ignored if no snapshot was requested.
    */
   snapshotStatus(to: NodeId, ok: boolean, index?: number): void {
     snapshotSent(this.r, to, ok, index);
@@ -199,9 +206,9 @@ export class RaftCore {
   }
 
   /**
-   * Delivers the entries requested in Ready.reads. They must be consecutive, start at the requested index, and total at
-   * most maxMessageBytes unless there is only one. They are sent with the next Ready. Returns false if the peer no
-   * longer needs them.
+   * Passes the core the entries that it requested in Ready.reads, to be sent with the next Ready. The entries must be
+   * consecutive and start at the requested index. Their total size must not exceed maxMessageBytes, unless there is
+   * only one entry. Returns false if the peer no longer needs the entries.
    */
   appendFor(peer: NodeId, entries: readonly Entry[]): boolean {
     return appendLoaded(this.r, peer, entries);
@@ -212,7 +219,10 @@ export class RaftCore {
     loadingEnded(this.r, peer);
   }
 
-  /** The configuration after the entry at `index`, which must not be below the applied index. Snapshots record it. */
+  /**
+   * Returns the configuration that is in effect after the entry at `index`, for storing in a snapshot. `index` must not
+   * be below the applied index.
+   */
   configurationAt(index: number): Configuration {
     return this.r.membership.at(index);
   }

@@ -8,18 +8,24 @@ import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } fro
 import { NO_NODE, type NodeId } from './types';
 
 /**
- * While the leader's process is down, a campaign is retried at a random time within this many heartbeat intervals. That
- * is long enough for campaigns to collide rarely.
+ * While the leader's process is down, a campaign is retried at a random time within this many heartbeat intervals. The
+ * range is wide enough that two nodes rarely campaign at the same time.
  */
 const CAMPAIGN_RETRY_HEARTBEATS = 2;
-/** A candidate allows the other voters this multiple of the time that it needed to persist its own vote. */
+/**
+ * A candidate waits extra time for the other voters to write their votes to disk. The extra time is this factor times
+ * the time that the candidate needed to write its own vote.
+ */
 const VOTE_GRACE_FACTOR = 2;
-/** Upper bound on that extra time, in minimum election timeouts, since a disk that stalled may have recovered. */
+/**
+ * The upper limit on the extra time that a candidate waits for votes, as a multiple of the minimum election timeout.
+ * There is a limit because a disk that stalled once may have recovered since.
+ */
 const MAX_VOTE_GRACE_TIMEOUTS = 8;
 
 /**
- * Whether this node may start an election. Learners may not, nor may a node that may have lost entries or is installing
- * a snapshot.
+ * Whether this node may start an election. A node may not do so if it is a learner, if it may have lost entries, or if
+ * it is installing a snapshot.
  */
 export function mayCampaign(r: RaftState): boolean {
   return (
@@ -103,7 +109,8 @@ export function handleTimeoutNow(r: RaftState, m: TimeoutNow): void {
  * Handles the report that a peer's process has exited. If the peer was the leader, there is no reason to wait for the
  * election timeout (3.4) or to deny votes (4.2.3). This node therefore forgets the leader and campaigns after a short
  * delay (see campaignDelayTicks). The rules for pre-votes, terms and votes still apply, so a false report can cause an
- * unnecessary election but cannot violate safety. The leader's next message reinstates it.
+ * unnecessary election but cannot violate safety. If a message from the leader arrives after all, this node follows
+ * that leader again.
  *
  * The caller repeats the report while the peer is down, so that a campaign that came too early for the other nodes is
  * retried soon.
@@ -127,8 +134,8 @@ export function peerGone(r: RaftState, peer: NodeId): void {
 
 /**
  * Returns how long this node waits before it campaigns. All followers learn at about the same time that their leader is
- * down. They campaign in configuration order, half a heartbeat interval apart, so the first one can start immediately
- * without risking a split vote.
+ * down. They campaign in configuration order, half a heartbeat interval apart, so the first follower can start
+ * immediately without risking a split vote.
  */
 function campaignDelayTicks(r: RaftState, gone: NodeId): number {
   const candidates = memberIds(r.configuration).filter((id) => id !== gone && isVoter(r.configuration, id));
@@ -146,7 +153,10 @@ function recordVote(r: RaftState, id: NodeId, granted: boolean): void {
   }
 }
 
-/** Extra ticks to allow for the other voters to persist their votes, estimated from the latency of this node's disk. */
+/**
+ * Returns the extra ticks that a candidate waits for the other voters to persist their votes. The number is estimated
+ * from the latency of this node's own disk.
+ */
 function voteGraceTicks(r: RaftState): number {
   return Math.min(VOTE_GRACE_FACTOR * r.votingTicks, MAX_VOTE_GRACE_TIMEOUTS * r.minElectionTicks);
 }

@@ -9,7 +9,7 @@ export class RaftMessageError extends Error {
 }
 
 /**
- * Throws RaftInvariantError if the condition is false. The message is a function, so that it is only formatted on
+ * Throws RaftInvariantError if the condition is false. `message` is a function, so that the text is only built on
  * failure.
  */
 export function invariant(condition: boolean, message: () => string): asserts condition {

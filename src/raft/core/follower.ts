@@ -22,7 +22,8 @@ export function handleAppend(r: RaftState, m: Append): void {
   const conflictAt = firstConflict(r, m.entries);
   if (conflictAt !== undefined) replaceLog(r, m.entries.slice(conflictAt));
   const lastMatched = m.prevIndex + m.entries.length;
-  // Commit only up to the end of this message: beyond it, the log may still hold entries that the leader does not have.
+  // Commit only up to the last entry of this message. After that entry, this node's log may still hold entries that the
+  // leader does not have.
   log.commitTo(Math.min(m.commit, lastMatched));
   accept(r, m.from, lastMatched);
 }
@@ -45,8 +46,8 @@ export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
 }
 
 /**
- * Handles a fully received snapshot from the leader. The snapshot is not installed if its last entry is already
- * committed here or is present in the log.
+ * Handles a fully received snapshot from the leader. The snapshot is not installed if the last entry that it covers is
+ * already committed on this node or is present in this node's log.
  */
 export function handleSnapshot(r: RaftState, m: InstallSnapshot): void {
   if (r.installing !== undefined) return;
@@ -79,9 +80,9 @@ export function snapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
 }
 
 /**
- * Returns the position in `entries` of the first entry that is not in the log, or undefined if the log has them all.
- * The log is replaced only from that entry on, because a delayed or duplicate append must not remove entries that were
- * acknowledged later.
+ * Returns the position in `entries` of the first entry that is not in the log. Returns undefined if all of `entries`
+ * are in the log. The log is replaced only from that entry on, because a delayed or duplicate append must not remove
+ * entries that were acknowledged later.
  */
 function firstConflict(r: RaftState, entries: readonly Entry[]): number | undefined {
   for (let at = 0; at < entries.length; at++) {

@@ -2,8 +2,8 @@ import type { RaftState } from './raft-state';
 import { mayQuiesce } from './quiescence';
 
 /**
- * Sends every peer the commit index and the newest read round that awaits confirmation. The round is repeated in every
- * heartbeat, because any heartbeat may be lost.
+ * Sends every peer a heartbeat with the commit index and the number of the newest unconfirmed read round. Every
+ * heartbeat repeats that number, because any heartbeat may be lost.
  */
 export function broadcastHeartbeat(r: RaftState): void {
   r.heartbeatElapsed = 0;
@@ -15,8 +15,8 @@ export function broadcastHeartbeat(r: RaftState): void {
       from: r.id,
       to: id,
       term: r.term,
-      // Cap the commit index at `match`. Beyond it the peer's log may differ, so the peer must not commit those
-      // entries.
+      // Cap the commit index at `match`. After `match`, the peer's entries may differ from the leader's, so the peer
+      // must not commit them.
       commit: Math.min(peer.match, r.log.commit),
       context: r.reads.newestRound,
       ...(rest && { rest }),

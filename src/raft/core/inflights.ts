@@ -5,7 +5,10 @@ interface Inflight {
   readonly bytes: number;
 }
 
-/** The unacknowledged appends to one peer, limited in number and bytes. */
+/**
+ * Tracks the append messages that were sent to one peer and are not acknowledged yet. Their number and their total size
+ * are limited.
+ */
 export class Inflights {
   private window: Inflight[] = [];
   /** Number of acknowledged appends at the front of `window`. They are removed in batches. */
@@ -39,7 +42,7 @@ export class Inflights {
     this.pendingBytes += bytes;
   }
 
-  /** Removes the appends that an acknowledgement of `index` covers: all that end at or below that index. */
+  /** Removes every append whose last entry is at or below `index`, because the peer has acknowledged that index. */
   freeUpTo(index: number): void {
     let oldest = this.window[this.freed];
     while (oldest !== undefined && oldest.lastIndex <= index) {

@@ -1,8 +1,9 @@
 import type { Entry, NodeId, ReadRefusalReason, SnapshotMeta } from './types';
 
 /**
- * Fields common to all messages between peers. `term` is the sender's current term, except that a preVote and its grant
- * carry the term in which the candidate would campaign. Any message may be lost, duplicated, delayed or reordered.
+ * Fields common to all messages between peers. `term` is the sender's current term. The exceptions are a preVote
+ * request and a response that grants it, which both carry the term in which the candidate would campaign. Any message
+ * may be lost, duplicated, delayed or reordered.
  */
 export interface Envelope {
   readonly from: NodeId;
@@ -18,8 +19,8 @@ interface WithClock {
 }
 
 /**
- * Asks whether a peer would grant its vote. It is sent before a real election, so that a node that cannot win does not
- * raise the term (9.6).
+ * Asks whether a peer would grant its vote. This message is sent before a real election, so that a node that cannot win
+ * does not raise the term (9.6).
  */
 export interface PreVote extends Envelope {
   readonly type: 'preVote';
@@ -75,7 +76,7 @@ export interface AppendResp extends Envelope, WithClock {
   readonly hintTerm: number;
   /**
    * For a rejection, true if the follower has lost entries that it had acknowledged. The leader must then stop counting
-   * those entries as replicated on it.
+   * those entries as stored on that follower.
    */
   readonly lost: boolean;
 }
@@ -96,7 +97,7 @@ export interface Heartbeat extends Envelope, WithClock {
 export interface HeartbeatResp extends Envelope, WithClock {
   readonly type: 'heartbeatResp';
   readonly context: number;
-  /** If true, the follower has agreed to become quiescent. */
+  /** If true, the follower has agreed to become quiescent, that is, to pause its timers while the group is idle. */
   readonly rest?: boolean;
 }
 

@@ -1,8 +1,8 @@
 import type { Configuration, Entry, HardState, LogPosition, NodeId, SnapshotMeta } from './types';
 
 /**
- * Synchronous read access to the log. The view must already reflect every truncation, append and reset from earlier
- * Readys. In an empty log, lastIndex = firstIndex - 1.
+ * Gives the core synchronous read access to the log. The view must already include every truncation, append and reset
+ * that an earlier Ready asked for. In an empty log, lastIndex = firstIndex - 1.
  */
 export interface LogView {
   readonly firstIndex: number;
@@ -28,7 +28,9 @@ export interface RandomSource {
 export interface QuiescenceOptions {
   /** Number of idle ticks before the group may become quiescent. */
   readonly afterTicks: number;
-  /** Whether messages can be sent to this peer and received from it. Report changes with `linkChanged`. */
+  /**
+   * Whether this node can currently exchange messages with the peer. Call `linkChanged` whenever the answer changes.
+   */
   readonly isLinked: (peer: NodeId) => boolean;
 }
 
@@ -44,10 +46,16 @@ export interface CoreOptions {
   /** Election timeout in ticks, chosen at random from [min, max) each time. Requires 0 < heartbeatTicks < min < max. */
   readonly electionTicks: readonly [min: number, max: number];
   readonly heartbeatTicks: number;
-  /** When an idle group becomes quiescent. If omitted, it never does. */
+  /**
+   * The conditions under which an idle group becomes quiescent. If this option is omitted, the group never becomes
+   * quiescent.
+   */
   readonly quiescence?: QuiescenceOptions;
   readonly random: RandomSource;
-  /** Limits on unacknowledged appends per peer. Nothing more is sent once either is reached. */
+  /**
+   * Limits on the number and total size of unacknowledged appends per peer. Once either limit is reached, no more
+   * appends are sent to that peer.
+   */
   readonly maxInflightMessages: number;
   readonly maxInflightBytes: number;
   /**
@@ -57,20 +65,21 @@ export interface CoreOptions {
   /** Maximum bytes of entries in one append message. A single larger entry is sent alone. */
   readonly maxMessageBytes: number;
   /**
-   * A new commit index normally reaches the followers together with the next entries. If there are no new entries, it
-   * is sent immediately by default. With this option, it is sent only when the replica calls `announceCommit`.
+   * A new commit index normally reaches the followers together with the next entries. If there are no new entries, the
+   * commit index is by default sent immediately. If this option is true, the commit index is instead sent only when the
+   * replica calls `announceCommit`.
    */
   readonly waitsToAnnounce?: boolean;
   /**
-   * Builds an entry that this node creates as leader. Called in index order: the previous entry is the last in the log
-   * or came from the previous call. The payload of a configuration entry comes from encodeConfiguration. `commit` is
-   * the current commit index.
+   * Builds an entry that this node creates as leader. Calls are made in index order, so the preceding entry is either
+   * the last entry in the log or the result of the previous call. The payload of a configuration entry comes from
+   * encodeConfiguration. `commit` is the current commit index.
    */
   seal(kind: number, index: number, term: number, commit: number, payload: readonly Buffer[], count: number): Entry;
   /**
    * Set if the log was truncated at startup because of corruption other than a torn write, which may have removed
-   * acknowledged entries. The value is the last position that may have been acknowledged. Until its log is at least
-   * that up to date again, this node does not campaign and does not vote for candidates whose logs are behind that
+   * acknowledged entries. The value is the last position that may have been acknowledged. Until its log has caught up
+   * with that position, this node does not campaign and does not vote for candidates whose logs are behind that
    * position.
    */
   readonly mayHaveLost?: LogPosition;

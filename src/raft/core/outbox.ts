@@ -35,8 +35,8 @@ export class Outbox {
 }
 
 /**
- * Whether `message` makes `earlier` redundant. Of two successful append responses for the same peer, only the one with
- * the higher index is needed.
+ * Whether `message` makes `earlier` redundant. Of two successful append responses for the same peer, only the response
+ * with the higher index is needed.
  */
 function supersedes(message: Message, earlier: Message): boolean {
   return (

@@ -6,8 +6,8 @@ import { confirmReads } from './read-index';
 import { quiesceIfFollowersHave } from './quiescence';
 
 /**
- * Handles a peer's response to an append. The response may be late, a duplicate, or for an append that is no longer
- * tracked.
+ * Handles a peer's response to an append. The response may be late or a duplicate, or may answer an append that is no
+ * longer tracked.
  */
 export function handleAppendResp(r: RaftState, m: AppendResp): void {
   const peer = r.progress.get(m.from);
@@ -37,8 +37,8 @@ function handleReject(r: RaftState, m: AppendResp, peer: Progress): void {
     peer.regress(m.hintIndex);
     return;
   }
-  // Find the highest index at which the logs can match. Above it, the leader's terms are higher than the follower's
-  // term at the hinted index.
+  // Find the highest index at which the logs can match. Above that index, the leader's terms are higher than the
+  // follower's term at the hinted index.
   const hint = m.hintTerm > 0 ? r.log.lastIndexUpToTerm(m.hintIndex, m.hintTerm) : m.hintIndex;
   peer.rejected(m.index, hint);
 }

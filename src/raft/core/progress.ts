@@ -3,28 +3,29 @@ import { Inflights } from './inflights';
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 /**
- * The leader's view of one peer, which decides how it sends entries (etcd's `tracker.Progress`):
+ * The leader's view of one peer (etcd's `tracker.Progress`). The peer's state decides how the leader sends entries:
  * - probe: it is unknown where the logs match. Appends are sent one at a time until one is accepted.
  * - replicate: the logs match. Appends are sent without waiting for responses, up to the limits of Inflights.
  * - snapshot: the entries that the peer needs were trimmed. Nothing is sent until the snapshot has arrived.
- * Responses may be late, duplicated or out of order, so `match` only grows and `next` stays above it.
+ *
+ * Responses may be late, duplicated or out of order, so `match` only grows and `next` stays above `match`.
  */
 export class Progress {
   match = 0;
   state: ProgressState = 'probe';
   /**
-   * Whether the peer has responded since the last quorum check. It starts as true, because a new peer has had no chance
-   * to respond.
+   * Whether the peer has responded since the last quorum check. The flag starts as true, because a new peer has had no
+   * chance to respond.
    */
   heardThisPeriod = true;
   /**
-   * Whether the peer responded in the previous period. This is needed because just after a check no peer has responded
-   * yet.
+   * Whether the peer responded between the last two quorum checks. This flag is needed because `heardThisPeriod` is
+   * false for every peer just after a check.
    */
   private heardLastPeriod = true;
   /**
-   * In the probe state, true while an append is in flight. A heartbeat response resets it, so that a lost append is
-   * resent.
+   * In the probe state, true while an append is in flight. A heartbeat response clears this flag, so that a lost append
+   * is resent.
    */
   probeSent = false;
   /** Forces an append even without new entries, to find out whether an earlier append was lost. */
@@ -35,11 +36,11 @@ export class Progress {
   sentCommit = 0;
   /** The newest read round that this peer has confirmed. */
   readRound = 0;
-  /** True if the peer is quiescent, which lasts until it receives another message. */
+  /** True if the peer is quiescent. The peer stays quiescent until it receives another message. */
   quiescent = false;
-  /** In the snapshot state, the minimum index of the snapshot. */
+  /** In the `snapshot` state, the lowest index that the snapshot being sent to the peer can have. */
   snapshotIndex = 0;
-  /** Ticks since entries or a snapshot were requested from the replica. */
+  /** The number of ticks since the core asked the replica to load entries or send a snapshot for this peer. */
   waitedTicks = 0;
   readonly inflights: Inflights;
 
@@ -68,7 +69,8 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot was sent, the peer probably has its entries, although it has not confirmed that yet.
+    // After a snapshot was sent, the peer probably has the entries that the snapshot covers, although the peer has not
+    // confirmed that yet.
     this.next = Math.max(this.match, this.state === 'snapshot' ? this.snapshotIndex : 0) + 1;
     this.enter('probe');
   }
@@ -106,8 +108,8 @@ export class Progress {
 
   /**
    * Records that the peer does not have the entry at `rejected`, and that the logs may match at `hint`. Returns false
-   * for a stale response. In the replicate state, a response is stale if its entries have been accepted since. In the
-   * probe state, it is stale unless it answers the current append.
+   * for a stale response. In the replicate state, a response is stale if the peer has since accepted the rejected
+   * entries. In the probe state, only the response to the current append is not stale.
    */
   rejected(rejected: number, hint: number): boolean {
     if (this.state === 'snapshot') return false;
@@ -123,8 +125,8 @@ export class Progress {
   }
 
   /**
-   * Lowers `match` to `index`, because the peer has lost later entries that it had acknowledged. They must no longer
-   * count towards a majority.
+   * Lowers `match` to `index`, because the peer has lost later entries that it had acknowledged. The lost entries must
+   * no longer count towards a majority.
    */
   regress(index: number): void {
     this.match = Math.min(this.match, index);

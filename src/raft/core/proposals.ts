@@ -34,9 +34,9 @@ export function propose(
 }
 
 /**
- * Proposes a membership change. It allows one change at a time, and none before this leader has committed an entry of
- * its term. Otherwise two leaders could change the same old configuration and get majorities that do not overlap
- * (Ongaro's erratum of 2015 to 4.1).
+ * Proposes a membership change. Only one change may be in progress at a time, and no change is allowed until this
+ * leader has committed an entry of its own term. Otherwise two leaders could change the same old configuration and get
+ * majorities that do not overlap (Ongaro's erratum of 2015 to 4.1).
  */
 export function proposeConfiguration(r: RaftState, change: ConfigurationChange): Proposed | ConfigurationRefusal {
   const refusal = proposalRefusal(r);
@@ -50,7 +50,7 @@ export function proposeConfiguration(r: RaftState, change: ConfigurationChange):
   return positionOf(appendConfiguration(r, to));
 }
 
-/** Proposes the new configuration as soon as the joint one is committed (4.3). */
+/** Proposes the final configuration as soon as the joint configuration is committed (4.3). */
 export function leaveJointIfCommitted(r: RaftState): void {
   if (!isJoint(r.configuration) || !hasCommittedInTerm(r) || r.membership.index > r.log.commit) return;
   appendConfiguration(r, leaveJoint(r.configuration));
@@ -72,8 +72,8 @@ function proposalRefusal(r: RaftState): 'not_leader' | 'transferring' | 'leaving
 }
 
 /**
- * Whether the peer is responsive and lags by no more than the in-flight limit, so that it would not delay commits as a
- * voter.
+ * Whether the peer responds and is behind by no more than the limit on unacknowledged appends. Such a peer would not
+ * delay commits if it became a voter.
  */
 function isCaughtUp(r: RaftState, id: NodeId): boolean {
   const peer = r.progress.get(id);

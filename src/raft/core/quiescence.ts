@@ -10,9 +10,10 @@ import { NO_NODE, type NodeId } from './types';
  * thousands of groups. A quiescent follower assumes that its leader is alive as long as the connection to the leader
  * stays open. Any event on a member wakes that member.
  *
- * Quiescence changes no rule about terms, votes, logs or commits. It only affects when elections begin, so a bug here
- * cannot violate safety. For liveness, a group without a leader must never be quiescent: a follower becomes quiescent
- * only at the request of a leader that it is connected to, and losing that connection wakes it.
+ * Quiescence changes no rule about terms, votes, logs or commits. Quiescence only affects when elections begin, so a
+ * bug here cannot violate safety. For liveness, a group without a leader must never be quiescent: a follower becomes
+ * quiescent only at the request of a leader that it is connected to, and the follower wakes up if it loses that
+ * connection.
  */
 
 /**
@@ -79,8 +80,8 @@ export function wakeFollower(r: RaftState): void {
 }
 
 /**
- * Asks the leader for a heartbeat. The request is repeated until the leader responds, because it can be lost, or can
- * overtake this follower's earlier agreement to become quiescent.
+ * Asks the leader for a heartbeat. The request is repeated until the leader responds, because a request can be lost, or
+ * can reach the leader before this follower's earlier agreement to become quiescent.
  */
 export function requestHeartbeat(r: RaftState): void {
   if (!r.awaitsHeartbeat || r.leader === NO_NODE) return;

@@ -18,8 +18,8 @@ import {
 import { UncommittedTail } from './log/uncommitted-tail';
 
 /**
- * The whole consensus state of one node. The other modules in this folder hold the rules that read and change it,
- * grouped as in the dissertation. Callers use RaftCore.
+ * The whole consensus state of one node. The other modules in this folder hold the rules that read and change this
+ * state, grouped by topic as in the Raft dissertation. Code outside this folder uses RaftCore instead.
  */
 export class RaftState {
   readonly id: NodeId;
@@ -36,7 +36,10 @@ export class RaftState {
   stored: HardState;
   role: Role = 'follower';
   leader: NodeId = NO_NODE;
-  /** The previous leader, if its process has exited and there is no new leader yet. */
+  /**
+   * The id of the previous leader, if that leader's process has exited and there is no new leader yet. Otherwise
+   * NO_NODE.
+   */
   exitedLeader: NodeId = NO_NODE;
 
   /** Ticks since the election timer was reset. On a leader, ticks since the last check that a quorum is active. */
@@ -47,7 +50,10 @@ export class RaftState {
   heartbeatElapsed = 0;
   /** While this is true, ticks are ignored until the next `wake`; see quiescence.ts. */
   quiescent = false;
-  /** Follower only: true if it left quiescence on its own and has not heard from its leader since. */
+  /**
+   * Only used on a follower. True if the follower woke from quiescence by itself and has not heard from its leader
+   * since.
+   */
   awaitsHeartbeat = false;
   /** Leader only: ticks since the last proposal or leadership transfer. A new leader starts out as idle. */
   idleTicks = 0;
@@ -58,13 +64,18 @@ export class RaftState {
   readonly progress = new Map<NodeId, Progress>();
   /** Leader only: the index of the no-op that begins its term. */
   termStart = 0;
-  /** Leader only: the commit index that is sent to followers even if there are no new entries to carry it. */
+  /**
+   * Only used on a leader. Followers are told about commits up to this index even if there are no new entries to send
+   * with it.
+   */
   announced = 0;
   transferee: NodeId = NO_NODE;
   transferElapsed = 0;
   timeoutNowSent = false;
 
-  /** The snapshot that the replica is installing. Until it is done, the log must not be read or changed. */
+  /**
+   * The snapshot that the replica is installing. Until the installation is done, the log must not be read or changed.
+   */
   installing: SnapshotMeta | undefined;
   /** The last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   lost: LogPosition | undefined;
@@ -76,8 +87,8 @@ export class RaftState {
     this.log = new RaftLog(options.log, snapshotMeta);
     this.membership = new Membership(snapshotMeta, options.configurations);
     this.uncommitted = new UncommittedTail(options.maxUncommittedBytes);
-    // After a crash, the log can hold entries of a term that was not saved yet. In that case no vote was sent in that
-    // term.
+    // After a crash, the log can hold entries of a term that is newer than the saved term. In that case this node has
+    // sent no vote in the newer term.
     const hasNewerLogTerm = this.log.lastTerm > hardState.term;
     this.term = hasNewerLogTerm ? this.log.lastTerm : hardState.term;
     this.vote = hasNewerLogTerm ? NO_NODE : hardState.vote;
@@ -99,12 +110,18 @@ export class RaftState {
     return this.options.electionTicks[0];
   }
 
-  /** Whether this node has heard from a leader within the minimum election timeout. If so, it denies votes (4.2.3). */
+  /**
+   * Whether this node has heard from a leader within the minimum election timeout. If so, this node denies vote
+   * requests (4.2.3).
+   */
   get hasActiveLeader(): boolean {
     return this.leader !== NO_NODE && this.electionElapsed < this.minElectionTicks;
   }
 
-  /** Whether this node has cast a vote in this term that is not durable yet, and therefore cannot be counted yet. */
+  /**
+   * Whether this node has cast a vote in this term that is still being written to disk. The vote cannot be counted
+   * until it is durable.
+   */
   get isPersistingVote(): boolean {
     const { term, vote } = this.stored;
     return this.vote !== NO_NODE && (vote !== this.vote || term !== this.term);
@@ -142,7 +159,10 @@ export class RaftState {
     if (this.transferee !== NO_NODE && !members.includes(this.transferee)) this.transferee = NO_NODE;
   }
 
-  /** The index up to which a member has the leader's log on disk. The leader itself counts like any other member. */
+  /**
+   * Returns the index up to which a member has the leader's log on disk. For the leader itself, this is its own durable
+   * index.
+   */
   readonly matchOf = (id: NodeId): number => (id === this.id ? this.log.durable : (this.progress.get(id)?.match ?? 0));
 }
 

@@ -60,8 +60,8 @@ export function refuseAllReads(r: RaftState): void {
 }
 
 function addRead(r: RaftState, read: PendingRead): void {
-  // A read wakes the group but does not reset its idle timer, so the group becomes quiescent again right away.
-  // Otherwise a client that polls a thousand groups every few seconds would keep them all awake.
+  // A read wakes the group but does not reset the idle timer, so the group becomes quiescent again right away.
+  // Otherwise a client that polls a thousand groups every few seconds would keep all of those groups awake.
   wake(r);
   if (!hasCommittedInTerm(r)) refuse(r, read, 'not_committed_in_term');
   else if (!r.reads.add(read)) refuse(r, read, 'too_many_reads');

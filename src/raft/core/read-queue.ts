@@ -12,7 +12,10 @@ export interface PendingRead {
   readonly context: number;
 }
 
-/** Reads that are confirmed together, and the index that must be applied before they are answered. */
+/**
+ * A set of reads that are confirmed together. `ReadRound` also holds the log index that must be applied before these
+ * reads are answered.
+ */
 interface ReadRound {
   readonly round: number;
   readonly index: number;
@@ -21,8 +24,8 @@ interface ReadRound {
 
 /**
  * The linearizable reads that a leader has yet to confirm (6.4). Each read is confirmed by a round of heartbeats that
- * started after the read arrived, so a read never joins a round in progress. Rounds are numbered: confirming one
- * confirms all earlier ones.
+ * started after the read arrived, so a read never joins a round in progress. Rounds are numbered, and confirming a
+ * round also confirms all earlier rounds.
  */
 export class ReadQueue {
   private open: PendingRead[] = [];
@@ -34,7 +37,7 @@ export class ReadQueue {
     return this.waiting;
   }
 
-  /** The number of the newest unconfirmed round, which is sent with heartbeats; 0 if there is none. */
+  /** The number of the newest unconfirmed round, or 0 if all rounds are confirmed. Heartbeats carry this number. */
   get newestRound(): number {
     return this.rounds.at(-1)?.round ?? 0;
   }
@@ -47,7 +50,9 @@ export class ReadQueue {
     return true;
   }
 
-  /** Starts a round for all new reads. Returns false if there are none or too many rounds are in progress. */
+  /**
+   * Starts a round for all new reads. Returns false if there are no new reads, or if too many rounds are in progress.
+   */
   startRound(commit: number): boolean {
     if (this.open.length === 0 || this.rounds.length >= MAX_ROUNDS) return false;
     this.lastRound += 1;
@@ -56,7 +61,7 @@ export class ReadQueue {
     return true;
   }
 
-  /** Removes and returns the rounds up to `upTo`, which a quorum has confirmed. */
+  /** Removes and returns the rounds with numbers up to `upTo`. Call this once a quorum has confirmed round `upTo`. */
   confirmed(upTo: number): readonly ReadRound[] {
     const count = this.rounds.findIndex((round) => round.round > upTo);
     const confirmedRounds = this.rounds.splice(0, count < 0 ? this.rounds.length : count);

@@ -2,11 +2,11 @@ import type { Message } from './messages';
 import type { Entry, HardState, ReadRefusalReason, SnapshotMeta, SoftState, NodeId } from './types';
 
 /**
- * Identifies the writes of a Ready. The replica passes it to `core.appended` when they and all earlier writes are
- * durable.
+ * Identifies the writes of one Ready. The replica passes this object to `core.appended` once these writes and all
+ * earlier writes are durable.
  */
 export interface StorageAck {
-  /** The term of the Ready. The acknowledgement is ignored if the term has changed since. */
+  /** The term of the Ready. The acknowledgement is ignored if the term has changed since the Ready was created. */
   readonly term: number;
   /** The last entry in the log after the Ready. */
   readonly index: number;
@@ -17,8 +17,8 @@ export interface StorageAck {
 export interface ReadState {
   readonly context: number;
   /**
-   * The read index. A state that has applied it reflects everything that was acknowledged before the read was
-   * requested.
+   * The read index. Once the state machine has applied the log up to this index, the state includes every write that
+   * was acknowledged before the read was requested.
    */
   readonly index: number;
 }
@@ -39,39 +39,39 @@ export interface ReadRefusal {
  * 4. applies `committed` and calls `core.applied`; installs `installSnapshot` and calls `core.snapshotInstalled`.
  */
 export interface Ready {
-  /** The new role and leader. Present only if one of them has changed. */
+  /** The new role and leader. Present only if the role or the leader has changed. */
   readonly softState?: SoftState;
-  /** The term and vote to persist. Present only if one of them has changed. */
+  /** The term and vote to persist. Present only if the term or the vote has changed. */
   readonly hardState?: HardState;
   /** Remove the entries from this index on before appending `entries`. */
   readonly truncateFrom?: number;
   readonly entries: readonly Entry[];
   readonly messages: readonly Message[];
   readonly messagesAfterSync: readonly Message[];
-  /** Present if there is something to write. Pass it to `core.appended` once the writes are durable. */
+  /** Present if there is something to write. Pass this value to `core.appended` once the writes are durable. */
   readonly ack?: StorageAck;
   /**
-   * The inclusive range of entries to apply. They are committed, and durable on this node. Successive ranges are
-   * contiguous.
+   * The inclusive range of entries to apply. These entries are committed, and are durable on this node. Each range
+   * starts right after the range of the previous Ready.
    */
   readonly committed?: { readonly from: number; readonly to: number };
   readonly readStates: readonly ReadState[];
   readonly readRefusals: readonly ReadRefusal[];
   /**
-   * Send each of these peers the newest snapshot, then call `core.snapshotStatus`. Skip a peer that is already being
-   * sent one.
+   * Send each of these peers the newest snapshot, then call `core.snapshotStatus`. Skip a peer if a snapshot transfer
+   * to that peer is already in progress.
    */
   readonly snapshotsToSend: readonly { readonly to: NodeId }[];
   /**
-   * Entries that the replica must load from disk for a peer. Afterwards it calls `core.appendFor`, or
-   * `core.entriesLoaded` if that failed.
+   * Entries that the replica must load from disk for a peer. The replica then calls `core.appendFor` with the entries,
+   * or `core.entriesLoaded` if loading failed.
    */
   readonly reads: readonly { readonly peer: NodeId; readonly from: number }[];
   /** Replace log and state with this received snapshot, then call `core.snapshotInstalled`. */
   readonly installSnapshot?: SnapshotMeta;
   /**
-   * Set when the log again has everything that it may have lost (see CoreOptions.mayHaveLost), so that the loss mark on
-   * disk can be removed.
+   * Set when the log again holds every entry that this node may have lost (see CoreOptions.mayHaveLost). The replica
+   * can then remove the mark on disk that records the possible loss.
    */
   readonly lossRecovered?: true;
 }

@@ -5,25 +5,28 @@ import type { Entry, NodeId } from './types';
 
 const MAX_ENTRIES_PER_MESSAGE = 1024;
 
-/** A request to the replica for a snapshot or for entries is repeated after this many minimum election timeouts. */
+/**
+ * If the replica does not answer a request for a snapshot or for entries, the core repeats the request after this
+ * multiple of the minimum election timeout.
+ */
 const REQUEST_RETRY_TIMEOUTS = 10;
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /**
  * Sends new entries to all peers. Called once per Ready, so that entries proposed together are sent together. The
- * leader writes them to its own disk at the same time (10.2.1).
+ * leader writes the entries to its own disk at the same time (10.2.1).
  */
 export function flushAppends(r: RaftState): void {
   const { commit } = r.log;
-  // The commit of a new configuration or of a new leader's no-op matters to all members, so it is announced without
-  // waiting for `announceCommit`.
+  // All members need to know when a new configuration or a new leader's no-op entry is committed. Such a commit is
+  // therefore announced without waiting for `announceCommit`.
   const urgent = [r.termStart, r.membership.index].some((index) => index > r.announced && index <= commit);
   if (urgent || !r.options.waitsToAnnounce) r.announced = commit;
   for (const [id, peer] of r.progress) flushTo(r, id, peer);
 }
 
-/** Sends a peer the entries that were loaded for Ready.reads. Returns false if it no longer needs them. */
+/** Sends a peer the entries that were loaded for Ready.reads. Returns false if the peer no longer needs the entries. */
 export function appendLoaded(r: RaftState, id: NodeId, entries: readonly Entry[]): boolean {
   const peer = r.progress.get(id);
   const first = entries[0];
@@ -44,7 +47,10 @@ export function appendLoaded(r: RaftState, id: NodeId, entries: readonly Entry[]
   return true;
 }
 
-/** Called if no entries could be loaded. The next Ready checks again whether they are in memory, on disk or trimmed. */
+/**
+ * Called if no entries could be loaded. The next Ready checks again whether the needed entries are in memory, on disk
+ * or trimmed.
+ */
 export function loadingEnded(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer !== undefined) peer.loading = false;
@@ -52,7 +58,7 @@ export function loadingEnded(r: RaftState, id: NodeId): void {
 
 /**
  * Handles a lost connection to a peer. Appends in flight may have been lost, so the leader goes back to probing to find
- * out which ones arrived.
+ * out which appends arrived.
  */
 export function peerUnreachable(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
@@ -60,7 +66,8 @@ export function peerUnreachable(r: RaftState, id: NodeId): void {
 }
 
 /**
- * Called after a snapshot was sent or failed to send. Either way, the next append waits until the peer responds again.
+ * Called when sending a snapshot has succeeded or failed. In both cases, the leader sends no further append until the
+ * peer responds again.
  */
 export function snapshotSent(r: RaftState, id: NodeId, ok: boolean, index: number | undefined): void {
   const peer = r.progress.get(id);
@@ -95,8 +102,8 @@ function flushTo(r: RaftState, id: NodeId, peer: Progress): void {
   while (peer.next <= log.lastIndex && !peer.inflights.full) {
     if (!sendNext(r, id, peer)) return;
   }
-  // Send an empty append to deliver a new commit index. Followers only apply entries, and serve reads from entries,
-  // that they know to be committed.
+  // Send an empty append to deliver a new commit index. A follower cannot apply an entry, or serve reads that depend on
+  // it, until the follower knows that the entry is committed.
   const hasNewCommit = peer.sentCommit < r.announced && !peer.inflights.full;
   if (hasNewCommit || peer.mustSend) {
     const prevTerm = log.termAt(peer.next - 1);
@@ -131,8 +138,8 @@ function sendNext(r: RaftState, id: NodeId, peer: Progress): boolean {
 }
 
 /**
- * Requests a snapshot for a peer whose next entry was trimmed. An inactive peer is skipped, since it could not receive
- * it.
+ * Asks the replica to send a snapshot to a peer, because the next entry that the peer needs was trimmed from the log.
+ * An inactive peer is skipped, since it could not receive the snapshot.
  */
 function requestSnapshot(r: RaftState, id: NodeId, peer: Progress): void {
   if (!peer.recentActive) return;

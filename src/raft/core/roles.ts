@@ -52,8 +52,8 @@ export function becomeCandidate(r: RaftState): void {
 }
 
 /**
- * Makes this node the leader. It begins its term with a no-op entry, whose commit also commits all earlier entries
- * (3.6.2, 6.4).
+ * Makes this node the leader. The new leader begins its term with a no-op entry. Committing that entry also commits all
+ * earlier entries (3.6.2, 6.4).
  */
 export function becomeLeader(r: RaftState): void {
   invariant(

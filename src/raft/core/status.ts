@@ -10,7 +10,10 @@ export interface PeerStatus {
   /** The next index to send. */
   readonly next: number;
   readonly state: ProgressState;
-  /** Whether the peer has responded within the last one to two minimum election timeouts. */
+  /**
+   * Whether the peer has responded recently, that is, in the current or the previous quorum check period. Each period
+   * lasts one minimum election timeout.
+   */
   readonly recentActive: boolean;
   /** How many entries the peer is behind the leader's log. */
   readonly lag: number;
@@ -44,7 +47,7 @@ export interface CoreStatus {
   readonly peers: readonly PeerStatus[];
 }
 
-/** Returns the status for metrics and operators. The core itself does not use it. */
+/** Returns the status for metrics and operators. The core itself does not use this status. */
 export function statusOf(r: RaftState): CoreStatus {
   const { log, membership } = r;
   return {

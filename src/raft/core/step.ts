@@ -19,7 +19,10 @@ export function step(r: RaftState, m: Message): void {
   else dispatch(r, m);
 }
 
-/** Every message wakes a quiescent member, except a request or an agreement to become quiescent. */
+/**
+ * Wakes a quiescent member when a message arrives. The exceptions are a request to become quiescent and the agreement
+ * to such a request.
+ */
 function wakeOnMessage(r: RaftState, m: Message): void {
   if (!r.quiescent || ('rest' in m && m.rest === true)) return;
   if (m.from === r.leader) wake(r);
@@ -27,8 +30,8 @@ function wakeOnMessage(r: RaftState, m: Message): void {
 }
 
 /**
- * Adopts a higher term as in figure 3.1, except for pre-votes and disruptive vote requests. Returns false if the
- * message must be ignored.
+ * If the message has a higher term, adopts that term as in figure 3.1. Pre-votes and vote requests that would disrupt
+ * an active leader do not change the term. Returns false if the message must be ignored.
  */
 function acceptHigherTerm(r: RaftState, m: Message): boolean {
   switch (m.type) {
@@ -80,7 +83,7 @@ function answerLowerTerm(r: RaftState, m: Message): void {
       });
       return;
     case 'preVote':
-      // Report the newer term, so that the candidate does not repeat its old one forever.
+      // Report the newer term, so that the candidate does not repeat its outdated request forever.
       r.outbox.messages.push({ type: 'preVoteResp', from: r.id, to: m.from, term: r.term, reject: true });
       return;
     case 'readIndex':

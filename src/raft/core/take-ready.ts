@@ -3,7 +3,10 @@ import type { RaftState } from './raft-state';
 import type { Ready } from './ready';
 import type { HardState, NodeId, Role } from './types';
 
-/** The state that the replica knows from earlier Readys, so that a Ready contains only changes. */
+/**
+ * The state that earlier Readys have already reported to the replica. It is remembered so that each Ready contains only
+ * changes.
+ */
 export interface ReportedState {
   hardState: HardState;
   role: Role;
@@ -58,7 +61,8 @@ export function takeReady(r: RaftState, reported: ReportedState): Ready | undefi
 }
 
 /**
- * Returns the entries to apply next: those that are committed, durable on this node, and not part of an earlier Ready.
+ * Returns the range of entries to apply next. These entries are committed, are durable on this node, and were not part
+ * of an earlier Ready.
  */
 function committedRange(r: RaftState): { from: number; to: number } | undefined {
   if (r.installing !== undefined) return undefined;

@@ -10,7 +10,7 @@ import { NO_NODE } from './types';
 
 /**
  * Handles a tick on a follower, candidate or pre-candidate. Time spent persisting a vote does not count towards the
- * election timeout. Otherwise a slow disk would get the next vote to write before it had finished the previous one, and
+ * election timeout. Otherwise, on a slow disk, the next election would begin before the previous vote was written, and
  * no election would ever complete.
  */
 export function tickElection(r: RaftState): void {

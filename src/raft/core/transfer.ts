@@ -6,8 +6,9 @@ import { becomeFollower } from './roles';
 import { NO_NODE, type NodeId, type TransferRefusal } from './types';
 
 /**
- * Transfers leadership (3.10): refuses proposals, brings the target's log up to date, then tells it to campaign at
- * once. Gives up after the minimum election timeout. A second request replaces the first.
+ * Transfers leadership (3.10): the leader refuses proposals, brings the target's log up to date, and then tells the
+ * target to campaign at once. The leader gives up after the minimum election timeout. A second request replaces the
+ * first.
  */
 export function transferLeadership(r: RaftState, to: NodeId): TransferRefusal | undefined {
   if (!r.isLeader) return 'not_leader';
@@ -32,7 +33,10 @@ export function tickLeadershipTransfer(r: RaftState): void {
   if (r.transferElapsed >= r.minElectionTicks) r.transferee = NO_NODE;
 }
 
-/** Tells the target to campaign once it has the whole log, so that it can win. */
+/**
+ * Tells the target of a leadership transfer to campaign, but only when the target has the leader's whole log and can
+ * therefore win.
+ */
 export function handOverIfCaughtUp(r: RaftState): void {
   if (r.transferee === NO_NODE || r.timeoutNowSent) return;
   if (r.progress.get(r.transferee)?.match !== r.log.lastIndex) return;

@@ -1,7 +1,7 @@
 /**
- * The types of the consensus core. Names follow Ongaro's dissertation ("Consensus: Bridging Theory and Practice",
- * 2014), whose sections are cited throughout as (4.1), and etcd's `raft` package. Indexes and terms are safe integers;
- * index 0 and term 0 come before the first entry. Time is counted in calls of `RaftCore.tick`.
+ * The types of the consensus core. Names follow etcd's `raft` package and Ongaro's dissertation ("Consensus: Bridging
+ * Theory and Practice", 2014). Numbers in comments, such as (4.1), refer to sections of that dissertation. Indexes and
+ * terms are safe integers; index 0 and term 0 come before the first entry. Time is counted in calls of `RaftCore.tick`.
  */
 
 /**
@@ -22,13 +22,13 @@ export const EntryKind = {
   version: 4,
 } as const;
 
-/** A Raft entry is one sealed batch. */
+/** A Raft log entry. Each entry holds one sealed batch, that is, a batch whose header has been filled in. */
 export interface Entry {
   readonly index: number;
   readonly term: number;
   /** One of EntryKind. The core also accepts kinds that it does not know. */
   readonly kind: number;
-  /** The sealed batch including its header. The core's byte limits count its length. */
+  /** The sealed batch, including its header. The core's byte limits are measured by the length of this buffer. */
   readonly data: Buffer;
   /** The configuration decoded from the payload. Present only if `kind` is EntryKind.configuration. */
   readonly config?: Configuration;
@@ -40,7 +40,9 @@ export interface Server {
   readonly rpcAddr: string;
 }
 
-/** A permanently removed node. It is remembered so that it is not added again automatically. */
+/**
+ * A permanently removed node. The configuration remembers the node, so that the node is not added again automatically.
+ */
 export interface RemovedServer {
   readonly id: NodeId;
   readonly name: string;
@@ -52,15 +54,18 @@ export interface RemovedServer {
  */
 export interface Configuration {
   readonly voters: readonly NodeId[];
-  /** In a joint configuration (4.3), the voters of the old one; otherwise empty. */
+  /** In a joint configuration (4.3), the voters of the old configuration. Empty in any other configuration. */
   readonly votersOutgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
   readonly servers: readonly Server[];
-  /** The most recent permanently removed servers, oldest first, at most MAX_REMOVED. Omitted if there are none. */
+  /**
+   * The servers that were most recently removed permanently, oldest first. The list has at most MAX_REMOVED items, and
+   * is omitted if it would be empty.
+   */
   readonly removed?: readonly RemovedServer[];
 }
 
-/** The state, apart from the log, that must be durable before any response that depends on it is sent. */
+/** The term and vote. Like the log, they must be durable before this node sends any response that depends on them. */
 export interface HardState {
   readonly term: number;
   /** The candidate that this node voted for in `term`, or NO_NODE. */
@@ -88,7 +93,7 @@ export interface SoftState {
 
 /**
  * A membership change. Each change takes one entry and affects at most one voter (4.1). The exception is `setVoters`,
- * which goes through a joint configuration (4.3) that the leader leaves with a second entry.
+ * which goes through a joint configuration (4.3). The leader ends the joint configuration with a second entry.
  * - addLearner: adds a server that receives the log but does not vote.
  * - promote: turns a learner that has caught up into a voter.
  * - remove: removes a voter or learner. A leader that removes itself leads until the entry is committed. With
@@ -108,8 +113,8 @@ export type ConfigurationChange =
   | { readonly type: 'setVoters'; readonly voters: readonly NodeId[] };
 
 /**
- * The log position of a proposal. The proposal is committed if the entry committed at this index has this term.
- * Otherwise it is lost.
+ * The log position that a proposal was given. If the entry that is eventually committed at this index has this term,
+ * the proposal is committed. Otherwise the proposal is lost.
  */
 export type Proposed = LogPosition;
 
@@ -126,7 +131,7 @@ export type ProposeRefusal = 'not_leader' | 'transferring' | 'leaving' | 'too_mu
  * Why a membership change was refused:
  * - not_committed_in_term: the no-op of this leader's term is not committed yet (Ongaro's erratum of 2015); retry soon.
  * - change_pending: the previous change is not committed and applied yet; retry soon.
- * - learner_not_caught_up: as a voter it would delay commits; retry later.
+ * - learner_not_caught_up: as a voter, the learner would delay commits; retry later.
  * - the others: the change does not fit the current configuration.
  */
 export type ConfigurationRefusal =

@@ -5,30 +5,30 @@ import { UNREAD_RETENTION_FACTOR, type UnreadLog } from './unread-log';
 interface AgeRetentionOptions {
   readonly log: Pick<SegmentedLog, 'segmentViews' | 'rollBefore' | 'truncatePrefix'>;
   readonly store: Pick<SnapshotStore, 'list' | 'newest' | 'newestValid' | 'removeOld'>;
-  /** Takes a snapshot of the applied state unless there is one already. */
+  /** Takes a snapshot of the applied state, unless a snapshot of that state already exists. */
   readonly takeSnapshot: () => Promise<number>;
   readonly appliedIndex: () => number;
   /** The retention age in microseconds. Segments whose newest entry is older than this are dropped. */
   readonly age: number;
   /** Whether a backup is reading the log from its beginning. Nothing is dropped while this is true. */
   readonly isHeld: () => boolean;
-  /** The part of the log that readers still need, which is kept longer. */
+  /** The part of the log that readers still need. Retention keeps this part longer than the rest. */
   readonly unread?: UnreadLog | undefined;
 }
 
 /**
- * A segment is closed after 1/SEGMENTS_PER_AGE of the retention age, so that no entry is kept much longer than that
- * age.
+ * A segment is closed once it is as old as the retention age divided by this number. As a result, no entry is kept much
+ * longer than the retention age.
  */
 export const SEGMENTS_PER_AGE = 8;
 
 /**
  * Drops whole segments whose newest entry is older than the retention age in log time, provided that a snapshot covers
- * them.
+ * the segments.
  *
  * This also works for an idle log: its last segment is closed after a fraction of the age, and a snapshot is taken if
- * none covers that segment. Two snapshots are normally kept, but an idle log gets no further snapshot that would
- * displace the older one. So the older one is removed once the newer one has been verified.
+ * no snapshot covers that segment. Two snapshots are normally kept, but an idle log gets no further snapshot that would
+ * replace the older snapshot. So the older snapshot is removed once the newer snapshot has been verified.
  */
 export class AgeRetention {
   constructor(private readonly options: AgeRetentionOptions) {}
@@ -58,10 +58,10 @@ export class AgeRetention {
 }
 
 /**
- * Returns the last index of the leading run of expired segments, or 0 if there is none. The last segment is always
- * kept.
- * @param limit returns the cutoff time for the segment that ends at `lastIndex`; it has expired if its newest entry is
- * older
+ * Finds the consecutive expired segments at the start of the log, and returns the index of their last entry. Returns 0
+ * if the first segment has not expired. The last segment is always kept.
+ * @param limit returns the cutoff time for the segment that ends at `lastIndex`. A segment has expired if its newest
+ * entry is older than that time.
  */
 function lastExpired(segments: readonly SegmentView[], limit: (lastIndex: number) => number): number {
   let upTo = 0;

@@ -15,7 +15,7 @@ interface IndexWaiter {
 const SLICE_MS = 8;
 const READ_BYTES = 1 << 20;
 
-/** Maximum delay for applying committed batches that no caller is waiting for. */
+/** The longest time for which applying a committed batch is postponed when no caller is waiting for the batch. */
 const COALESCE_MS = 10;
 
 /** Applying resumes if no snapshot chunk has arrived for this long, since the transfer may have failed. */
@@ -27,7 +27,10 @@ interface ApplierEvents {
   failed(error: unknown): void;
 }
 
-/** Applies each committed batch once and in order, in slices that keep the event loop responsive. */
+/**
+ * Applies each committed batch exactly once, in log order. The work is split into short time slices, so that the event
+ * loop stays responsive.
+ */
 export class Applier {
   private commit: number;
   private running = false;
@@ -37,7 +40,10 @@ export class Applier {
   private stopCoalescing: (() => void) | undefined;
   /** Resumes applying. Set only while applying is suspended for an incoming snapshot. */
   private stopYielding: (() => void) | undefined;
-  /** Batches that were already read, but are waiting for the first of them to be prepared. */
+  /**
+   * Batches that were already read from the log, but cannot be applied until the state machine has prepared the first
+   * batch.
+   */
   private prefetched: readonly Buffer[] = [];
 
   constructor(
@@ -74,7 +80,7 @@ export class Applier {
   /**
    * Like `committed`, but delays applying briefly to collect more batches. Small batches are applied faster together,
    * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
-   * waiting.
+   * waiting for a batch to be applied.
    */
   coalesce(index: number): boolean {
     if (this.hasWaiters || this.stopped) return false;
@@ -85,8 +91,8 @@ export class Applier {
 
   /**
    * Suspends applying because a chunk of the leader's snapshot has arrived. The snapshot will replace the state, so
-   * applying older batches would only slow down its transfer. Applying resumes if a caller waits for those batches, or
-   * if no further chunk arrives.
+   * applying older batches would only slow down the snapshot transfer. Applying resumes if a caller waits for those
+   * batches, or if no further chunk arrives.
    */
   yieldToSnapshot(): void {
     if (this.stopped || this.appliedTo >= this.commit) return;
@@ -202,7 +208,10 @@ export class Applier {
     );
   }
 
-  /** The prefetched batches, unless a snapshot was installed meanwhile and they are no longer next. */
+  /**
+   * Returns the prefetched batches. Returns undefined if a snapshot was installed in the meantime, so that these
+   * batches are no longer the next to apply.
+   */
   private takePrefetched(): readonly Buffer[] | undefined {
     const { prefetched } = this;
     this.prefetched = [];
@@ -230,7 +239,8 @@ export class Applier {
       }
       const preparation = this.machine.prepare?.(batch, header);
       if (preparation) {
-        // Keep committed batches only: later ones may be overwritten before the preparation is done.
+        // Keep only the committed batches. Uncommitted batches may be overwritten in the log before the preparation is
+        // done.
         this.prefetched = batches.slice(i, i + this.commit - this.appliedTo);
         return preparation;
       }

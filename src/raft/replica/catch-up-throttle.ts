@@ -2,15 +2,15 @@ import type { NodeId } from '../core';
 import type { Clock, Scheduler } from '../../platform/environment';
 
 /**
- * Extra bytes that a peer may be sent per byte of log growth. To catch up, the peer must receive faster than the log
- * grows.
+ * For each byte by which the log grows, a peer may be sent this many extra bytes. To catch up, the peer must receive
+ * data faster than the log grows.
  */
 const LOG_GROWTH_FACTOR = 2;
 const MS_PER_SECOND = 1_000;
 
 interface Debt {
   bytes: number;
-  /** The time and the log growth at which `bytes` was calculated. */
+  /** The time at which `bytes` was last calculated. `logGrowthBytes` is the log growth at that time. */
   at: number;
   logGrowthBytes: number;
 }
@@ -18,8 +18,8 @@ interface Debt {
 /**
  * Limits the rate at which log entries and snapshots are sent to a peer that is far behind. Without a limit, catching
  * up would take disk, network and CPU away from current writes. A peer is allowed `bytesPerSecond` plus twice the
- * growth of the log, so that it catches up under any load. Bytes sent beyond that allowance are its debt, and it waits
- * until the debt is paid off.
+ * growth of the log, so that it catches up under any load. Bytes sent beyond that allowance are the peer's debt.
+ * Nothing more is sent to the peer until the debt is paid off.
  */
 export class CatchUpThrottle {
   private readonly debts = new Map<NodeId, Debt>();
@@ -63,8 +63,8 @@ export class CatchUpThrottle {
   }
 
   /**
-   * Calls `load` once, when more may be sent to the peer. Another call while the peer is waiting only updates `from`,
-   * since a second load would increase its debt needlessly.
+   * Calls `load` once, when more may be sent to the peer. If the peer is already waiting, this call only updates
+   * `from`, since a second load would needlessly increase the peer's debt.
    * @returns a promise that resolves after `load` was called; undefined if `load` was called immediately or an earlier
    * call is still waiting
    */

@@ -6,19 +6,22 @@ import { rejectProposal, type Proposal } from './proposal-queue';
 interface CheckedWritesOptions {
   readonly check: AppendCheck | undefined;
   readonly progress: () => LogProgress;
-  /** Resolves when this replica's state reflects everything that any node acknowledged before the call. */
+  /** Resolves when this replica's state includes every write that any node had acknowledged before this call. */
   readonly upToDate: (deadlineAt: number) => Promise<void>;
   /** Requeues proposals so that they are checked again. */
   readonly requeue: (proposals: readonly Proposal[]) => void;
 }
 
 /**
- * Keeps duplicate writes out of the log. A duplicate is answered directly if its outcome is known, and otherwise waits
- * until it is.
+ * Keeps duplicate writes out of the log. If the outcome of the original write is known, the duplicate is answered at
+ * once. Otherwise the duplicate waits until that outcome is known.
  */
 export class CheckedWrites {
   private waiting: Proposal[] = [];
-  /** Proposals for which the state has been confirmed to be up to date, so that a refusal is final. */
+  /**
+   * The proposals for which this node has already confirmed that its state is up to date. If the check refuses such a
+   * proposal, the refusal is final.
+   */
   private readonly confirmed = new WeakSet<Proposal>();
 
   constructor(private readonly options: CheckedWritesOptions) {}
@@ -75,7 +78,7 @@ export class CheckedWrites {
 
   /**
    * Brings the state up to date before a write is refused. This node may have lost its leadership without noticing, and
-   * may be missing writes that would make this one valid.
+   * may be missing writes that would make the refused write valid.
    */
   private confirm(proposal: Proposal): void {
     this.options.upToDate(proposal.deadlineAt).then(

@@ -2,9 +2,9 @@ import type { Clock } from '../../platform/environment';
 
 /**
  * Prevents a leader whose clock runs ahead from pushing the timestamps of the whole log into the future. The guard
- * compares this node's wall clock with the peers' clocks, which arrive with vote, heartbeat and append responses. It
- * distrusts the local clock while it is more than `limitMicros` ahead of a majority of the voters, counting this node
- * as a voter.
+ * compares this node's wall clock with the peers' clocks, which arrive with vote, heartbeat and append responses. The
+ * guard distrusts the local clock while that clock is more than `limitMicros` ahead of the clocks of a majority of the
+ * voters. This node counts as one of the voters.
  */
 export class ClockGuard {
   private readonly samples = new Map<string, { wallMicros: number; takenAt: number; freshUntil: number }>();
@@ -51,14 +51,15 @@ export class ClockGuard {
       const sample = this.samples.get(voter);
       if (!sample || (this.quiescentSince ?? now) > sample.freshUntil) continue;
       sampled += 1;
-      // Extrapolate the peer's clock to now. Comparing only on arrival would miss a jump of the local clock until the
-      // next sample.
+      // Estimate what the peer's clock shows now. If the clocks were compared only when a sample arrives, a jump of the
+      // local clock would go unnoticed until the next sample.
       const peerNow = sample.wallMicros + (now - sample.takenAt) * 1_000;
       if (wall - peerNow > this.limitMicros) behind += 1;
     }
     if (sampled === 0) return true;
     const majority = Math.floor(voters.length / 2) + 1;
-    // This node is never behind itself, so with two voters the one peer decides alone.
+    // If fewer peers than a majority have a sample, for example with two voters, the local clock is distrusted once all
+    // of the sampled peers are behind it.
     return behind < Math.min(majority, sampled);
   }
 }

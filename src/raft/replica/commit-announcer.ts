@@ -2,9 +2,10 @@ import type { Scheduler } from '../../platform/environment';
 import type { RaftCore } from '../core';
 
 /**
- * How long a new commit index waits for entries that can carry it to the followers. Under a steady stream of writes,
- * this avoids waking a follower just for the commit index, which would compete with the response to the client.
- * Linearizable reads are not delayed, because their heartbeat round carries the commit index.
+ * How long the leader waits for new entries before it sends a new commit index to the followers in a separate message.
+ * Under a steady stream of writes, this avoids waking a follower just for the commit index. That extra work would
+ * compete with sending the response to the client. Linearizable reads are not delayed, because their heartbeat round
+ * carries the commit index.
  */
 const ANNOUNCE_DELAY_MS = 5;
 

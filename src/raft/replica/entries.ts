@@ -2,7 +2,10 @@ import { payloadOf, readHeader, verifyBatch, type BatchHeader } from '../../log/
 import type { LogStore } from '../../log/log-store';
 import { decodeConfiguration, EntryKind, type Configuration, type Entry, type LogView } from '../core';
 
-/** The core's view of a sealed batch, whose bytes were already verified on receipt or when read from disk. */
+/**
+ * Converts a sealed batch to the core's `Entry` type. The batch's bytes were already verified when they were received
+ * or read from disk.
+ */
 export function entryOf(batch: Buffer): Entry {
   const { index, term, kind } = readHeader(batch);
   if (kind !== EntryKind.configuration) return { index, term, kind, data: batch };

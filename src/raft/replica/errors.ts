@@ -14,7 +14,7 @@ export type ReplicaErrorReason =
   | 'OUTCOME_UNKNOWN'
   /** The write was proposed and then overwritten by another leader; nothing happened. */
   | 'NOT_COMMITTED'
-  /** This leader's wall clock is ahead of a majority; nothing happened. */
+  /** This leader's wall clock is ahead of the clocks of a majority of the voters; nothing happened. */
   | 'CLOCK_AHEAD'
   /** The membership cannot be changed now; nothing happened. */
   | 'MEMBERSHIP_BUSY'

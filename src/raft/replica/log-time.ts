@@ -1,16 +1,17 @@
 import type { Clock } from '../../platform/environment';
 
-/** Speed of log time relative to real time while the wall clock is behind the log. */
+/** How fast log time advances, as a fraction of real time, while log time is ahead of the wall clock. */
 const CATCH_UP_RATE = 3 / 4;
 
 /**
- * Log time is the timestamp that a batch sealed now would get. It equals the wall clock unless the wall clock is behind
- * the log.
+ * Log time is the timestamp that a batch sealed now would get. Log time equals the wall clock, unless the wall clock is
+ * behind the timestamps in the log.
  *
  * Log time never goes backwards. If an earlier leader's clock was ahead, log time continues from the last entry at
- * three quarters of real speed until the wall clock has caught up. Holds still expire in the meantime, and a lead of
- * one hour is gone after four hours. Each node measures the elapsed time from when it saw the last entry, so nodes may
- * disagree. That is harmless: only the leader's log time counts, and the other nodes read it from the batch.
+ * three quarters of real speed until the wall clock has caught up. Holds still expire in the meantime, and if log time
+ * is one hour ahead, the wall clock catches up after four hours. Each node measures the elapsed time from when it saw
+ * the last entry, so nodes may disagree. That is harmless: only the leader's log time counts, and the other nodes read
+ * that time from the batch.
  */
 export class LogTime {
   /** Timestamp of the last entry. */
@@ -24,8 +25,8 @@ export class LogTime {
   /** Reports the timestamp of the log's last entry. */
   setLastEntryTime(time: number): void {
     if (time === this.newest) return;
-    // No-ops and configuration entries don't advance log time, so their timestamps may be behind it and must not reset
-    // it. After a truncation, log time restarts from the new last entry.
+    // No-ops and configuration entries don't advance log time. Their timestamps may therefore be behind log time, and
+    // must not set it back. After a truncation, however, log time restarts from the new last entry.
     if (time < this.newest || time > this.extrapolated()) {
       this.from = time;
       this.since = this.clock.monotonicMs();

@@ -8,16 +8,16 @@ export interface Applied {
   readonly term: number;
   /** Offset of the proposal's first record. */
   readonly baseOffset: number;
-  /** Log time of its batch, in microseconds since the Unix epoch. */
+  /** The log time of the batch that holds the proposal, in microseconds since the Unix epoch. */
   readonly time: number;
   /**
-   * The state machine's outcomes: one fixed-size row per record. In a `Committed` result for producers' values, it is
-   * empty.
+   * The state machine's outcomes: one fixed-size row per record. The buffer is empty in the `Committed` result for
+   * values that a producer wrote.
    */
   readonly outcomes: Buffer;
   /**
-   * True if nothing was appended because the records were already in the log, at or before `index`. Their original time
-   * is no longer known, so `time` is 0.
+   * True if nothing was appended because the records were already in the log, at or before `index`. The records'
+   * original time is no longer known, so `time` is 0.
    */
   readonly replayed?: boolean;
 }
@@ -32,7 +32,8 @@ export interface Proposal {
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: ReplicaError | WriteRefusedError) => void;
   /**
-   * True if the caller has already been answered, for example at the deadline. The records remain part of their batch.
+   * True if the caller has already been answered, for example because the deadline passed. The proposal's records still
+   * remain in their batch.
    */
   settled: boolean;
 }
@@ -41,7 +42,10 @@ type QueueLimits = Pick<ReplicaLimits, 'sharedQueue' | 'batchBytes' | 'batchReco
 
 const RECORD_KINDS: ReadonlySet<number> = new Set([EntryKind.records, EntryKind.system]);
 
-/** Proposals in order of arrival. For group commit, a batch takes as many of the same kind as fit. */
+/**
+ * The queue of proposals, in order of arrival. For group commit, each batch takes as many proposals of one kind as will
+ * fit.
+ */
 export class ProposalQueue {
   private waiting: Proposal[] = [];
   private head = 0;
@@ -74,8 +78,9 @@ export class ProposalQueue {
   }
 
   /**
-   * Takes the proposals for the next batch. Records and system records may overtake each other, because none of them has
-   * been answered yet. Otherwise a queue in which the two alternate would need one batch and one sync for each.
+   * Removes and returns the proposals for the next batch. Proposals of records and proposals of system records may
+   * overtake each other, because no queued proposal has been answered yet. Without this reordering, a queue in which
+   * the two kinds alternate would need one batch and one sync per proposal.
    */
   take(): Proposal[] {
     const taken: Proposal[] = [];
@@ -105,7 +110,7 @@ export class ProposalQueue {
     return taken;
   }
 
-  /** Returns proposals that `take` removed to the front of the queue. */
+  /** Puts proposals back at the front of the queue after `take` has removed them. */
   putBack(proposals: readonly Proposal[]): void {
     this.waiting = [...proposals, ...this.waiting.slice(this.head)];
     this.head = 0;
@@ -120,7 +125,10 @@ export class ProposalQueue {
     for (const proposal of rejected) rejectProposal(proposal, error);
   }
 
-  /** Rejects proposals past their deadline. They were never proposed, so nothing happened. */
+  /**
+   * Rejects the queued proposals whose deadline has passed. These proposals never reached the log, so they had no
+   * effect.
+   */
   expire(now: number): void {
     for (let at = this.head; at < this.waiting.length; at += 1) {
       const proposal = this.waiting[at];

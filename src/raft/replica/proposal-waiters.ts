@@ -11,8 +11,9 @@ interface WaitingProposals {
 /**
  * The callers that wait for a proposed batch to be applied.
  *
- * An entry that was overwritten in this node's log may still be committed: another node may hold it and be elected
- * (figure 8 of the Raft paper). Only the entry that is *applied* at its index decides whether a proposal was committed.
+ * An entry that was overwritten in this node's log may still be committed: another node may hold the entry and be
+ * elected (figure 8 of the Raft paper). Only the entry that is *applied* at the proposal's index decides whether a
+ * proposal was committed.
  */
 export class ProposalWaiters {
   private readonly byIndex = new Map<number, WaitingProposals[]>();
@@ -28,7 +29,10 @@ export class ProposalWaiters {
     else this.byIndex.set(index, [waiting]);
   }
 
-  /** Answers the proposals in the applied batch, and rejects those whose batch it replaced. */
+  /**
+   * Answers the proposals in the applied batch. Rejects the proposals whose own batch was replaced by the applied
+   * batch.
+   */
   applied(header: BatchHeader, outcomes: Buffer): void {
     const waitersAtIndex = this.byIndex.get(header.index);
     if (!waitersAtIndex) return;
@@ -56,7 +60,10 @@ export class ProposalWaiters {
     }
   }
 
-  /** Rejects proposals past their deadline with OUTCOME_UNKNOWN: they may still be committed. */
+  /**
+   * Rejects the proposals whose deadline has passed. The error is OUTCOME_UNKNOWN, because these proposals may still be
+   * committed.
+   */
   expire(now: number): void {
     for (const waitersAtIndex of this.byIndex.values()) {
       for (const waiting of waitersAtIndex) {
@@ -69,7 +76,7 @@ export class ProposalWaiters {
 
   /**
    * Rejects the proposals whose entries will never be applied here, because an installed snapshot covers their indexes.
-   * It is unknown whether the snapshot includes them.
+   * It is unknown whether the snapshot includes the effects of these proposals.
    */
   skipped(upTo: number): void {
     for (const [index, waitersAtIndex] of this.byIndex) {

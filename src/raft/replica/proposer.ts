@@ -7,9 +7,9 @@ import type { ReadyLoop } from './ready-loop';
 import type { ReplicaOptions } from './replica-options';
 
 /**
- * Implements group commit. While the leader's disk writes a batch, new writes accumulate for the next one, so that one
- * fdatasync per node covers them all. Once `eagerBytes` are queued, the next batch is proposed without waiting for the
- * disk.
+ * Implements group commit. While the leader's disk writes a batch, new writes accumulate for the next batch, so that
+ * one fdatasync per node covers all of these writes. Once `eagerBytes` are queued, the next batch is proposed without
+ * waiting for the disk.
  */
 export class Proposer {
   private pumpDeferred = false;
@@ -122,7 +122,8 @@ export class Proposer {
   }
 
   private handleRefusal(proposals: readonly Proposal[], reason: string): void {
-    // Until a majority has caught up, the proposals wait in the queue under its limits and their deadlines.
+    // The proposals go back into the queue until a majority has caught up. The queue's size limits and the proposals'
+    // deadlines still apply.
     if (reason === 'too_much_uncommitted') this.queue.putBack(proposals);
     else
       rejectAll(

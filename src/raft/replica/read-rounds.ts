@@ -27,10 +27,10 @@ export function randomReadContext(random: Random): number {
 }
 
 /**
- * Batches linearizable reads (Raft dissertation, section 6.4). Reads that arrive in one event loop iteration share
- * a round, and reads that arrive during a round share the next one, so that the leader confirms its leadership once for
- * many readers. A lost or refused round is retried until its readers' deadlines. The retry starts as soon as it can
- * succeed, so that an election delays reads no longer than writes.
+ * Batches linearizable reads (Raft dissertation, section 6.4). Reads that arrive in one event loop iteration share a
+ * round, and reads that arrive during a round share the next round. That way, the leader confirms its leadership once
+ * for many readers. A lost or refused round is retried until its readers' deadlines. The retry starts as soon as it can
+ * succeed, so that an election does not delay reads for longer than it delays writes.
  */
 export class ReadRounds {
   private waiting: WaitingRead[] = [];
@@ -38,7 +38,7 @@ export class ReadRounds {
 
   /**
    * Creates the read batcher of one replica.
-   * @param lastContext the first round gets the number after this one; see randomReadContext
+   * @param lastContext the first round gets the number `lastContext` + 1; see randomReadContext
    * @param defer runs a task at the end of the event loop iteration
    */
   constructor(
@@ -54,7 +54,10 @@ export class ReadRounds {
     return this.round === undefined && this.waiting.length === 0;
   }
 
-  /** Resolves to the read index: a state that has applied it reflects everything acknowledged before this call. */
+  /**
+   * Resolves to the read index. Once the log is applied up to that index, the state includes every write that was
+   * acknowledged before this call.
+   */
   request(deadlineAt: number): Promise<number> {
     return new Promise((resolve, reject) => {
       if (this.waiting.length + (this.round?.readers.length ?? 0) >= this.maxReaders) {

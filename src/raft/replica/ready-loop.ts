@@ -9,8 +9,8 @@ import type { ReplicaOptions } from './replica-options';
 interface ReadyHandlers {
   committed(to: number): void;
   /**
-   * Like `committed`, but may delay applying because more commits are expected. If it returns false, call `committed`
-   * instead.
+   * Like `committed`, but may delay applying because more commits are expected. If `coalesce` returns false, call
+   * `committed` instead.
    */
   coalesce(to: number): boolean;
   readConfirmed(context: number, index: number): void;
@@ -32,16 +32,16 @@ interface ReadyHandlers {
 const MAX_WAITING_RESPONSES = 1_024;
 
 /**
- * Size limit for delayed applying. A follower that receives entries up to this size one by one applies several of them
- * together.
+ * Applying may be delayed only for entries up to this size. A follower that receives such small entries one by one then
+ * applies several of them together.
  */
 const SMALL_ENTRY_BYTES = 16 * 1024;
 
 type ClockedMessage = Extract<Message, { type: 'heartbeat' | 'heartbeatResp' | 'appendResp' | 'voteResp' }>;
 
 /**
- * Whether the message carries the sender's clock for ClockGuard. Vote responses do, so that a new leader can compare
- * clocks before its first batch.
+ * Whether the message carries the sender's clock for ClockGuard. Vote responses carry the clock, so that a new leader
+ * can compare clocks before its first batch.
  */
 function carriesClock(message: Message): message is ClockedMessage {
   const { type } = message;
@@ -50,8 +50,8 @@ function carriesClock(message: Message): message is ClockedMessage {
 
 /**
  * Carries out what the core returns in `Ready`, in the order that safety requires. Entries are appended at once and
- * sent while the disk writes; responses that depend on the disk wait until it is done. Writes become durable in the
- * order of their `Ready`s, so that an acknowledged entry is never on disk without the term in which it was
+ * sent while the disk writes; responses that depend on a write wait until that write is durable. Writes become durable
+ * in the order of their `Ready`s, so that an acknowledged entry is never on disk without the term in which it was
  * acknowledged.
  */
 export class ReadyLoop {
@@ -60,7 +60,10 @@ export class ReadyLoop {
   private draining = false;
   private stopped = false;
   private readonly sendingSnapshots = new Set<NodeId>();
-  /** Peers for which a failed read was logged and has not succeeded since. */
+  /**
+   * The peers for which reading entries from disk has failed, and has not succeeded since. The failure has already been
+   * logged.
+   */
   private readonly peersWithReadErrors = new Set<NodeId>();
   private readonly retryAtTick = new Set<NodeId>();
   private readonly throttle: CatchUpThrottle;
@@ -106,7 +109,10 @@ export class ReadyLoop {
     }
   }
 
-  /** Calls the core and then carries out what the call requires. Like `runOrStop`, it treats any error as fatal. */
+  /**
+   * Runs `call` on the core, and then handles the Readys that result. Like `runOrStop`, this method treats any error as
+   * fatal.
+   */
   update<T>(call: () => T): T | undefined {
     let result: T | undefined;
     this.runOrStop(() => {
@@ -209,7 +215,8 @@ export class ReadyLoop {
 
   private send(message: Message): void {
     const { clock } = this.options;
-    // V8 is many times slower at adding a property after a spread than before it.
+    // The `clock` property comes before the spread, because V8 is many times slower at adding a property after a
+    // spread.
     this.options.send(message.to, carriesClock(message) ? { clock: clock.wallMicros(), ...message } : message);
   }
 
@@ -239,9 +246,9 @@ export class ReadyLoop {
   }
 
   /**
-   * Handles a failure to read entries for a peer. It retries on the next tick, because an immediate retry on a failing
-   * disk could loop, and logs only the first failure. A corrupt log terminates the process: the log is only repaired
-   * when it is opened, so the peer would otherwise wait forever.
+   * Handles a failure to read entries for a peer. The read is retried on the next tick, because an immediate retry on a
+   * failing disk could loop. Only the first failure is logged. A corrupt log terminates the process: the log is only
+   * repaired when it is opened, so the peer would otherwise wait forever.
    */
   private onLoadFailed(peer: NodeId, from: number, error: unknown): void {
     if (error instanceof LogDamageError) {

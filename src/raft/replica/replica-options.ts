@@ -6,7 +6,7 @@ import type { ConfigurationAt } from './entries';
 import type { Clock, EventLog, Random, Scheduler } from '../../platform/environment';
 import type { StateMachine } from './state-machine';
 
-/** A byte count and limit that several queues share. */
+/** The total number of bytes in several queues, and the limit on that total. */
 export interface SharedQueue {
   bytes: number;
   readonly maxBytes: number;
@@ -18,17 +18,23 @@ export interface ReplicaTiming {
   readonly electionTicks: readonly [number, number];
   readonly heartbeatTicks: number;
   /**
-   * A group that is idle for this many ticks becomes quiescent; see core/quiescence.ts. If undefined, it never does.
+   * A group that is idle for this many ticks becomes quiescent; see core/quiescence.ts. If this is undefined, the group
+   * never becomes quiescent.
    */
   readonly quiesceTicks?: number;
 }
 
 /** Limits of one replica. */
 export interface ReplicaLimits {
-  /** Maximum total size of the chunks in one batch, unless a single chunk is larger. */
+  /**
+   * The maximum total size of the chunks in one batch. A single chunk that is larger than this gets a batch of its own.
+   */
   readonly batchBytes: number;
   readonly batchRecords: number;
-  /** While the leader's disk still writes a batch, the next one is proposed as soon as this many bytes are queued. */
+  /**
+   * Once this many bytes are queued, the next batch is proposed even if the leader's disk is still writing the previous
+   * batch.
+   */
   readonly eagerBytes: number;
   readonly queueBytes: number;
   /** A combined limit for the queues of several groups. */
@@ -38,10 +44,15 @@ export interface ReplicaLimits {
   readonly inflightMessages: number;
   readonly inflightBytes: number;
   readonly messageBytes: number;
-  /** Bytes per second that a peer is sent from this node's disk while it catches up; see CatchUpThrottle. */
+  /**
+   * The rate, in bytes per second, at which this node sends data from its disk to a peer that is catching up; see
+   * CatchUpThrottle.
+   */
   readonly catchUpBytes: number;
   readonly waitingReads: number;
-  /** A leader whose clock is further ahead of a majority than this does not propose. */
+  /**
+   * A leader proposes nothing while its clock is more than this many microseconds ahead of the clocks of a majority.
+   */
   readonly clockLeadMicros: number;
 }
 
@@ -81,14 +92,16 @@ export interface ReplicaOptions {
   readonly mayHaveLost?: LogPosition;
   /** Saves the term and vote, and resolves when they are durable. */
   saveHardState(hardState: HardState): Promise<void>;
-  /** Called when the log again holds everything that it may have lost, so that `mayHaveLost` can be cleared. */
+  /** Called when the log again holds every entry that this node may have lost, so that `mayHaveLost` can be cleared. */
   lossRecovered(): Promise<void>;
   /** Whether the disk is too full for new writes. A leader with a full disk refuses its callers' proposals. */
   diskFull?(): boolean;
   /** Detects duplicate writes. If omitted, every write is appended. */
   readonly appendCheck?: AppendCheck;
   send(to: NodeId, message: Message): void;
-  /** Whether messages can be sent to this peer and received from it. Report changes with `linkChanged`. */
+  /**
+   * Whether this node can currently exchange messages with the peer. Call `linkChanged` whenever the answer changes.
+   */
   readonly isLinked?: (peer: NodeId) => boolean;
   readonly snapshots: SnapshotHandler;
   readonly clock: Clock;

@@ -27,7 +27,10 @@ import { Sealer } from './sealer';
 const EXPIRY_INTERVAL_MS = 50;
 const CLOCK_SAMPLE_LIFETIME_MS = 5_000;
 
-/** One member of one Raft group: drives the pure core, the log and the state machine, and answers its callers. */
+/**
+ * One member of one Raft group. The replica connects the consensus core (which does no I/O) to the log and the state
+ * machine, and answers callers' requests.
+ */
 export class Replica {
   readonly id: NodeId;
   private readonly core: RaftCore;
@@ -130,7 +133,10 @@ export class Replica {
     this.loop.receive(message);
   }
 
-  /** Commits a chunk if this replica is the leader. Rejects with ReplicaError. */
+  /**
+   * Proposes a chunk of records and waits until it is committed and applied. Only the leader accepts the call. On
+   * failure, rejects with ReplicaError.
+   */
   submit(kind: number, chunk: Buffer, count: number, deadlineMs: number): Promise<Applied> {
     if (this.stopped) return Promise.reject(new ReplicaError('STOPPING', 'This node is stopping.'));
     if (this.leader !== this.id) {
@@ -139,7 +145,7 @@ export class Replica {
     return this.proposer.submit(kind, chunk, count, this.options.clock.monotonicMs() + deadlineMs);
   }
 
-  /** Resolves when this replica's state reflects everything that any node acknowledged before the call. */
+  /** Resolves when this replica's state includes every write that any node had acknowledged before this call. */
   async linearizable(deadlineMs: number): Promise<void> {
     const startedAt = this.options.clock.monotonicMs();
     const deadlineAt = startedAt + deadlineMs;
@@ -174,7 +180,10 @@ export class Replica {
     return typeof answer === 'string' ? answer : undefined;
   }
 
-  /** Starts a leadership transfer, whose outcome shows in `leaderId`. Returns the reason if it cannot start. */
+  /**
+   * Starts a leadership transfer, or returns the reason why the transfer cannot start. Watch `leaderId` to see whether
+   * the transfer succeeds.
+   */
   transferLeadership(to: NodeId): string | undefined {
     return this.loop.update(() => this.core.transferLeadership(to));
   }
@@ -213,7 +222,10 @@ export class Replica {
     return this.proposer.queuedBytes;
   }
 
-  /** The configuration after the entry at `index`, which must not be below the applied index. */
+  /**
+   * Returns the configuration that is in effect after the entry at `index`. `index` must not be below the applied
+   * index.
+   */
   configurationAt(index: number): Configuration {
     return this.core.configurationAt(index);
   }
@@ -257,8 +269,8 @@ export class Replica {
   }
 
   /**
-   * Stops the tick timer of a quiescent replica. The timer keeps running while calls are pending, because ticks enforce
-   * their deadlines.
+   * Stops the tick timer of a quiescent replica. The timer keeps running while calls are pending, because the calls'
+   * deadlines are checked on ticks.
    */
   private stopTickingIfIdle(): void {
     const { core, proposer, rounds, applier } = this;

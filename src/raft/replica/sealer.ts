@@ -11,16 +11,17 @@ const HASH_AT = 128;
 const HASH_BYTES = 32;
 
 /**
- * Whether an entry of this kind advances log time. No-ops and configuration entries do not: no record needs their
- * timestamp, and a new leader writes its no-op before its clock has been compared with its peers'.
+ * Whether an entry of this kind advances log time. No-ops and configuration entries do not, for two reasons. No record
+ * needs their timestamp, and a new leader writes its no-op before it has compared its clock with the peers' clocks.
  */
 function advancesLogTime(kind: number): boolean {
   return kind !== EntryKind.noop && kind !== EntryKind.configuration;
 }
 
 /**
- * Writes the header of a leader's new batch: the hash of the previous batch, contiguous offsets, and a timestamp that
- * strictly increases over the whole log, regardless of the clocks of successive leaders (see LogTime).
+ * Writes the header of a leader's new batch. The header holds the hash of the previous batch, offsets that continue
+ * without a gap, and a timestamp. Timestamps strictly increase over the whole log, even if the clocks of successive
+ * leaders disagree (see LogTime).
  */
 export class Sealer {
   private tail: Tail | undefined;
@@ -74,7 +75,10 @@ export class Sealer {
     return time;
   }
 
-  /** The end of the log, or the last sealed batch if that is not appended yet. */
+  /**
+   * Describes the batch that comes before `index`. That is the last sealed batch if it has not been appended yet, and
+   * otherwise the last batch in the log.
+   */
   private tailBefore(index: number): Tail {
     if (this.log.lastIndex === index - 1) {
       return {

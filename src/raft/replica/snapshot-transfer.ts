@@ -34,12 +34,13 @@ export interface SnapshotTransferOptions {
   /** Passes the completed snapshot to the core, as a message from the node that sent it. */
   readonly step: (message: Message) => void;
   readonly throttle: CatchUpThrottle;
-  /** Called before a snapshot at `index` is sent. From then on the peer needs the log after it. */
+  /** Called before a snapshot at `index` is sent. From then on the peer needs the log entries after `index`. */
   readonly onSending: (to: NodeId, index: number) => void;
   /** Called for each chunk that this node has received and written. */
   readonly onReceived: () => void;
   /**
-   * Called when the newest snapshot turned out to be corrupt on this disk and was quarantined. Peers need a new one.
+   * Called when the newest snapshot turned out to be corrupt on this disk and was quarantined. A new snapshot must be
+   * taken for the peers.
    */
   readonly onDamaged: () => void;
   readonly events: EventLog;
@@ -47,7 +48,10 @@ export interface SnapshotTransferOptions {
 
 const CHUNK_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 10_000;
-/** Assumed read rate of a slow disk (16 MB per second). It extends the timeout of calls that verify a file. */
+/**
+ * Assumed read rate of a slow disk (16 MB per second). The rate is used to calculate the extra timeout for calls that
+ * verify a file.
+ */
 const VERIFIED_BYTES_PER_MS = 16_000;
 const OFFSET_BYTES = 8;
 const FINISH_BYTES = 8;
@@ -64,7 +68,10 @@ export class SnapshotTransfer {
 
   constructor(private readonly options: SnapshotTransferOptions) {}
 
-  /** Sends the newest snapshot. Resolves to its index, or to undefined if that failed. `term` is the sender's. */
+  /**
+   * Sends the newest snapshot. Resolves to its index, or to undefined if that failed. `term` is this node's current
+   * term.
+   */
   async send(to: NodeId, term: number): Promise<number | undefined> {
     const { store, events } = this.options;
     const newest = store.newest;
@@ -98,8 +105,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Checks whether the snapshot was corrupted in transit or is corrupt on this disk. In the latter case it is
-   * quarantined, since no peer could ever use it.
+   * Checks whether the snapshot was corrupted in transit or is corrupt on this disk. A snapshot that is corrupt on this
+   * disk is quarantined, since no peer could ever use it.
    */
   private async recheck(snapshot: StoredSnapshot): Promise<void> {
     const { store, events, onDamaged } = this.options;
@@ -132,8 +139,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Sends one chunk. It waits for the throttle first, so that the time spent reading and sending a chunk counts towards
-   * the rate limit.
+   * Sends one chunk. The wait for the throttle comes first, so that the time spent reading and sending a chunk counts
+   * towards the rate limit.
    */
   private async sendChunk(to: NodeId, method: number, at: number, bytes: Buffer): Promise<Buffer> {
     const { throttle } = this.options;
@@ -160,7 +167,10 @@ export class SnapshotTransfer {
     return u64(received);
   }
 
-  /** Handles the `attachmentFinish` call by verifying the attachment. Older senders omit its name. */
+  /**
+   * Handles the `attachmentFinish` call by verifying the attachment. Senders that run an older version omit the
+   * attachment's name.
+   */
   async attachmentFinish(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
     const name = call.body.length > 0 ? decodeAttachment(call.body).name : undefined;
@@ -176,7 +186,7 @@ export class SnapshotTransfer {
     const snapshot = await withCallErrors(
       this.options.store.beginReceive(meta, bytes, (whole) => this.requireAttachments(whole)),
     );
-    // If another sender has begun a transfer in the meantime, the most recent transfer replaces it.
+    // If another sender has begun a transfer in the meantime, suspend that transfer. The most recent `begin` call wins.
     await this.suspendIncoming();
     this.incoming = { from: call.from, meta, snapshot };
     return u64(snapshot.received);
@@ -203,7 +213,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Checks that all attachments have arrived. A delayed call from an earlier attempt may have made the sender skip one.
+   * Checks that all attachments have arrived. A delayed call from an earlier attempt may have made the sender skip an
+   * attachment.
    */
   private async requireAttachments({ attachments = [] }: SnapshotFileMeta): Promise<void> {
     for (const { name } of attachments) {

@@ -19,10 +19,11 @@ interface SnapshotterOptions {
   /** A snapshot is taken each time this many bytes of log have been applied. */
   readonly snapshotBytes: number;
   /**
-   * Returns the size limit of the log. Older entries are dropped if a snapshot covers them. Undefined means no limit.
+   * Returns the size limit of the log. When the log exceeds the limit, the oldest entries are dropped, provided that a
+   * snapshot covers them. Undefined means no limit.
    */
   readonly retentionBytes: () => number | undefined;
-  /** The part of the log that readers still need, which retention keeps longer. */
+  /** The part of the log that readers still need. Retention keeps this part longer than the rest. */
   readonly unread?: UnreadLog | undefined;
   /** Lets a snapshot installation wait while the disk is full. If omitted, a full disk is an error like any other. */
   readonly space?: FreeSpaceMonitor | undefined;
@@ -37,7 +38,7 @@ interface SnapshottedReplica {
   stateReplaced(index: number): void;
 }
 
-/** Thrown if the log does not reach back to the beginning, and no snapshot that can be read covers the gap. */
+/** Thrown if the first entries of the log were trimmed and no readable snapshot covers the missing entries. */
 export class NoUsableSnapshotError extends Error {
   override readonly name = 'NoUsableSnapshotError';
 }
@@ -56,9 +57,9 @@ function isDiskFullError(error: unknown): boolean {
 }
 
 /**
- * Takes, restores and installs the snapshots of one group, each a single file. Writes continue while a snapshot is
- * taken: the state machine returns a consistent view and copies rows before they change. Trims the log that snapshots
- * cover.
+ * Takes, restores and installs the snapshots of one group. Each snapshot is a single file. Writes continue while a
+ * snapshot is taken: the state machine returns a consistent view and copies rows before they change. The class also
+ * trims the part of the log that snapshots cover.
  */
 export class Snapshotter {
   private replica: SnapshottedReplica | undefined;
@@ -93,9 +94,9 @@ export class Snapshotter {
   }
 
   /**
-   * Restores the state machine from the newest readable snapshot at startup, and resets the log if it lacks the
-   * snapshot's last entry. Returns index 0 if there is no snapshot and the whole log is replayed. Throws
-   * NoUsableSnapshotError.
+   * Restores the state machine from the newest readable snapshot at startup. Resets the log if the log does not contain
+   * the snapshot's last entry. Returns index 0 if there is no snapshot and the whole log is replayed. Throws
+   * NoUsableSnapshotError if neither a snapshot nor the whole log is available.
    */
   async restoreNewest(): Promise<SnapshotMeta> {
     const { store, stable, group, log, events } = this.options;
@@ -110,8 +111,8 @@ export class Snapshotter {
         await store.quarantine(file, error);
         continue;
       }
-      // After a crash between storing a received snapshot and resetting the log, the log does not contain its last
-      // entry.
+      // After a crash between storing a received snapshot and resetting the log, the log does not contain the
+      // snapshot's last entry.
       if (log.termAt(meta.index) !== meta.term) await log.reset(meta);
       this.end = meta;
       this.olderSnapshotsCheck = this.checkOlder(meta.index);
@@ -129,7 +130,10 @@ export class Snapshotter {
     return { index: 0, term: 0, configuration: pointer?.configuration ?? EMPTY_CONFIGURATION };
   }
 
-  /** Called after each applied batch; takes a snapshot once `snapshotBytes` were applied since the last one. */
+  /**
+   * Called after each applied batch. Takes a snapshot once `snapshotBytes` bytes have been applied since the previous
+   * snapshot.
+   */
   applied(header: BatchHeader, bytes: number): void {
     const { index, term, baseOffset, count, hash, time } = header;
     this.end = { index, term, nextOffset: baseOffset + count, hash, time };
@@ -167,7 +171,10 @@ export class Snapshotter {
     return this.snapshotInProgress;
   }
 
-  /** Takes a snapshot now because the newest one turned out to be damaged, and peers and the next start need one. */
+  /**
+   * Takes a new snapshot now, because the newest snapshot turned out to be damaged. Peers need an intact snapshot, and
+   * so does this node at its next start.
+   */
   replaceNewest(): void {
     if (!this.snapshotInProgress && !this.stopped && this.disabledReason === undefined) this.takeInBackground();
   }
@@ -179,7 +186,10 @@ export class Snapshotter {
     this.disabledReason = reason;
   }
 
-  /** Replaces state and log with the snapshot that `targetMeta` describes, which has been received completely. */
+  /**
+   * Replaces the state and the log with the snapshot that `targetMeta` describes. The snapshot must already have been
+   * received completely.
+   */
   async install(targetMeta: SnapshotMeta): Promise<void> {
     await this.snapshotInProgress?.catch(() => undefined);
     this.installing = this.replaceAll(targetMeta).finally(() => {
@@ -194,8 +204,8 @@ export class Snapshotter {
     if (!stored) throw new Error(`Cannot install the snapshot at index ${targetMeta.index}: it is not in the store.`);
     this.attached.pauseApplying();
     await this.restoreFrom(stored.meta);
-    // The pointer is written last, because resetting the log may free the space that it needs. Until then, a restart
-    // uses the newest snapshot in the folder.
+    // The snapshot pointer is written last, because resetting the log may free the disk space that the pointer needs.
+    // If the node restarts before the pointer is written, it uses the newest snapshot in the folder.
     await log.reset(stored.meta);
     await retryOnFullDisk(this.options.space, () => this.savePointer(stored.meta, stored.file));
     this.end = stored.meta;
@@ -209,7 +219,10 @@ export class Snapshotter {
     return this.logHoldCount > 0;
   }
 
-  /** Keeps the whole log until the returned function is called, for a backup that reads it from its beginning. */
+  /**
+   * Prevents any trimming of the log until the returned function is called. A backup uses this while it reads the log
+   * from the beginning.
+   */
   holdLog(): () => void {
     this.logHoldCount += 1;
     let isHeld = true;
@@ -273,8 +286,8 @@ export class Snapshotter {
   }
 
   /**
-   * Writes a snapshot after any installation in progress has finished, because until then the state does not match
-   * `end`.
+   * Writes a snapshot, but first waits for any snapshot installation in progress. During an installation, the state
+   * does not match `end`.
    */
   private writeAfterInstall(): Promise<number> {
     const { installing } = this;
@@ -284,7 +297,8 @@ export class Snapshotter {
   private async write(): Promise<number> {
     const { store, stable, group } = this.options;
     const isFull = this.isDiskFull;
-    // On a full disk, a new snapshot may only fit after the log that the newest one covers is dropped.
+    // On a full disk, there may be no room for a new snapshot until the log entries that the newest existing snapshot
+    // covers are dropped.
     if (isFull) await this.trimToNewest();
     if (this.end.index !== this.newestIndex) await this.writeNow();
     if (isFull) await this.trimToNewest();
@@ -313,8 +327,8 @@ export class Snapshotter {
       const { bytes } = await store.write(meta, chunks);
       events.info({ index: meta.index, bytes }, 'took a snapshot');
     } finally {
-      // If the write failed before reading the chunks, this releases the rows that the state machine has retained for
-      // them.
+      // If the write failed before it read the chunks, closing the iterator releases the rows that the state machine
+      // has kept for this snapshot.
       chunks[Symbol.iterator]().return?.();
     }
   }
@@ -332,7 +346,10 @@ export class Snapshotter {
     return this.isDiskFull && this.logHoldCount === 0 && this.lastDroppable(this.end.index) > 0;
   }
 
-  /** Frees disk space: verifies the newest snapshot, then drops the older one and the log between the two. */
+  /**
+   * Frees disk space. Verifies the newest snapshot, then drops the older snapshot and the log entries between the two
+   * snapshots.
+   */
   private async trimToNewest(): Promise<void> {
     const { store, events } = this.options;
     if (this.logHoldCount > 0 || this.lastDroppable(this.newestIndex) === 0) return;
@@ -344,8 +361,8 @@ export class Snapshotter {
   }
 
   /**
-   * Drops the part of the log that exceeds the size limit and that snapshots cover.
-   * @param oldest index of the oldest snapshot that is kept; the log after it stays
+   * Drops the oldest log entries if the log exceeds its size limit, but only entries that snapshots cover.
+   * @param oldest index of the oldest snapshot that is kept; the entries after that index are kept too
    */
   private async trimLog(oldest = 0): Promise<void> {
     if (this.logHoldCount > 0) return;
@@ -353,7 +370,10 @@ export class Snapshotter {
     if (upTo > 0) await this.options.log.truncatePrefix(upTo);
   }
 
-  /** Last index that retention by size may drop given a snapshot at `index`; 0 if there is none. */
+  /**
+   * Returns the last log index that the size limit allows to be dropped, assuming that there is a snapshot at `index`.
+   * Returns 0 if nothing may be dropped.
+   */
   private lastDroppable(index: number): number {
     const { log, unread } = this.options;
     const retentionBytes = this.options.retentionBytes();

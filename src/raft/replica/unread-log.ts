@@ -1,13 +1,13 @@
 /**
- * The part of the log that this node's projection, or a peer that was sent a snapshot, has yet to read. Retention keeps
- * this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual limit, so that a slow reader cannot fill the
- * disk.
+ * Tracks the part of the log that readers still need. A reader is this node's projection, or a peer that was sent a
+ * snapshot. Retention keeps this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual limit, so that a
+ * slow reader cannot fill the disk.
  */
 export class UnreadLog {
   private readonly readers = new Map<string, () => number | undefined>();
   private archivedIndex = (): number => Infinity;
 
-  /** Makes retention keep every entry until it is archived, however large the log grows. */
+  /** Makes retention keep every entry until that entry is archived, no matter how large the log grows. */
   keepUnarchived(archivedIndex: () => number): void {
     this.archivedIndex = archivedIndex;
   }
@@ -18,7 +18,7 @@ export class UnreadLog {
   }
 
   /**
-   * Adds a reader, or replaces the one with this name.
+   * Adds a reader, or replaces the reader that has the same name.
    * @param from returns the index of the first entry that the reader still needs, or undefined to unregister the reader
    */
   setReader(reader: string, from: () => number | undefined): void {
@@ -37,5 +37,5 @@ export class UnreadLog {
   }
 }
 
-/** Unread log is kept up to this multiple of the retention limit. */
+/** Log entries that a reader still needs are kept until the log exceeds this multiple of the retention limit. */
 export const UNREAD_RETENTION_FACTOR = 4;

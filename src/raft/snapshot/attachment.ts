@@ -2,8 +2,8 @@ import { z } from 'zod';
 import { tryParseJson } from '../../platform/values';
 
 /**
- * A file that a snapshot refers to. It never changes, and its name identifies its content, so that several snapshots
- * and nodes can have the same attachment.
+ * A file that a snapshot refers to. The file never changes, and its name identifies its content. Several snapshots and
+ * nodes can therefore share the same attachment.
  */
 export interface Attachment {
   /** File name without a folder. */
@@ -16,25 +16,26 @@ export interface Attachment {
 export interface AttachmentStore {
   /**
    * Begins to receive an attachment, or resumes an earlier attempt.
-   * @returns how many bytes of the attachment this node has, which is its full length if it is complete
+   * @returns how many bytes of the attachment this node already has. For a complete attachment, that is the full
+   * length.
    */
   beginReceive(attachment: Attachment): Promise<number>;
   /**
    * Writes the bytes at `offset` of the attachment that is being received; see IncomingSnapshot.write.
-   * @returns how many bytes of it this node has
+   * @returns how many bytes of the attachment this node has
    */
   write(offset: number, bytes: Buffer): Promise<number>;
   /**
-   * Verifies the received attachment and makes it durable under its name. Rejects with DAMAGED, or with GAP if the
-   * transfer of another attachment has begun since.
-   * @param name the attachment, or undefined for the one that was begun last
+   * Verifies the received attachment and makes it durable under its name. Rejects with DAMAGED if verification fails,
+   * or with GAP if the transfer of another attachment has begun in the meantime.
+   * @param name the attachment's name, or undefined for the attachment whose transfer began most recently
    */
   finishReceive(name: string | undefined): Promise<void>;
   /** Whether this node has the complete attachment. */
   has(name: string): Promise<boolean>;
   /** Verifies the whole file. Rejects with DAMAGED or MISSING. */
   check(name: string): Promise<void>;
-  /** Like `check`, but verifies only the checksums. That finds damage on the disk in a fraction of the time. */
+  /** Like `check`, but verifies only the checksums. This finds damage on the disk much faster than `check` does. */
   checkChecksums(name: string): Promise<void>;
   /**
    * Verifies an attachment that a peer reported as corrupt. If the local file is corrupt, it is renamed, and the
@@ -42,8 +43,9 @@ export interface AttachmentStore {
    */
   recheck(name: string): Promise<void>;
   /**
-   * Reads raw bytes; fewer than `length` only at the end of the file. Rejects with MISSING.
-   * @param into a buffer to reuse, of at least that length
+   * Reads raw bytes. The result is shorter than `length` only at the end of the file. Rejects with MISSING if there is
+   * no such attachment.
+   * @param into a buffer to reuse, at least `length` bytes long
    */
   read(name: string, position: number, length: number, into?: Buffer): Promise<Buffer>;
 }

@@ -3,7 +3,7 @@ import { asSnapshotError, SnapshotError } from './snapshot-error';
 
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
-/** The store's callbacks for a transfer that has finished or was aborted. */
+/** The callbacks that tell the snapshot store that a transfer has finished or was aborted. */
 interface IncomingCallbacks<T> {
   finish(): Promise<T>;
   abort(): Promise<void>;
@@ -32,7 +32,7 @@ export class IncomingSnapshot<T> {
     return this.receivedBytes === this.totalBytes;
   }
 
-  /** Writes the bytes at `offset`, and skips those that have already arrived. Rejects with GAP or DISK_FULL. */
+  /** Writes `bytes` at `offset`, skipping any bytes that have already arrived. Rejects with GAP or DISK_FULL. */
   async write(offset: number, bytes: Buffer): Promise<void> {
     await this.exclusively(async () => {
       if (offset > this.receivedBytes || offset + bytes.length > this.totalBytes) {
@@ -51,8 +51,8 @@ export class IncomingSnapshot<T> {
   }
 
   /**
-   * Verifies the file and durably adds it to the store in one step. If the file is damaged, is not the announced
-   * snapshot or cannot be synced, it is removed and has to be sent again.
+   * Verifies the file and durably adds it to the store in one step. The file is removed, and has to be sent again, if
+   * it is damaged, if it is not the announced snapshot, or if it cannot be synced.
    */
   async finish(): Promise<T> {
     return this.exclusively(async () => {

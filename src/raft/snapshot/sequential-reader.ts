@@ -20,7 +20,10 @@ export class SequentialReader {
     this.pendingRead = this.fill(Buffer.allocUnsafeSlow(BLOCK_BYTES));
   }
 
-  /** Reads the next bytes; fewer than `length` only at the end of the file. They are valid until the next call. */
+  /**
+   * Reads the next bytes. The result is shorter than `length` only at the end of the file, and is valid only until the
+   * next call.
+   */
   async next(length: number): Promise<Buffer> {
     if (this.current.length >= length) {
       const bytes = this.current.subarray(0, length);
@@ -55,7 +58,7 @@ export class SequentialReader {
     const { position } = this;
     this.position += BLOCK_BYTES;
     const filled = this.file.read(block, position).then((bytes) => block.subarray(0, bytes));
-    // The error is reported when the block is consumed. Until then, it must not count as an unhandled rejection.
+    // The error is reported when the block is consumed. Until then, the error must not count as an unhandled rejection.
     filled.catch(() => undefined);
     return filled;
   }

@@ -45,8 +45,8 @@ export const HEADER_FIXED_BYTES = 120;
 export const CHUNK_HEADER_BYTES = 8;
 export const TRAILER_BYTES = 56;
 /**
- * Maximum chunk length. It exceeds what any state machine writes, and keeps a corrupt length field from causing a huge
- * allocation.
+ * Maximum chunk length. The limit is larger than any chunk that a state machine writes, and keeps a corrupt length
+ * field from causing a huge allocation.
  */
 export const MAX_CHUNK_BYTES = 16 * 1024 * 1024;
 const MAX_HEADER_BYTES = 1024 * 1024;
@@ -56,7 +56,7 @@ const CRC_AT = 12;
 const BOUNDARY_AT = 56;
 const CLUSTER_ID_BYTES = 32;
 
-/** The last batch that a snapshot contains, and the membership at that batch. */
+/** Describes the last batch that a snapshot covers, and the membership as of that batch. */
 export interface SnapshotFileMeta extends LogBoundary {
   readonly configuration: Configuration;
   /** The files that the snapshot refers to, if any. */
@@ -87,7 +87,10 @@ export function encodeHeader(owner: SnapshotOwner, meta: SnapshotFileMeta): Buff
   return header;
 }
 
-/** The length of the whole header, given its first HEADER_FIXED_BYTES. Throws SnapshotError. */
+/**
+ * Reads the length of the whole header from the header's first HEADER_FIXED_BYTES bytes. Throws SnapshotError if these
+ * bytes are invalid.
+ */
 export function headerLength(fixed: Buffer): number {
   if (fixed.length < HEADER_FIXED_BYTES) throw damagedError(`it ends after ${fixed.length} bytes`);
   if (fixed.readUInt32LE(0) !== MAGIC) throw damagedError('it does not begin with the header of a snapshot');
@@ -101,8 +104,8 @@ export function decodeHeader(header: Buffer): { readonly owner: SnapshotOwner; r
   if (header.length !== headerLength(header)) throw damagedError('its header is cut off');
   if (header.readUInt32LE(CRC_AT) !== headerChecksum(header))
     throw damagedError('the checksum of its header does not match');
-  // The version is checked after the checksum, which is computed the same way in all versions, so that a corrupt
-  // version number is not mistaken for a newer format.
+  // The checksum is checked before the version, so that a corrupt version number is not mistaken for a newer format.
+  // This works because all versions compute the checksum in the same way.
   const version = header.readUInt16LE(4);
   if (version > SNAPSHOT_FORMAT_VERSION) {
     const message = `The snapshot has format ${version}; this program knows formats up to ${SNAPSHOT_FORMAT_VERSION}.`;
@@ -155,7 +158,7 @@ export function encodeTrailer(totals: Totals): Buffer {
   return trailer;
 }
 
-/** Throws SnapshotError if the trailer does not match the file before it. */
+/** Throws SnapshotError if the trailer does not match the totals that were `found` in the rest of the file. */
 export function verifyTrailer(trailer: Buffer, found: Totals, at: number): void {
   if (trailer.length !== TRAILER_BYTES || trailer.readUInt32LE(0) !== 0) throw damagedError('its end is missing', at);
   if (!trailer.equals(encodeTrailer(found))) throw damagedError('its content does not match its trailer', at);

@@ -16,7 +16,7 @@ import {
   type SnapshotOwner,
 } from './snapshot-format';
 
-/** An open snapshot file. It stays readable even if it is removed. */
+/** An open snapshot file. The reader keeps working even if the file is deleted. */
 export class SnapshotReader {
   private constructor(
     private readonly file: RandomAccessFile,
@@ -55,7 +55,7 @@ export class SnapshotReader {
 
   /**
    * Yields the chunks as they were written. Each chunk is verified, and stays valid until the next one is requested. If
-   * this throws SnapshotError, the caller must discard the earlier chunks.
+   * the generator throws SnapshotError, the caller must discard the earlier chunks.
    */
   async *chunks(): AsyncGenerator<Buffer, void, undefined> {
     const source = new SequentialReader(this.file, this.header.length);
@@ -102,8 +102,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Reads raw bytes to send them; fewer than `length` only at the end of the file.
-   * @param into a buffer to reuse, of at least that length
+   * Reads raw bytes for sending to a peer. The result is shorter than `length` only at the end of the file.
+   * @param into a buffer to reuse, at least `length` bytes long
    */
   async read(position: number, length: number, into?: Buffer): Promise<Buffer> {
     return readBytes(this.file, position, length, into ?? Buffer.allocUnsafe(length)).catch(throwAsSnapshotError);

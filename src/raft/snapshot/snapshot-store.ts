@@ -18,8 +18,8 @@ interface SnapshotStoreOptions {
 }
 
 /**
- * Disk space that must remain free after a snapshot is received, so that installing it can write a new log segment and
- * the snapshot pointer.
+ * Disk space that must remain free after a snapshot is received, so that the installation can write a new log segment
+ * and the snapshot pointer.
  */
 const INSTALL_RESERVE_BYTES = 4 * 1024 * 1024;
 
@@ -38,7 +38,7 @@ interface RefusedSnapshot {
   readonly error: SnapshotError;
 }
 
-/** By default, `removeOld` keeps the newest snapshot and one as a fallback. */
+/** By default, `removeOld` keeps the newest snapshot, plus one older snapshot as a fallback. */
 const DEFAULT_KEEP_COUNT = 2;
 
 const FILE_NAME_PATTERN = /^([0-9]+)-([0-9]+)\.snap$/;
@@ -60,8 +60,8 @@ export class SnapshotStore {
   private constructor(private readonly options: SnapshotStoreOptions) {}
 
   /**
-   * Opens the store. It reads only the snapshots' headers; the rest of a file is verified when it is read. Rejects with
-   * SnapshotError.
+   * Opens the store. Only the snapshots' headers are read now. The rest of a file is verified later, when that file is
+   * read. On failure, rejects with SnapshotError.
    */
   static async open(options: SnapshotStoreOptions): Promise<SnapshotStore> {
     const store = new SnapshotStore(options);
@@ -87,7 +87,10 @@ export class SnapshotStore {
     return this.list().at(-1);
   }
 
-  /** Verifies snapshots from newest to oldest and returns the first intact one. Unusable ones are quarantined. */
+  /**
+   * Verifies the snapshots from newest to oldest, and returns the first snapshot that is intact. Unusable snapshots are
+   * quarantined.
+   */
   async newestValid(): Promise<StoredSnapshot | undefined> {
     for (const snapshot of [...this.list()].reverse()) {
       const error = await this.findError(snapshot);
@@ -108,7 +111,10 @@ export class SnapshotStore {
     return error;
   }
 
-  /** Moves a snapshot from the list to `refused`, so that it is no longer used. A damaged file is also renamed. */
+  /**
+   * Removes a snapshot from the list of usable snapshots and adds it to `refused`. If the file is damaged, it is also
+   * renamed.
+   */
   async quarantine(file: string, error: SnapshotError): Promise<void> {
     this.stored.delete(file);
     this.refused.push({ file, error });
@@ -124,7 +130,10 @@ export class SnapshotStore {
     }
   }
 
-  /** Writes a snapshot. When this resolves, it is durable and in the list. A rejection leaves everything as it was. */
+  /**
+   * Writes a snapshot. When the promise resolves, the snapshot is durable and appears in `list`. If the promise
+   * rejects, nothing has changed.
+   */
   async write(meta: SnapshotFileMeta, chunks: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<StoredSnapshot> {
     const { files } = this.options;
     const name = nameOf(meta);
@@ -140,8 +149,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Opens the snapshot at `index`; if there are two, the one with the higher term. The caller closes it. Rejects with
-   * MISSING.
+   * Opens the snapshot at `index`. If two snapshots have that index, opens the one with the higher term. The caller
+   * must close the reader. Rejects with MISSING if there is no such snapshot.
    */
   async read(index: number): Promise<SnapshotReader> {
     const snapshot = this.list().findLast((file) => file.meta.index === index);
@@ -151,8 +160,8 @@ export class SnapshotStore {
 
   /**
    * Begins to receive a peer's snapshot file, or resumes an earlier attempt. Removes partial files of other snapshots.
-   * @param accept checks the complete snapshot. If it rejects with MISSING because an attachment has not arrived, the
-   *   file is kept
+   * @param accept checks the complete snapshot. If `accept` rejects with MISSING because an attachment has not arrived,
+   * the file is kept
    */
   async beginReceive(
     meta: Pick<SnapshotFileMeta, 'index' | 'term'>,
@@ -183,7 +192,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Removes all but the newest `keep` snapshots. Those that are open stay readable. */
+  /** Removes all but the newest `keep` snapshots. A removed snapshot that is still open stays readable. */
   async removeOld(keep = DEFAULT_KEEP_COUNT): Promise<void> {
     if (!Number.isInteger(keep) || keep < 1) throw new RangeError(`At least one snapshot must be kept, not ${keep}.`);
     const old = this.list().slice(0, -keep);
@@ -293,7 +302,10 @@ function nameOf({ index, term }: Pick<SnapshotFileMeta, 'index' | 'term'>): stri
   return `${index}-${term}.snap`;
 }
 
-/** Whether another write of the same snapshot is in progress, so that its file must not be removed. */
+/**
+ * Whether the error means that another write of the same snapshot is in progress. In that case the snapshot's file must
+ * not be removed.
+ */
 function isBeingWritten(error: unknown): boolean {
   return error instanceof Error && (error as { code?: unknown }).code === 'EEXIST';
 }

@@ -13,7 +13,7 @@ import {
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
 /**
- * Durably writes a snapshot into an empty file. Holds only one chunk in memory at a time, and skips empty ones.
+ * Durably writes a snapshot into an empty file. Holds only one chunk in memory at a time, and skips empty chunks.
  * @returns the length of the file
  */
 export async function writeSnapshot(

@@ -15,7 +15,10 @@ export function crc32c(bytes: Buffer, from: number, to: number): number {
   return ~crc >>> 0;
 }
 
-/** Masks a CRC as LevelDB does. It stores CRCs masked because a CRC over data that contains CRCs is weak. */
+/**
+ * Masks (scrambles) a CRC in the same way as LevelDB. LevelDB stores masked CRCs, because a CRC over data that itself
+ * contains CRCs is weak.
+ */
 export function masked(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0;
 }

@@ -33,8 +33,8 @@ export class DataDirInUseError extends Error {
  * so that a reused pid is not mistaken for the holder. The lock of a dead process is taken over.
  *
  * This lock exists to give a helpful error message. Real exclusion comes from the kernel's lock on the database in
- * `stable/`, which also covers processes that cannot see each other, as in containers, and two processes that take over
- * the same stale lock at once.
+ * `stable/`, which is more reliable. The kernel's lock also works when processes cannot see each other, as in
+ * containers, and when two processes take over the same stale lock file at once.
  */
 export class DataDirLock {
   private constructor(
@@ -84,8 +84,8 @@ function createAtomically(path: string, content: string, pid: number): boolean {
 }
 
 /**
- * Removes a stale lock. The file is renamed and its content checked again before it is deleted, since another process
- * may have replaced it.
+ * Removes a stale lock. Another process may have replaced the lock file in the meantime, so the file is first renamed,
+ * then checked again, and only then deleted.
  */
 function removeStale(path: string, stale: string, pid: number): void {
   const renamed = `${path}.stale.${pid}`;
@@ -109,8 +109,8 @@ function readIfExists(path: string): string | undefined {
 }
 
 /**
- * Parses a lock file. Returns undefined if the content is invalid, which means that no process holds the lock, because
- * lock files are created atomically.
+ * Parses a lock file. Returns undefined if the content is invalid. Lock files are created atomically, so invalid
+ * content means that no process holds the lock.
  */
 function parseHolder(content: string): Holder | undefined {
   const { pid, start } = (tryParseJson(content) ?? {}) as { pid?: unknown; start?: unknown };

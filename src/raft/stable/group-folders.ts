@@ -9,7 +9,7 @@ export function groupFolder(dataDir: string, group: number): string {
   return join(dataDir, GROUPS_FOLDER, String(group));
 }
 
-/** The groups that have a folder. */
+/** Returns the numbers of the groups that have a folder in the data directory. */
 export async function groupFolders(files: FileSystem, dataDir: string): Promise<number[]> {
   const names = await listIfExists(files, join(dataDir, GROUPS_FOLDER));
   return names.filter((name) => GROUP_NAME_PATTERN.test(name)).map(Number);

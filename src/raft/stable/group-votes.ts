@@ -20,7 +20,10 @@ export interface VoteStorage {
 
 type RecoveredVote = Extract<Recovery, { kind: 'ok' }>;
 
-/** Saves term and vote of one group in the database and then in its vote file. vote-recovery.ts explains the order. */
+/**
+ * Saves the term and vote of one group, first in the database and then in the group's vote file. vote-recovery.ts
+ * explains why the order matters.
+ */
 export class GroupVotes {
   private lastSave: Promise<unknown> = Promise.resolve();
   private failure: StableStoreError | undefined;
@@ -32,7 +35,10 @@ export class GroupVotes {
     private readonly slots: Slots | undefined,
   ) {}
 
-  /** Creates the vote file of a new group or a new incarnation. The first record must already be in the database. */
+  /**
+   * Creates the vote file for a new group, or for a new incarnation (a new node identity in the same data directory).
+   * The first vote record must already be in the database.
+   */
   static async create(storage: VoteStorage, hardState: HardState): Promise<GroupVotes> {
     await storage.files.makeDirectory(storage.directory);
     const first: RecoveredVote = { kind: 'ok', hardState, sequence: 1, levelSequence: 1, finish: 'nothing' };
@@ -59,7 +65,10 @@ export class GroupVotes {
     return { ...recovery, file: join(storage.directory, FILE_NAME), position: Math.max(0, damagedSlot) * SLOT_BYTES };
   }
 
-  /** Saves the term and vote. Resolves when both copies are durable or, on a full disk, when the vote file is. */
+  /**
+   * Saves the term and vote. Resolves when both the database and the vote file are durable. On a full disk, resolves
+   * when the vote file alone is durable.
+   */
   save(hardState: HardState): Promise<void> {
     const save = this.lastSave.then(() => this.saveNow(hardState));
     this.lastSave = save.catch(() => undefined);

@@ -7,8 +7,8 @@ export type Change = readonly [key: string, value: Buffer | undefined];
 export interface KeyValues {
   entries(): Promise<readonly (readonly [key: string, value: Buffer])[]>;
   /**
-   * Applies the changes atomically. After a rejection, it is unknown whether they were applied until the database is
-   * reopened.
+   * Applies the changes atomically. If the promise rejects, only reopening the database shows whether the changes were
+   * applied.
    */
   write(changes: readonly Change[]): Promise<void>;
   close(): Promise<void>;
@@ -31,7 +31,9 @@ export class KeyValuesError extends Error {
 /** Options of the database. Compression is off, so that level-audit.ts can verify every block without LevelDB. */
 const OPTIONS = { keyEncoding: 'utf8', valueEncoding: 'buffer', compression: false } as const;
 
-/** A `level` database. Its own lock keeps other processes out. */
+/**
+ * A key-value store that uses the `level` package. LevelDB's own lock keeps other processes from opening the database.
+ */
 export class LevelKeyValues implements KeyValues {
   private constructor(private readonly db: Level<string, Buffer>) {}
 
@@ -78,13 +80,16 @@ export class MemoryKeyValues implements KeyValues {
   }
 }
 
-/** Matches the errors of a full disk. The message is used because LevelDB does not pass on the system's error code. */
+/**
+ * Matches the errors of a full disk. The error's text has to be matched, because LevelDB does not pass on the system's
+ * error code.
+ */
 const DISK_FULL_MESSAGE = /no space left on device|disk quota exceeded|file too large/i;
 
 const throwWithContext =
   (context: string) =>
   (error: unknown): never => {
-    // `open` wraps the underlying error in another one, so look at the cause first.
+    // `open` wraps the underlying error in a second error, so look at `cause` first.
     const outer = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
     const reason = outer.cause?.code === undefined ? outer : outer.cause;
     throw new KeyValuesError(errorKindOf(reason), `${context}: ${reason.message ?? 'unknown reason'}`, {

@@ -1,7 +1,7 @@
 /**
- * Verifies the files of the LevelDB database in `stable/` without opening it. If a checksum in its log or manifest does
- * not match, LevelDB silently skips the rest of the block or of the file, and it does not verify the blocks of its
- * tables. So a flipped bit can make it lose records, or fail without naming the place.
+ * Verifies the files of the LevelDB database in `stable/` without opening the database. If a checksum in the log or
+ * manifest does not match, LevelDB silently skips the rest of the block or of the file. LevelDB also does not verify
+ * the blocks of its tables. So a flipped bit can make LevelDB lose records, or fail without saying where the damage is.
  *
  * The formats are described in LevelDB's doc/log_format.md and doc/table_format.md. Log and manifest consist of 32 KiB
  * blocks with records: a 7-byte header (u32 masked CRC-32C over type and data, u16 length, u8 type) and data. Fewer
@@ -16,8 +16,8 @@ import { crc32c, masked } from './crc32c';
 
 export interface LevelProblem {
   /**
-   * The kind of problem. It is `tail` if no intact record follows, which can mean either corruption or a last write
-   * that was torn by a crash.
+   * The kind of problem. The kind is `tail` if no intact record follows the bad bytes. A `tail` problem can be either
+   * corruption, or a last write that a crash left incomplete.
    */
   readonly kind: 'damage' | 'tail';
   readonly file: string;
@@ -29,7 +29,7 @@ export interface LevelProblem {
 
 const BLOCK_BYTES = 32 * 1024;
 const HEADER_BYTES = 7;
-/** Record types: a whole write, or the first, a middle or the last part of one. */
+/** LevelDB's record types. A record holds either a whole write, or the first, middle or last part of a write. */
 const FULL_RECORD = 1;
 const FIRST_FRAGMENT = 2;
 const LAST_FRAGMENT = 4;
@@ -96,7 +96,7 @@ function checkLogFile(bytes: Buffer): FileProblem | undefined {
 
 /**
  * Checks the record at `at`.
- * @returns the end of the valid record, or of the padding, at `at`; undefined if there is neither
+ * @returns the position where the valid record or the padding at `at` ends, or undefined if neither starts at `at`
  */
 function recordEnd(bytes: Buffer, at: number): number | undefined {
   const blockEnd = (Math.floor(at / BLOCK_BYTES) + 1) * BLOCK_BYTES;
@@ -113,7 +113,7 @@ function recordEnd(bytes: Buffer, at: number): number | undefined {
 
 /** Whether another write begins after `at`. The remaining parts of a write that was cut off don't count. */
 function hasWriteAfter(bytes: Buffer, at: number): boolean {
-  // If the length is damaged, the next record can begin anywhere in this block.
+  // If the record's length field is damaged, the next record can begin anywhere in this block.
   const blockEnd = Math.min((Math.floor(at / BLOCK_BYTES) + 1) * BLOCK_BYTES, bytes.length);
   for (let next = at + HEADER_BYTES; next < blockEnd; next++) if (beginsWrite(bytes, next)) return true;
   for (let next = blockEnd; next < bytes.length;) {
@@ -191,7 +191,7 @@ function readHandle(table: Buffer, at: number): BlockHandle & { readonly next: n
 
 /**
  * Reads a variable-length integer.
- * @throws RangeError at the end of the table, or if the number is too large for a position in it
+ * @throws RangeError if the table ends first, or if the number is too large to be a position in the table
  */
 function readVarint(table: Buffer, at: number): { readonly value: number; readonly next: number } {
   let value = 0;

@@ -26,7 +26,7 @@ export interface LevelStableStoreOptions {
   /** The node's data directory. The database is in `stable/`, each group's vote file in `groups/<group>/`. */
   readonly dataDir: string;
   readonly files: FileSystem;
-  /** Replaces the real database in tests with one that fails. */
+  /** Lets tests replace the real database with a database that fails. */
   readonly openKeyValues?: (directory: string) => Promise<KeyValues>;
 }
 
@@ -41,7 +41,7 @@ export type StableStore = Pick<LevelStableStore, keyof LevelStableStore>;
  * Reads come from memory. A write resolves when it is durable, and only then do reads return the new value. All
  * rejections are StableStoreErrors.
  *
- * It uses one `level` database, and one vote file per group. See docs/internals/stable-storage.md.
+ * The store uses one `level` database, and one vote file per group. See docs/internals/stable-storage.md.
  */
 export class LevelStableStore {
   private readonly votes = new Map<number, GroupVotes>();
@@ -64,7 +64,8 @@ export class LevelStableStore {
       for (const group of contents.deleted) await store.removeFolder(group);
       const folders = await groupFolders(files, dataDir);
       if (contents.identity === undefined) store.refuseOrphans(folders.length);
-      // Groups are created in the database first, so a folder without a record means that the record was lost.
+      // A group is always created in the database before its folder. So if a folder has no database record, the record
+      // was lost.
       await store.openVotes([...new Set([...contents.votes.keys(), ...folders])]);
       return store;
     } catch (error) {
@@ -86,7 +87,7 @@ export class LevelStableStore {
     return this.contents.damage;
   }
 
-  /** Assigns a new directory to this node. */
+  /** Records this node's identity in a new data directory. */
   async initialise(identity: NodeIdentity): Promise<void> {
     if (this.contents.identity) {
       const message = `This data directory already belongs to node "${this.contents.identity.nodeName}".`;
@@ -95,7 +96,7 @@ export class LevelStableStore {
     await this.saveIdentity({ ...identity, formatVersion: STABLE_FORMAT_VERSION, incarnation: 1 }, []);
   }
 
-  /** Records that the node belongs to this cluster. Rejects if it already belongs to another one. */
+  /** Records that the node belongs to this cluster. Rejects if the node already belongs to another cluster. */
   async joinCluster(clusterId: string, partitions: number): Promise<void> {
     const identity = this.requireIdentity();
     if (identity.clusterId !== '' && identity.clusterId !== clusterId) {
@@ -111,9 +112,9 @@ export class LevelStableStore {
   }
 
   /**
-   * Turns the directory into a new node with another id and, in each group, term `highestTermSeen` and no vote. This is
-   * how a node with doubtful votes continues; the cluster replaces the old id with the new one in a single membership
-   * change.
+   * Gives the data directory a new node id, so that it counts as a new node. In each group, the new node starts with
+   * the term `highestTermSeen` and no vote. A node that may have lost a vote uses this to continue. The cluster then
+   * replaces the old id with the new id in a single membership change.
    */
   async reincarnate(nodeId: NodeId): Promise<void> {
     const identity = this.requireIdentity();
@@ -123,8 +124,8 @@ export class LevelStableStore {
       voteChange(group, hardState),
       [groupKey(group, 'loss'), undefined],
     ]);
-    // The database is updated first, atomically. If a crash prevents replacing the vote files, they still show the old
-    // incarnation, which recovery recognises.
+    // The database is updated first, in one atomic write. If the node crashes before the vote files are replaced, those
+    // files still show the old incarnation. Recovery recognises that case.
     await this.saveIdentity({ ...identity, nodeId, incarnation }, changes);
     this.contents.losses.clear();
     this.contents.damagedLosses.clear();
@@ -139,7 +140,7 @@ export class LevelStableStore {
     return [...this.votes.keys()].sort((a, b) => a - b);
   }
 
-  /** Creates a group with term 0 and no vote. Call it before anything else is written into the group's folder. */
+  /** Creates a group with term 0 and no vote. Call this before anything else is written into the group's folder. */
   async createGroup(group: number): Promise<void> {
     this.requireIdentity();
     if (this.votes.has(group)) throw new StableStoreError('GROUP_EXISTS', `Group ${group} already exists.`);
@@ -159,8 +160,8 @@ export class LevelStableStore {
       groupKey(group, name),
       undefined,
     ]);
-    // Remove the records and set the deletion mark atomically. A folder with neither would look as if the database had
-    // lost its records.
+    // Remove the records and set the deletion mark atomically. A folder that has neither records nor a deletion mark
+    // would look as if the database had lost its records.
     const mark = groupKey(group, 'deleted');
     await this.write([...records, [mark, encodeRecord(mark, true)]]);
     this.votes.delete(group);
@@ -208,7 +209,7 @@ export class LevelStableStore {
     else this.contents.losses.delete(group);
   }
 
-  /** The end of the log when it was last closed. A log that now ends before it has lost entries. */
+  /** Returns where the log ended when it was last closed. If the log now ends earlier, it has lost entries. */
   logEnd(group: number): LogPosition | undefined {
     return this.contents.ends.get(group);
   }
@@ -220,7 +221,10 @@ export class LevelStableStore {
     this.contents.ends.set(group, end);
   }
 
-  /** Gossip addresses of peers that were alive when this was saved; at most MAX_KNOWN_PEERS. */
+  /**
+   * Returns the saved gossip addresses of peers that were alive at the time of saving. There are at most
+   * MAX_KNOWN_PEERS addresses.
+   */
   knownPeers(): readonly string[] {
     return this.contents.peers;
   }
@@ -231,7 +235,7 @@ export class LevelStableStore {
     this.contents.peers = peers;
   }
 
-  /** Closes the store after the writes in progress. Later writes are rejected. */
+  /** Waits for the writes in progress, and then closes the store. Later writes are rejected. */
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
@@ -240,8 +244,8 @@ export class LevelStableStore {
   }
 
   /**
-   * Opens many vote files concurrently, because each one waits for the disk several times and a node may have a
-   * thousand groups.
+   * Opens many vote files concurrently, because opening each file waits for the disk several times and a node may have
+   * a thousand groups.
    */
   private async openVotes(groups: readonly number[]): Promise<void> {
     for (let from = 0; from < groups.length; from += OPEN_CONCURRENCY) {

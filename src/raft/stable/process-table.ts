@@ -24,8 +24,8 @@ export const systemProcesses: ProcessTable = {
 };
 
 /**
- * Returns the start time in ticks since boot, prefixed with the boot id, because after a reboot another process can
- * have the same pid and ticks.
+ * Returns the process's start time in ticks since boot, prefixed with the boot id. The boot id is needed because, after
+ * a reboot, another process can have the same pid and the same start time.
  */
 function startOnLinux(pid: number): string | undefined {
   try {

@@ -9,7 +9,7 @@ import type { VoteOwner } from './vote-owner';
 /**
  * Creates a new database after the old one was lost and removed from `stable/`. The directory becomes a new node with
  * the same groups and no vote in any of them. This takes a single write. If a crash follows that write, the vote files
- * still show the old incarnation, which recovery recognises.
+ * still show the old incarnation. Recovery recognises that case.
  * @param before the previous node, according to its vote files. `identity` has the same cluster, but another node id
  */
 export async function recreateStable(

@@ -1,12 +1,15 @@
 import type { FreeSpaceMonitor } from '../../platform/disk-space';
 import { StableStoreError } from './stable-store';
 
-/** Free space to wait for. It exceeds what LevelDB needs for its files when it is reopened. */
+/**
+ * How much free disk space to wait for before retrying. This is more than LevelDB needs for its files when the database
+ * is reopened.
+ */
 const REQUIRED_FREE_BYTES = 256 * 1024;
 
 /**
  * Saves a record. If the disk is full, waits for free space and retries.
- * @throws DiskFullError if the wait is aborted, and any other error of `save`
+ * @throws DiskFullError if the wait is aborted. Errors from `save` other than a full disk are rethrown.
  */
 export async function retryOnFullDisk(space: FreeSpaceMonitor | undefined, save: () => Promise<void>): Promise<void> {
   for (;;) {

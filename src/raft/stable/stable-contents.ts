@@ -24,7 +24,10 @@ export class StableContents {
   readonly votes = new Map<number, Exclude<VoteCopies['level'], 'missing'>>();
   readonly snapshots = new Map<number, SnapshotPointer>();
   readonly losses = new Map<number, LogPosition>();
-  /** Groups whose loss mark is corrupt. They may have lost entries, but it is unknown up to which index. */
+  /**
+   * The groups whose loss mark (the record of possibly lost log entries) is corrupt. These groups may have lost
+   * entries, but it is unknown up to which index.
+   */
   readonly damagedLosses = new Set<number>();
   readonly ends = new Map<number, LogPosition>();
   /** Deleted groups whose folder may still exist. */
@@ -82,8 +85,8 @@ export class StableContents {
   }
 
   /**
-   * Decodes a record that may be skipped if it is corrupt, because it can be recovered from elsewhere: snapshots from
-   * their files, and peers through gossip.
+   * Decodes a record that may be skipped if it is corrupt, because its information is available elsewhere. Snapshots
+   * can be found from their files, and peers can be found through gossip.
    */
   private optional<T>(key: string, value: Buffer, schema: z.ZodType<T>): T | undefined {
     const record = decodeRecord(key, value, schema);

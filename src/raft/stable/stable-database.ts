@@ -11,11 +11,12 @@ interface NextWrite {
 }
 
 /**
- * The database of a StableStore. It performs one write at a time and batches the changes that arrive in the meantime,
- * because when a node with a thousand groups fails, the other nodes vote in all of them at once.
+ * The database of a StableStore. Only one write runs at a time, and the changes that arrive in the meantime are batched
+ * into the next write. Batching matters because, when a node with a thousand groups fails, the other nodes vote in all
+ * of those groups at once.
  *
  * A full disk is not fatal. LevelDB may lose the writes that follow a failed write in its log, so the database is
- * closed, and reopened for the next write, when there may be space again.
+ * closed after such a failure. The next write reopens the database, since by then there may be space again.
  */
 export class StableDatabase {
   private lastWrite: Promise<unknown> = Promise.resolve();

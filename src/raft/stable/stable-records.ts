@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { canonicalConfiguration, configurationProblem, isNodeId } from '../core/membership/configuration';
 
 /**
- * Version of the record format. A record in the database is a CRC-32 over key and value, followed by JSON. A record
- * under the wrong key counts as damaged.
+ * Version of the record format. A record in the database is a CRC-32 over key and value, followed by JSON. Because the
+ * CRC covers the key, a record stored under the wrong key counts as damaged.
  */
 export const STABLE_FORMAT_VERSION = 1;
 
@@ -74,7 +74,7 @@ export function encodeRecord(key: string, value: unknown): Buffer {
   return record;
 }
 
-/** Decodes a record. Returns undefined if the record is damaged, belongs to another key or does not have this shape. */
+/** Decodes a record. Returns undefined if the record is damaged, belongs to another key or does not match `schema`. */
 export function decodeRecord<T>(key: string, record: Buffer, schema: z.ZodType<T>): T | undefined {
   const json = record.subarray(CRC_BYTES);
   if (record.length < CRC_BYTES || record.readUInt32LE(0) !== checksum(key, json)) return undefined;

@@ -1,6 +1,9 @@
 import type { Configuration, HardState, LogPosition, NodeId } from '../core/types';
 
-/** The node that a data directory belongs to. Written once and replaced only by a new incarnation. */
+/**
+ * The identity of the node that a data directory belongs to. The identity is written once, and changes only when the
+ * directory becomes a new node (a new incarnation).
+ */
 export interface NodeIdentity {
   /** The cluster's id, as 32 hex digits. Empty until this node belongs to a cluster. */
   readonly clusterId: string;
@@ -14,16 +17,19 @@ export interface NodeIdentity {
 
 /** The newest complete snapshot of a group. */
 export interface SnapshotPointer extends LogPosition {
-  /** File name in the group's snapshot folder; empty for index 0, the first configuration of a cluster. */
+  /**
+   * The file name in the group's snapshot folder. The name is empty for index 0, where the pointer holds only the
+   * cluster's first configuration.
+   */
   readonly file: string;
-  /** The membership at the snapshot. Later changes are in the log after it. */
+  /** The membership as of the snapshot. Later membership changes are in the log entries that follow the snapshot. */
   readonly configuration: Configuration;
 }
 
 /**
- * Whether this node knows how it voted. The vote is doubtful if the copies on disk differ in a way that no crash
- * explains, so that a vote may have been lost. The node must then neither vote nor count as a voter until it has a new
- * incarnation.
+ * Whether this node knows how it voted. The vote is doubtful if the copies on disk differ in a way that a crash cannot
+ * explain. In that case a vote may have been lost. The node must then neither vote nor count as a voter until it has a
+ * new incarnation.
  */
 export type VoteState =
   | { readonly kind: 'ok'; readonly hardState: HardState }
@@ -39,7 +45,7 @@ export type VoteState =
 type StableStoreErrorCode =
   /** The database cannot be read at all. */
   | 'UNREADABLE'
-  /** The directory has groups, but the record of the node that they belong to is lost. */
+  /** The directory contains groups, but the record that says which node owns the directory is lost. */
   | 'IDENTITY_LOST'
   /** The directory was written by a newer version of the program. */
   | 'NEWER_FORMAT'

@@ -13,7 +13,7 @@ export type Slots = readonly [Slot, Slot];
 export class VoteFile {
   private constructor(private readonly file: RandomAccessFile) {}
 
-  /** Durably creates the file with `first` in it, and replaces an existing one. */
+  /** Durably creates the vote file, with `first` as its only record. An existing file is replaced. */
   static async create(files: FileSystem, path: string, first: SlotRecord): Promise<VoteFile> {
     const temporary = path + TEMPORARY_SUFFIX;
     if (await files.exists(temporary)) await files.unlink(temporary);
@@ -37,8 +37,8 @@ export class VoteFile {
   ): Promise<{ readonly file: VoteFile; readonly slots: Slots } | undefined> {
     const opened = await files.open(path, 'update').catch(undefinedIfMissing);
     if (!opened) return undefined;
-    // After a kill or a failed sync, writes may be readable but not durable, so write and sync them again. Do this one
-    // slot at a time, so that the other slot stays intact if this write is torn.
+    // After the process was killed or a sync failed, the slots may be readable but not durable, so write and sync the
+    // slots again. Do this one slot at a time, so that the other slot stays intact if this write is torn.
     for (const slot of [0, 1]) await rewrite(opened, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
     await files.syncDirectory(dirname(path));
     const slots: Slots = [await readSlot(opened, 0), await readSlot(opened, 1)];

@@ -15,9 +15,9 @@ export interface VoteOwner {
 }
 
 /**
- * Determines from the vote files which node a directory belongs to, after its database was lost. Returns undefined if
- * the files are inconclusive: they have no readable record, no record written since the node joined a cluster, or
- * records from two clusters.
+ * Determines from the vote files which node a directory belongs to, after the directory's database was lost. Returns
+ * undefined in three cases: the files have no readable record, they have no record that was written after the node
+ * joined a cluster, or they have records from two clusters.
  */
 export async function ownerFromVoteFiles(files: FileSystem, dataDir: string): Promise<VoteOwner | undefined> {
   const records: SlotRecord[] = [];

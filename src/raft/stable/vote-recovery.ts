@@ -23,7 +23,10 @@ export interface VoteCopies {
 }
 
 export type Recovery =
-  /** `finish` is the write that a crash interrupted and that has to be completed first. */
+  /**
+   * The vote was recovered. If a crash interrupted a write, `finish` says which write must be completed before the vote
+   * is used.
+   */
   | {
       readonly kind: 'ok';
       readonly hardState: HardState;
@@ -34,10 +37,11 @@ export type Recovery =
   | { readonly kind: 'doubtful'; readonly reason: string; readonly highestTermSeen: number };
 
 /**
- * Recovers this node's vote from its copies. Every vote is made durable first in the database (`level`) and then in one
- * of the two alternating slots. Only then does the node respond. After a crash, the database is therefore at most one
- * record ahead, and a slot can be torn only while the database is ahead. Any other difference means that a disk has
- * lost durable data. In that case even an intact copy cannot be trusted, since it may not be the latest.
+ * Recovers this node's vote from the copies on disk. Every vote is made durable first in the database (`level`) and
+ * then in one of the vote file's two alternating slots. Only then does the node respond. After a crash, the database is
+ * therefore at most one record ahead, and a slot can be torn only while the database is ahead. Any other difference
+ * means that a disk has lost durable data. In that case even an intact copy cannot be trusted, since it may not be the
+ * latest.
  */
 export function recoverVote({ owner, slots, level }: VoteCopies): Recovery {
   const doubtful = (reason: string): Recovery => ({
@@ -76,7 +80,10 @@ function fromLevel(level: LevelVote, finish: 'slot' | 'file'): Recovery {
   return { kind: 'ok', hardState, sequence, levelSequence: sequence, finish };
 }
 
-/** Describes a difference between the copies that no crash explains; undefined if there is none. */
+/**
+ * Describes a difference between the copies of the vote that a crash cannot explain. Returns undefined if there is no
+ * such difference.
+ */
 function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string | undefined {
   const { sequence, levelSequence } = newest;
   if (level.sequence < levelSequence) {
@@ -88,7 +95,8 @@ function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string
   if (level.sequence === sequence && !isSameHardState(level.hardState, newest.hardState)) {
     return `the database and the vote file disagree about vote ${sequence}`;
   }
-  // The slot that is written next may be torn, but only while the database is ahead.
+  // A crash can leave the slot that is written next half-written, but only if the database is one record ahead of the
+  // vote file.
   if (older.kind !== 'valid' && level.sequence === sequence + 1) return undefined;
   if (older.kind === 'damaged') return `a slot of the vote file is unreadable: ${older.reason}`;
   const olderSequence = older.kind === 'empty' ? 0 : older.record.sequence;
@@ -108,7 +116,9 @@ function validRecords(slots: Slots): SlotRecord[] {
   return slots.flatMap((slot) => (slot.kind === 'valid' ? [slot.record] : []));
 }
 
-/** The newest readable record, if there is one, and the other slot. */
+/**
+ * Returns the newest readable record of the two slots (undefined if neither is readable), together with the other slot.
+ */
 function newestAndOther(slots: Slots): [SlotRecord | undefined, Slot] {
   const [first, second] = slots;
   const [a, b] = [recordIn(first), recordIn(second)];

@@ -33,8 +33,8 @@ export interface SlotRecord {
   /** Number of this record, from 1. Record n is in slot n mod 2. */
   readonly sequence: number;
   /**
-   * Sequence number of the newest record that was durable in the database when this record was written. It equals
-   * `sequence` unless the disk was full.
+   * Sequence number of the newest record that was durable in the database when this record was written. This number
+   * equals `sequence` unless the disk was full.
    */
   readonly levelSequence: number;
   readonly hardState: HardState;
@@ -83,8 +83,8 @@ export function decodeSlot(slot: Buffer): Slot {
 }
 
 /**
- * Whether a record's fields are in range. The lower bounds also catch numbers that are not safe integers, for which
- * `readU64` returns -1.
+ * Whether a record's fields are in range. The lower bounds also catch numbers that are not safe integers, because
+ * `readU64` returns -1 for those numbers.
  */
 function isValid({ sequence, levelSequence, hardState, nodeId }: SlotRecord): boolean {
   return (

@@ -19,8 +19,8 @@ export interface AddressResponse {
 }
 
 /**
- * Calls the node at `address`, whose id need not be known, on a separate connection. Rejects with CallError, with the
- * reason `PEER_REFUSED` if either side refused the other.
+ * Calls the node at `address` over a separate connection. The node's id need not be known. On failure, rejects with
+ * CallError. If either side refused the other, the error's reason is `PEER_REFUSED`.
  */
 export async function callAddress(
   address: string,

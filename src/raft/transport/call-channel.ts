@@ -20,8 +20,8 @@ interface PendingCall {
 }
 
 /**
- * Sends calls to one peer, each at most once. The error of a failed call says whether any part of the request may have
- * been sent.
+ * Sends calls to one peer. Each call is sent at most once. When a call fails, its error says whether any part of the
+ * request may have been sent.
  */
 export class CallChannel {
   private readonly link: PeerLink;
@@ -49,7 +49,7 @@ export class CallChannel {
     this.link.setAddress(address);
   }
 
-  /** Calls a method of the peer, and resolves to the body of the response. It rejects only with CallError. */
+  /** Calls a method of the peer, and resolves to the body of the response. Every rejection is a CallError. */
   call(group: number, method: number, body: Buffer, deadlineMs: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const refusal = this.refusal(body);

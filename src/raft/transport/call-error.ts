@@ -22,8 +22,8 @@ interface CallErrorOptions {
 export class CallError extends Error {
   override readonly name = 'CallError';
   /**
-   * Whether any byte of the request may have been sent. If not, the peer has certainly not executed it, and it can be
-   * sent again. If it was sent and `remote` is false, its outcome is unknown.
+   * Whether any byte of the request may have been sent. If `sent` is false, the peer has certainly not executed the
+   * request, so the request can be sent again. If `sent` is true and `remote` is false, the outcome is unknown.
    */
   readonly sent: boolean;
   /** Whether the peer returned this error. */

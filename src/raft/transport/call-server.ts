@@ -14,7 +14,7 @@ export interface IncomingCall {
   readonly peer: Identity;
   readonly group: number;
   readonly body: Buffer;
-  /** When the caller stops waiting, on this node's monotonic clock in milliseconds. */
+  /** The time at which the caller stops waiting, in milliseconds on this node's monotonic clock. */
   readonly deadline: number;
 }
 
@@ -43,14 +43,17 @@ export class CallServer {
     register(this.handlers, method, handler);
   }
 
-  /** Registers the handler of a method for calls to this group. Throws if the method already has a handler there. */
+  /**
+   * Registers the handler of a method for calls to this group. Throws if the method already has a handler in this
+   * group.
+   */
   handleInGroup(group: number, method: number, handler: CallHandler): void {
     const handlers = this.groups.get(group) ?? new Map<number, CallHandler>();
     register(handlers, method, handler);
     this.groups.set(group, handlers);
   }
 
-  /** Removes the handlers of this group, so that further calls to it are refused. */
+  /** Removes the handlers of this group, so that further calls to the group are refused. */
   closeGroup(group: number): void {
     this.groups.delete(group);
   }

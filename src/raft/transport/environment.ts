@@ -38,7 +38,7 @@ export interface TransportEnvironment {
   /**
    * Called on both sides to decide whether to accept the peer after it has identified itself. `connection` is the
    * stream that `secure` returned, and carries the peer's certificate. A peer from another cluster is refused before
-   * this is called, but a peer without a cluster id is not.
+   * `admit` is called. A peer without a cluster id does reach `admit`.
    */
   readonly admit: (peer: Hello, role: Role, connection: Duplex) => Admission;
   /** Returns this node's identity. It is a function because a joining node gets its cluster id at run time. */
@@ -49,11 +49,11 @@ export interface TransportLimits {
   /** Maximum frame length. A longer frame closes its connection. The largest batch must fit into one frame. */
   readonly maxFrameBytes: number;
   /**
-   * Timeout for opening a connection. A peer that has not finished the handshake by then counts as unreachable until it
-   * does.
+   * Timeout for opening a connection. If the handshake has not finished by then, the peer counts as unreachable until
+   * the handshake finishes.
    */
   readonly connectMs: number;
-  /** Timeout for connecting and the handshake together. It is long because TLS is slow on a busy machine. */
+  /** Timeout for connecting and the handshake together. The timeout is long because TLS is slow on a busy machine. */
   readonly handshakeMs: number;
   /** How often the dialing side sends a ping. */
   readonly pingMs: number;
@@ -66,9 +66,9 @@ export interface TransportLimits {
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
   /**
-   * Maximum backoff while the peer's machine refuses connections. It is short because such an attempt is cheap, and
-   * because these attempts tell a member that has lost its disk that it belongs to a cluster, before it bootstraps a
-   * new one.
+   * Maximum backoff while the peer's machine refuses connections. This backoff is short for two reasons. A refused
+   * attempt is cheap. Also, a member that has lost its disk learns from these attempts that it belongs to a cluster,
+   * and it must learn that before it bootstraps a new cluster.
    */
   readonly backoffRefusedMs: number;
   /** Maximum bytes queued for sending to a peer, per channel. */
@@ -78,8 +78,8 @@ export interface TransportLimits {
   /** Maximum number of concurrent calls that this node serves on one connection. */
   readonly maxServedCalls: number;
   /**
-   * Maximum number of inbound connections, including those in a handshake. At the limit, a new connection evicts the
-   * oldest handshake.
+   * Maximum number of inbound connections, including connections that are still in the handshake. At the limit, a new
+   * connection causes the oldest unfinished handshake to be aborted.
    */
   readonly maxInboundConnections: number;
 }

@@ -17,8 +17,8 @@ const NO_PARTS: readonly Buffer[] = [];
 
 interface ConnectionOwner {
   /**
-   * Receives all frames except pings and pongs. If it throws, the connection is closed, and any error other than a
-   * WireFormatError is rethrown.
+   * Receives all frames except pings and pongs. If this handler throws, the connection is closed, and any error other
+   * than a WireFormatError is rethrown.
    */
   onFrame(frame: Frame): void;
   /** Called once. `cause` is undefined if this side closed the connection. */
@@ -29,7 +29,8 @@ interface ConnectionOwner {
 
 /**
  * Sends and receives frames over a duplex stream. All writes in one turn of the event loop are sent with a single
- * writev, without copying payloads. Received frames are held until `start`, so that none is lost between two owners.
+ * writev, without copying payloads. Received frames are held until `start`, so that no frame is lost while the
+ * connection passes from one owner to the next.
  */
 export class FrameConnection {
   private readonly reader = new FrameReader(MAX_HANDSHAKE_FRAME_BYTES);
@@ -64,14 +65,17 @@ export class FrameConnection {
   }
 
   /**
-   * Whether enough data is buffered to keep the socket busy. If so, the caller should wait for `onDrain`, because a
-   * frame that it holds back is known to be unsent if the connection breaks.
+   * Whether enough data is buffered to keep the socket busy. If so, the caller should wait for `onDrain` before sending
+   * more. If the connection then breaks, the caller knows that the frames it held back were never sent.
    */
   get isFull(): boolean {
     return this.stream.writableNeedDrain && this.stream.writableLength >= HIGH_WATER_BYTES;
   }
 
-  /** Passes held and new frames to `owner`, which replaces the previous one. */
+  /**
+   * Makes `owner` the owner of this connection, replacing the previous owner. The new owner receives the frames that
+   * were held, and all later frames.
+   */
   start(owner: ConnectionOwner): void {
     if (this.closed) {
       owner.onClosed(this.closeCause);
@@ -81,7 +85,7 @@ export class FrameConnection {
     this.deliver();
   }
 
-  /** Holds frames until the next `start`. */
+  /** Keeps incoming frames in a queue, instead of delivering them, until `start` is called again. */
   hold(): void {
     this.owner = undefined;
   }
@@ -92,7 +96,10 @@ export class FrameConnection {
     this.startKeepAlive(role);
   }
 
-  /** Queues a frame. The parts must not be changed afterwards. The frame's checksum covers the first `checkedParts`. */
+  /**
+   * Queues a frame. The buffers in `parts` must not be changed afterwards. The frame's checksum covers only the first
+   * `checkedParts` buffers.
+   */
   send(type: FrameType, group: number, parts: readonly Buffer[], checkedParts = parts.length): void {
     if (this.closed) return;
     this.corkForThisTurn();
@@ -171,7 +178,8 @@ export class FrameConnection {
         this.close(new Error(`nothing was heard from the peer for ${this.limits.idleMs} ms`));
         return;
       }
-      // While earlier data is stuck, another ping would be useless.
+      // Send no ping while earlier data is still waiting to be sent, because the ping would only queue up behind that
+      // data.
       if (role === 'dialer' && this.bufferedBytes < PONG_BACKLOG_BYTES) this.send(FrameType.ping, 0, NO_PARTS);
     });
   }

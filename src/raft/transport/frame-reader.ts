@@ -4,8 +4,8 @@ import { decodeFrameHeader, FRAME_HEADER_BYTES, verifyFrame, type Frame, type Fr
 const EMPTY_BUFFER: Buffer = Buffer.alloc(0);
 
 /**
- * Splits a stream of bytes into frames. Each body is copied once into a buffer of exactly its length, so that the
- * receiver can keep slices of it, such as batches, without holding on to more memory.
+ * Splits a stream of bytes into frames. Each body is copied once into a buffer of exactly the body's length. The
+ * receiver can therefore keep slices of a body, such as batches, without keeping a larger buffer alive.
  */
 export class FrameReader {
   private readonly headerBytes = Buffer.alloc(FRAME_HEADER_BYTES);
@@ -17,12 +17,12 @@ export class FrameReader {
   private at = 0;
 
   /**
-   * Creates the reader. `maxFrameBytes` limits how much memory a peer can make this node allocate. It is raised after
-   * the handshake.
+   * Creates the reader. `maxFrameBytes` limits how much memory a peer can make this node allocate. The limit is raised
+   * after the handshake.
    */
   constructor(public maxFrameBytes: number) {}
 
-  /** Adds bytes after those that `next` has not consumed yet. */
+  /** Adds received bytes. They are queued after any bytes that `next` has not consumed yet. */
   feed(chunk: Buffer): void {
     const rest = this.chunk.length - this.at;
     this.chunk = rest === 0 ? chunk : Buffer.concat([this.chunk.subarray(this.at), chunk]);
@@ -30,8 +30,8 @@ export class FrameReader {
   }
 
   /**
-   * Returns the next complete frame, if there is one. Throws WireFormatError, after which the stream cannot be used any
-   * more.
+   * Returns the next complete frame, if there is one. Throws WireFormatError if the bytes are invalid. After that
+   * error, the stream cannot be used any more.
    */
   next(): Frame | undefined {
     this.header ??= this.readHeader();

@@ -12,7 +12,8 @@ import { WireFormatError } from './wire-format-error';
 export const FRAME_HEADER_BYTES = 20;
 
 /**
- * The first byte that a dialing peer sends, before TLS. It distinguishes peers from gRPC clients on the shared port.
+ * The first byte that a dialing peer sends, before TLS. This byte distinguishes peers from gRPC clients on the shared
+ * port.
  */
 export const PEER_PREFACE = 0x01;
 
@@ -35,7 +36,8 @@ export interface Frame {
   readonly type: FrameType;
   readonly group: number;
   /**
-   * The receiver of the frame owns this buffer. It is never reused, so slices of it stay valid. It is 8-byte aligned.
+   * The frame's body. The receiver of the frame owns this buffer. The buffer is 8-byte aligned and is never reused, so
+   * slices of it stay valid.
    */
   readonly body: Buffer;
 }
@@ -57,7 +59,7 @@ const COPIED_PART_BYTES = 1024;
 
 /**
  * Returns the buffers to write for a frame whose body consists of `parts`. The checksum covers only the first
- * `checkedParts`, since sealed batches have their own checksum and hash.
+ * `checkedParts` parts. The remaining parts are sealed batches, which have their own checksum and hash.
  */
 export function encodeFrame(type: FrameType, group: number, parts: readonly Buffer[], checkedParts: number): Buffer[] {
   if (!Number.isInteger(group) || group < 0 || group > MAX_U32) {
@@ -89,7 +91,7 @@ export function encodeFrame(type: FrameType, group: number, parts: readonly Buff
 }
 
 /**
- * Computes the CRC over the first 16 bytes of the header and `checksummedBytes` bytes of the body, which begins in
+ * Computes the CRC over the first 16 bytes of the header and `checksummedBytes` bytes of the body. The body begins in
  * `head` and continues in `rest`.
  */
 function frameChecksum(head: Buffer, checksummedBytes: number, rest: readonly Buffer[]): number {

@@ -12,12 +12,15 @@ export interface EstablishedConnection {
   readonly peer: Hello;
 }
 
-/** One side refused the other. Unlike after a lost connection, a quick retry is unlikely to help. */
+/**
+ * One side refused the other during the handshake. A quick retry may help after a lost connection, but is unlikely to
+ * help after a refusal.
+ */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
 }
 
-/** Returns the reason why this node must not communicate with the peer, or undefined if it may. */
+/** Returns the reason why this node must not communicate with the peer, or undefined if communication is allowed. */
 function refusalReason(environment: TransportEnvironment, peer: Hello, role: Role, stream: Duplex): string | undefined {
   const self = environment.identity();
   const mismatch = clusterConflict(self, peer);
@@ -75,8 +78,8 @@ function nextFrame(connection: FrameConnection): Promise<Frame> {
 }
 
 /**
- * Connects to a peer. Rejects with RefusedError if either side refuses the other, and otherwise with the connection's
- * error.
+ * Connects to a peer. Rejects with RefusedError if either side refuses the other, and with the connection's own error
+ * on any other failure.
  */
 export async function dialPeer(
   address: string,
@@ -121,8 +124,8 @@ function readHelloResponse(frame: Frame): Hello {
 }
 
 /**
- * Accepts a connection from `dialPeer`, after its preface byte was read. If the peer is refused, it is sent the reason,
- * the connection is closed, and this rejects.
+ * Accepts a connection that a peer opened with `dialPeer`. The preface byte must already have been read. If this node
+ * refuses the peer, it sends the peer the reason, closes the connection and rejects.
  */
 export async function acceptPeer(
   socket: Duplex,
@@ -159,7 +162,8 @@ function helloOrRefuse(frame: Frame, connection: FrameConnection): Hello {
   try {
     return decodeHello(frame.body);
   } catch (error) {
-    // Every protocol version can read REFUSED, so a peer with another version learns the reason.
+    // Nodes of every protocol version can read a REFUSED frame, so a peer with a different version still learns why it
+    // was refused.
     if (error instanceof WireFormatError && error.fault === 'unexpected') throw refuse(connection, error.message);
     throw error;
   }

@@ -30,8 +30,9 @@ const MAX_NODE_NAME_BYTES = 255;
 const MAX_REASON_BYTES = 1024;
 const CLUSTER_ID_PATTERN = /^([0-9a-f]{32})?$/;
 /**
- * Separates the node name from the cluster name. A node of a named cluster sends its name as `node-1@prod`. Versions
- * without cluster names only log the node name, so that they still accept such a node during a rolling upgrade.
+ * Separates the node name from the cluster name. A node of a named cluster sends its name as `node-1@prod`. Older
+ * versions, which have no cluster names, use the name only for logging. They therefore still accept such a node during
+ * a rolling upgrade.
  */
 const NAME_SEPARATOR = '@';
 

@@ -82,8 +82,8 @@ export class InboundPeers {
   }
 
   /**
-   * At the connection limit, aborts the oldest handshake, whose peer is probably unresponsive. Returns false if there
-   * is none to abort.
+   * Makes room for a new connection. At the connection limit, aborts the oldest handshake, because that peer is
+   * probably unresponsive. Returns false if the limit is reached and there is no handshake to abort.
    */
   private ensureCapacity(remote: string): boolean {
     if (this.count < this.limits.maxInboundConnections) return true;
@@ -122,9 +122,9 @@ export class InboundPeers {
   }
 
   /**
-   * Closes a node's older connection for Raft messages. A node has only one, so an older one is dead even if TCP has
-   * not noticed that yet.
-   * @returns false if the given connection is the older one, because its handshake took longer
+   * Closes a node's older connection for Raft messages. A node uses only one such connection at a time, so the older
+   * connection is dead even if TCP has not noticed that yet.
+   * @returns false if the given connection is itself the older connection, which happens if its handshake took longer
    */
   private supersedes(nodeId: NodeId, sequence: number): boolean {
     const other = this.raftConnectionFrom(nodeId);

@@ -25,8 +25,9 @@ interface FixedFields {
 }
 
 /**
- * Decodes a message from `from` to this node, `to`. Batches are slices of the frame's body. Only their indexes are
- * checked here; the replica verifies their content. Throws WireFormatError.
+ * Decodes a message that the node `from` sent to this node, whose id is `to`. The returned batches are slices of the
+ * frame's body. Only the batches' indexes are checked here; the replica verifies their content. Throws WireFormatError
+ * if the message is invalid.
  */
 export function decodeMessage(frame: Frame, from: NodeId, to: NodeId): Message {
   const { body } = frame;
@@ -107,7 +108,7 @@ function quiesceFlagOf(bits: number): { rest?: true } {
   return (bits & Bit.rest) === 0 ? {} : { rest: true };
 }
 
-/** Reads consecutive sealed batches, each with its length in the header. */
+/** Reads consecutive sealed batches. Each batch's own header gives the length of that batch. */
 function readEntries(fixed: FixedFields, prevIndex: number): Entry[] {
   const { rest, small: count } = fixed;
   const entries: Entry[] = [];

@@ -4,7 +4,8 @@ import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS, typ
 import { writeNodeId } from './node-id-numbers';
 
 /**
- * The body of a frame in parts. The frame's checksum covers the first `checkedParts`; the others are sealed batches.
+ * The body of a frame, as a list of parts. The frame's checksum covers the first `checkedParts` parts. The remaining
+ * parts are sealed batches.
  */
 export interface EncodedMessage {
   readonly parts: readonly Buffer[];

@@ -2,8 +2,8 @@ import type { MessageType } from '../core/messages';
 import type { ReadRefusalReason } from '../core/types';
 
 /**
- * The fixed part of every Raft message. What follows depends on the type. Its length is a multiple of 8, so that
- * batches after it are aligned.
+ * The fixed part of every Raft message. What follows depends on the type. The length of the fixed part is a multiple of
+ * 8, so that the batches that follow are aligned.
  *
  *  0 u8 type     1 u8 bits     2 u16 = 0     4 u32 small (append: number of entries; readIndexResp: refusal)
  *  8 from: 8 bytes            16 to: 8 bytes            24 u64 term            32 u64 clock, µs; 0: none
@@ -58,9 +58,11 @@ export const Bit = {
   transfer: 2,
   /** Used by appendResp. */
   lost: 4,
-  /** The quiescence flag of heartbeat and heartbeatResp. Older versions ignore the bits of these messages. */
+  /**
+   * The quiescence flag of heartbeat and heartbeatResp. Older versions ignore all flag bits in these two message types.
+   */
   rest: 8,
 } as const;
 
-/** The four numbers of a message, in the order of the layout. Unused ones are zero. */
+/** The four u64 fields of a message, named `a` to `d` in the layout above. Unused fields are zero. */
 export type Numbers = readonly [a: number, b: number, c: number, d: number];

@@ -1,7 +1,10 @@
 import { isNodeId } from '../core/membership/configuration';
 import type { NodeId } from '../core/types';
 
-/** The eight bytes of a node id as two big-endian numbers, which are much quicker to write and compare than text. */
+/**
+ * The eight bytes of a node id, stored as two big-endian numbers. Numbers are much quicker to write and compare than
+ * text.
+ */
 interface NodeIdNumbers {
   readonly high: number;
   readonly low: number;

@@ -22,8 +22,8 @@ export interface LinkOptions {
   readonly channel: Channel;
   readonly address: string;
   /**
-   * Whether to reconnect automatically after a lost connection. Otherwise the link reconnects when there is something
-   * to send.
+   * Whether to reconnect automatically after a lost connection. If false, the link reconnects only when there is
+   * something to send.
    */
   readonly keepConnected: boolean;
 }
@@ -39,7 +39,10 @@ type State =
 export class PeerLink {
   private state: State = { kind: 'idle' };
   private address: string;
-  /** Number of the current attempt. Results of earlier ones are ignored, for example after a change of the address. */
+  /**
+   * The number of the current connection attempt. Results of earlier attempts are ignored, for example after the peer's
+   * address has changed.
+   */
   private attempt = 0;
   private lastFailure = '';
   private readonly backoff: Backoff;
@@ -58,7 +61,10 @@ export class PeerLink {
     return this.state.kind === 'connected' ? this.state.connection : undefined;
   }
 
-  /** False during the backoff before the next attempt, and once the current attempt has exceeded `connectMs`. */
+  /**
+   * Whether a connection attempt is in progress. This is false during the backoff before the next attempt, and also
+   * once the current attempt has taken longer than `connectMs`.
+   */
   get isConnecting(): boolean {
     return this.state.kind === 'connecting' && !this.state.isSlow;
   }
@@ -140,7 +146,7 @@ export class PeerLink {
 
   private failed(cause: Error): void {
     const { state } = this;
-    // Only reset the backoff after a connection that lasted for a while. One that breaks at once must not be retried
+    // Reset the backoff only if the connection lasted for a while. A connection that breaks at once must not be retried
     // without a pause.
     const connectedMs = state.kind === 'connected' ? this.environment.clock.monotonicMs() - state.since : 0;
     const wasStable = connectedMs >= this.limits.backoffMaxMs;

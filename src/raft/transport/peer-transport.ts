@@ -16,8 +16,8 @@ export interface PeerTransportOptions {
   readonly environment: TransportEnvironment;
   readonly limits?: Partial<TransportLimits>;
   /**
-   * Receives the messages of accepted peers. Its exceptions are not caught, since a broken invariant must terminate the
-   * process.
+   * Receives the messages of accepted peers. Exceptions from this handler are not caught, since a broken invariant must
+   * terminate the process.
    */
   readonly onMessage: MessageHandler;
   /**
@@ -26,8 +26,8 @@ export interface PeerTransportOptions {
    */
   readonly onUnreachable: (peer: NodeId) => void;
   /**
-   * Called when the peer's process has exited: its machine refuses connections, and it has no connection to this node.
-   * The call is repeated after each connection attempt.
+   * Called when the peer's process has exited, meaning that the peer's machine refuses connections and the peer has no
+   * connection to this node. The call is repeated after each connection attempt.
    */
   readonly onGone: (peer: NodeId) => void;
   /** Called when the result of `isLinked` has changed for this peer. */
@@ -81,7 +81,8 @@ export class PeerTransport {
     if (peer === undefined) {
       const owner = {
         onUnreachable: () => this.options.onUnreachable(id),
-        // If a proxy refuses connections while the peer is alive, the peer's own connection to this node is still open.
+        // A refused connection alone does not prove that the peer has exited, because a proxy may have refused it. A
+        // live peer still has its own connection to this node.
         onGone: () => this.gone(id),
         onConnection: () => this.updateLinkState(id),
       };
@@ -105,12 +106,18 @@ export class PeerTransport {
     this.updateLinkState(id);
   }
 
-  /** Whether both this node and the peer have a connection to the other for Raft messages. */
+  /**
+   * Whether there is a connection for Raft messages in both directions: from this node to the peer, and from the peer
+   * to this node.
+   */
   isLinked(id: NodeId): boolean {
     return this.linked.has(id);
   }
 
-  /** Sends a Raft message. It is dropped if the address is unknown, there is no connection, or the queue is full. */
+  /**
+   * Sends a Raft message. The message is dropped if the address is unknown, there is no connection, or the queue is
+   * full.
+   */
   send(to: NodeId, group: number, message: Message): void {
     const peer = this.peers.get(to);
     if (peer !== undefined) {
@@ -121,8 +128,8 @@ export class PeerTransport {
   }
 
   /**
-   * Calls a method of a peer at most once. `body` must not change until the call has finished. Rejects with CallError,
-   * whose `sent` says whether any byte may have been sent.
+   * Calls a method of a peer at most once. `body` must not change until the call has finished. On failure, rejects with
+   * CallError. The error's `sent` field says whether any byte may have been sent.
    */
   async call(
     to: NodeId,

@@ -16,7 +16,9 @@ export interface PortMultiplexerOptions {
   readonly log: EventLog;
   /** Milliseconds within which a connection must send its first byte. */
   readonly firstByteMs?: number;
-  /** Maximum number of connections that have not sent a byte yet. At the limit, the oldest of them is closed. */
+  /**
+   * Maximum number of connections that have not sent a byte yet. At the limit, the oldest such connection is closed.
+   */
   readonly maxSilent?: number;
 }
 
@@ -29,7 +31,10 @@ const DEFAULT_MAX_SILENT = 512;
  */
 export class PortMultiplexer {
   private readonly server: Server;
-  /** Connections without a first byte, oldest first, each with a function that cancels its timeout. */
+  /**
+   * The connections that have not sent their first byte yet, oldest first. Each connection maps to a function that
+   * cancels its timeout.
+   */
   private readonly silentSockets = new Map<Socket, () => void>();
   private readonly sockets = new Set<Socket>();
   private readonly warnings: LogRateLimiter;

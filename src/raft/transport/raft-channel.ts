@@ -22,8 +22,8 @@ interface QueuedMessage {
 }
 
 /**
- * Sends Raft messages to one peer, in order but without a guarantee of delivery, which Raft does not need. Without a
- * connection, or with a full queue, messages are dropped, and the owner is told that the peer is unreachable.
+ * Sends Raft messages to one peer, in order. Delivery is not guaranteed, and Raft does not need it to be. If there is
+ * no connection or the queue is full, messages are dropped, and the owner is told that the peer is unreachable.
  */
 export class RaftChannel {
   private readonly link: PeerLink;
@@ -114,8 +114,8 @@ export class RaftChannel {
   }
 
   /**
-   * Counts dropped messages and notifies the owner asynchronously, at most once per turn, because the caller of `send`
-   * is not reentrant.
+   * Counts dropped messages and notifies the owner, at most once per turn of the event loop. The notification is
+   * asynchronous, because the code that called `send` is not reentrant.
    */
   private drop(messages: number): void {
     this.droppedMessages += messages;

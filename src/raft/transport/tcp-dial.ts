@@ -28,7 +28,7 @@ export function tuneSocket(socket: Socket): void {
  * exited. With a slow, suspended or disconnected peer, the attempt times out instead.
  */
 export function isConnectionRefused(failure: Error): boolean {
-  // If a name has several addresses, there is one error for each.
+  // If a host name resolves to several addresses, `errors` has one error for each address.
   const { code, errors } = failure as NodeJS.ErrnoException & { readonly errors?: readonly Error[] };
   return errors === undefined ? code === 'ECONNREFUSED' : errors.length > 0 && errors.every(isConnectionRefused);
 }

@@ -1,4 +1,4 @@
-/** The ways in which bytes from a peer can be invalid. Each of them closes the connection. */
+/** The ways in which bytes from a peer can be invalid. Any of these errors closes the connection. */
 export type WireErrorKind =
   /** A header or field has an invalid value. */
   | 'malformed'

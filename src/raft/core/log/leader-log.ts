@@ -2,7 +2,10 @@ import { invariant } from '../errors';
 import type { RaftState } from '../raft-state';
 import type { Configuration, Entry } from '../types';
 
-/** Appends an entry of this leader's term. A configuration takes effect at once (4.1). */
+/**
+ * Appends a new entry in this leader's term. If the entry holds a configuration, that configuration takes effect at
+ * once (4.1).
+ */
 export function appendOwn(
   r: RaftState,
   kind: number,
@@ -21,7 +24,8 @@ export function appendOwn(
   );
   const entry: Entry = configuration === undefined ? sealed : { ...sealed, config: configuration };
   r.log.append(entry);
-  // A configuration entry does not count towards the uncommitted limit, because it may be needed to restore a majority.
+  // A configuration entry does not count towards the limit on uncommitted bytes, because a membership change may be
+  // needed to restore a majority.
   r.uncommitted.add(configuration === undefined ? bytesOf(payload) : 0);
   if (configuration !== undefined) {
     r.membership.append(index, configuration);

@@ -9,9 +9,10 @@ interface LogChanges {
 }
 
 /**
- * The replica's log followed by the pending entries, which were created or received since the last Ready (etcd's
- * `raftLog` and `unstable`). Tracks the indexes applied <= handedOver <= commit, and the durable index. handedOver
- * never exceeds durable, so that after a crash neither the state nor a snapshot is ahead of this node's own log.
+ * The core's view of the log: the replica's log, followed by the pending entries (etcd's `raftLog` and `unstable`).
+ * Pending entries are the entries that were created or received since the last Ready. The class tracks the indexes
+ * `applied` <= `handedOver` <= `commit`, and the index `durable`. `handedOver` never exceeds `durable`, so that after a
+ * crash neither the state nor a snapshot is ahead of this node's own log.
  */
 export class RaftLog {
   commit: number;
@@ -98,7 +99,7 @@ export class RaftLog {
     this.pending.push(entry);
   }
 
-  /** Replaces a follower's log from the index of the first given entry on. */
+  /** Replaces the end of a follower's log with `entries`, starting at the index of `entries[0]`. */
   replaceFrom(entries: readonly Entry[]): void {
     const from = entries[0]?.index ?? Number.NaN;
     invariant(
@@ -112,7 +113,10 @@ export class RaftLog {
     this.durable = Math.min(this.durable, from - 1);
   }
 
-  /** Removes and returns the pending changes. From then on, the replica's log must reflect them. */
+  /**
+   * Removes and returns the pending changes. The replica must make these changes to its log before it calls the core
+   * again.
+   */
   takeChanges(): LogChanges {
     if (this.pending.length > 0) this.expectedLastIndex = this.lastIndex;
     const changes = { truncateFrom: this.truncateFrom, entries: this.pending };
@@ -132,8 +136,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns at most `maxCount` entries and `maxBytes` bytes, but at least one entry, or undefined if the entries are
-   * not in memory. Pending entries are never returned together with entries from the replica's log.
+   * Returns entries starting at index `from`, or undefined if they are not in memory. The result has at least one
+   * entry, and is otherwise limited to `maxCount` entries and `maxBytes` bytes. One result never mixes pending entries
+   * with entries from the replica's log.
    */
   entries(from: number, maxBytes: number, maxCount: number): readonly Entry[] | undefined {
     const first = this.pending[0];
@@ -168,15 +173,16 @@ export class RaftLog {
   }
 
   /**
-   * Records that entries up to this one are durable, unless the entry has been replaced since. The caller has checked
-   * that the term has not changed since the write. Within one term an entry is replaced at most once, by the leader's
-   * entry, so it cannot have been replaced and then restored (the ABA problem).
+   * Records that the log is durable up to the entry with this `index` and `term`. Does nothing if that entry was
+   * replaced after it was written. The caller has checked that the current term has not changed since the write. Within
+   * one term, an entry is replaced at most once, by the leader's entry. So the entry cannot have been replaced and then
+   * restored (the ABA problem).
    */
   durableTo(index: number, term: number): void {
     if (index > this.durable && this.has(index, term)) this.durable = index;
   }
 
-  /** Called after the replica's log was emptied so that it continues after a snapshot. */
+  /** Called after the replica's log was emptied and set to continue after the last entry of a snapshot. */
   resetTo(snapshot: LogPosition): void {
     invariant(
       this.pending.length === 0 && this.view.lastIndex === snapshot.index && this.has(snapshot.index, snapshot.term),
@@ -189,9 +195,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns the last index up to `index` whose term is at most `term`. That is the highest index at which this log can
-   * match a log that has `term` at `index`. Terms never decrease along a log, so a binary search works. The search does
-   * not go below the last entry of the snapshot.
+   * Finds the last entry, at or before `index`, whose term is at most `term`, and returns that entry's index. That is
+   * the highest index at which this log can match a log that has `term` at `index`. Terms never decrease along a log,
+   * so a binary search works. The search does not go below the last entry of the snapshot.
    */
   lastIndexUpToTerm(index: number, term: number): number {
     let low = this.firstIndex - 1;
@@ -206,7 +212,7 @@ export class RaftLog {
   }
 }
 
-/** Whether a log that ends at `a` is at least as up to date as one that ends at `b` (3.6.1). */
+/** Whether a log that ends at position `a` is at least as up to date as a log that ends at position `b` (3.6.1). */
 export function isAtLeastAsUpToDate(a: LogPosition, b: LogPosition): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index);
 }

@@ -1,5 +1,6 @@
 /**
- * Counts a leader's uncommitted payload bytes, so that without a majority it refuses proposals before memory runs out.
+ * Counts a leader's uncommitted payload bytes. A leader that cannot reach a majority uses this count to refuse
+ * proposals before it runs out of memory.
  */
 export class UncommittedTail {
   /** Sizes of the entries after `base`, in order of their indexes. */
@@ -31,7 +32,7 @@ export class UncommittedTail {
   }
 
   /**
-   * Counts a new entry. It must be called for every entry, with 0 bytes for those that do not count towards the limit.
+   * Counts a new entry. Call this for every entry, and pass 0 bytes for an entry that does not count towards the limit.
    */
   add(bytes: number): void {
     this.sizes.push(bytes);

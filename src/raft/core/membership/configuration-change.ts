@@ -11,7 +11,7 @@ import {
 import { invariant } from '../errors';
 import type { Configuration, ConfigurationChange, ConfigurationRefusal, NodeId, Server } from '../types';
 
-/** Refusals that depend on the configuration alone. */
+/** The reasons for refusing a change that can be decided by looking only at the configuration. */
 type InvalidChange = Extract<
   ConfigurationRefusal,
   'already_member' | 'not_a_member' | 'not_a_learner' | 'no_voter_left' | 'too_many_members' | 'unchanged'
@@ -34,7 +34,10 @@ export function changedConfiguration(from: Configuration, change: ConfigurationC
   return canonical;
 }
 
-/** Returns the configuration that follows a joint one. Voters that are no longer listed become learners. */
+/**
+ * Returns the configuration that replaces a joint configuration. Servers that were voters only in the outgoing half
+ * become learners.
+ */
 export function leaveJoint(from: Configuration): Configuration {
   invariant(isJoint(from), () => 'Only a joint configuration can be left.');
   return withLearners({ ...from, votersOutgoing: [] });
@@ -72,7 +75,7 @@ function apply(from: Configuration, change: ConfigurationChange): Configuration 
 }
 
 function withLearner(from: Configuration, server: Server): Configuration {
-  // Adding a permanently removed server readmits it.
+  // If the added server had been removed permanently, take it off the list of removed servers.
   const removed = (from.removed ?? []).filter(({ id }) => id !== server.id);
   return { ...from, learners: [...from.learners, server.id], servers: [...from.servers, server], removed };
 }

@@ -1,6 +1,6 @@
 import type { Configuration, NodeId, RemovedServer, Server } from '../types';
 
-/** Maximum number of members. It is limited because the leader sends every entry to each member. */
+/** Maximum number of members. The number is limited because the leader sends every entry to each member. */
 export const MAX_MEMBERS = 64;
 
 /** Maximum number of permanently removed servers that a configuration remembers. */
@@ -97,8 +97,8 @@ export function canonicalConfiguration(configuration: Configuration): Configurat
 }
 
 /**
- * Returns the `removed` field of a configuration. An empty list is omitted, so that such a configuration has the same
- * encoding in every program version.
+ * Returns the `removed` field of a configuration. An empty list is omitted, so that a configuration without removed
+ * servers has the same encoding in every program version.
  */
 export function withRemoved(removed: readonly RemovedServer[] | undefined): Pick<Configuration, 'removed'> {
   return removed === undefined || removed.length === 0 ? {} : { removed };

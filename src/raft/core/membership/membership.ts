@@ -8,14 +8,14 @@ interface ConfigurationEntry {
 }
 
 /**
- * Tracks the current configuration, which is the latest one in the log, committed or not (4.1). Also keeps the last
- * applied configuration and all later ones, because a truncation can make one of them current again and snapshots need
- * them.
+ * Tracks the current configuration, which is the latest configuration in the log, whether committed or not (4.1). Also
+ * keeps the last applied configuration and every later configuration. Snapshots need these older configurations, and
+ * truncating the log can make one of them current again.
  */
 export class Membership {
   /**
-   * Configurations in ascending index order. The list is never empty, and its first item is at or below the applied
-   * index.
+   * Configurations in ascending index order. The list is never empty, and the index of its first item is at or below
+   * the applied index.
    */
   private history: ConfigurationEntry[];
 
@@ -41,7 +41,7 @@ export class Membership {
     this.history.push({ index, configuration });
   }
 
-  /** Removes the configurations from `index` on. Returns whether that changed the current one. */
+  /** Removes the configurations at or after `index`. Returns true if the current configuration changed as a result. */
   truncateFrom(index: number): boolean {
     const kept = this.history.filter((entry) => entry.index < index);
     invariant(
@@ -53,7 +53,7 @@ export class Membership {
     return changed;
   }
 
-  /** Drops the configurations that were replaced at or below `applied`. */
+  /** Drops each configuration that was replaced by a newer configuration at or before the index `applied`. */
   compactTo(applied: number): void {
     while ((this.history[1]?.index ?? Number.POSITIVE_INFINITY) <= applied) this.history.shift();
   }
@@ -62,7 +62,10 @@ export class Membership {
     this.history = [base];
   }
 
-  /** The configuration after the entry at `index`, which must not be below the last compaction. */
+  /**
+   * Returns the configuration that is in effect after the entry at `index`. `index` must not be below the index that
+   * was last passed to `compactTo`.
+   */
   at(index: number): Configuration {
     const found = this.history.findLast((entry) => entry.index <= index);
     invariant(
@@ -73,9 +76,9 @@ export class Membership {
   }
 
   /**
-   * Whether the node is a voter in the last committed configuration or in any later one. Checking only the latest is
-   * not enough: if a leader fails while removing itself, it may be the only node that can be elected and commit the
-   * removal (4.2.2).
+   * Whether the node is a voter in the last committed configuration or in any later one. Checking only the latest
+   * configuration is not enough: if a leader fails while removing itself, it may be the only node that can be elected
+   * and commit the removal (4.2.2).
    */
   isVoterSince(commit: number, id: NodeId): boolean {
     const committed = this.history.findLastIndex((entry) => entry.index <= commit);

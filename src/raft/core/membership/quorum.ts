@@ -16,8 +16,9 @@ export function voteResult(configuration: Configuration, voteOf: (id: NodeId) =>
 }
 
 /**
- * The highest index that a majority has acknowledged; in a joint configuration, a majority of each half. Also used with
- * read rounds instead of indexes. Returns Number.MAX_SAFE_INTEGER in an empty configuration.
+ * Returns the highest index that a majority has acknowledged. A joint configuration needs a majority in each half. The
+ * function also works for read round numbers in place of indexes. Returns Number.MAX_SAFE_INTEGER for an empty
+ * configuration.
  */
 export function quorumIndex(configuration: Configuration, ackOf: (id: NodeId) => number): number {
   const incoming = majorityIndex(configuration.voters, ackOf);
