@@ -92,6 +92,7 @@ export class LedgerDryRun {
         result: results[i] as ResultCode,
         finishes,
         namesTransaction,
+        countsOnce: supportsClaims,
       };
     });
     const decided = decisions.length > 0 ? Buffer.from(this.applyIn(first.partition, decisions)) : rows;
@@ -139,7 +140,12 @@ export class LedgerDryRun {
 
   private settle(from: number, crossTransfer: CrossTransferView, posts: boolean): void {
     const { start, to } = crossTransfer;
-    const record = settlementOf(crossTransfer, { from, start, oldest: 0 }, posts);
+    const record = settlementOf(
+      crossTransfer,
+      { from, start, oldest: 0 },
+      posts,
+      this.partition(from).reader.inFlight.supportsClaims,
+    );
     if (record) this.applyIn(to, [record]);
     this.applyIn(from, [{ kind: 'finish_crossings', starts: [start] }]);
   }

@@ -22,6 +22,7 @@ import {
 import { checkRemoteDryRun } from './reads/remote-dry-run';
 import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
 import { LedgerWrite } from './ledger-write';
+import { ForeseenRefusals } from './foreseen-refusals';
 import { IdClaims } from './id-claims';
 import { PartitionSet, type PartitionSource } from './partition-set';
 
@@ -39,6 +40,7 @@ export class PartitionedLedger implements Ledger {
   readonly beginDryRun: Ledger['beginDryRun'];
   private readonly partitions: PartitionSet;
   private readonly claims: IdClaims;
+  private readonly refusals: ForeseenRefusals;
 
   constructor(options: PartitionedLedgerOptions) {
     this.history = options.history;
@@ -46,6 +48,7 @@ export class PartitionedLedger implements Ledger {
     this.beginDryRun = options.beginDryRun;
     this.partitions = new PartitionSet(options.source, options.time ?? systemCrossTransferClock);
     this.claims = new IdClaims(this.partitions);
+    this.refusals = new ForeseenRefusals(this.partitions, this);
   }
 
   get partitionCount(): number {
@@ -101,15 +104,15 @@ export class PartitionedLedger implements Ledger {
   }
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
-    return new LedgerWrite(this.partitions, this.claims, options).submit(commands);
+    return new LedgerWrite(this.partitions, this.claims, this.refusals, options).submit(commands);
   }
 
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults> {
-    return new LedgerWrite(this.partitions, this.claims, options).submitRecords(records, count);
+    return new LedgerWrite(this.partitions, this.claims, this.refusals, options).submitRecords(records, count);
   }
 
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult> {
-    return new LedgerWrite(this.partitions, this.claims, options).submitRows(rows);
+    return new LedgerWrite(this.partitions, this.claims, this.refusals, options).submitRows(rows);
   }
 
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {

@@ -37,6 +37,8 @@ export interface Route {
    * attempt may have taken another route, or spelled its transfers differently.
    */
   readonly hasAlternative?: boolean;
+  /** Set on the first record if a step may open an account before a later step refuses; see foreseen-refusals.ts. */
+  readonly opensEarly?: boolean;
 }
 
 type Start = StartCrossTransferCommand;
@@ -181,6 +183,35 @@ export class LedgerRoutes {
   }
 
   /**
+   * Whether a step of these cross-partition transfers may open an account before another step can still be refused. A
+   * new payee is opened last, unless a later transfer needs it.
+   */
+  opensEarly(transfers: readonly Parties[]): boolean {
+    const isNew = (ref: AccountRef, ledger: string): boolean =>
+      this.opensByTransfer(ledger, ref) && !this.accountOf(ref);
+    const laterNames = new Set<string>();
+    for (let at = transfers.length - 1; at >= 0; at--) {
+      const { debit, credit, ledger } = transfers[at] as Parties;
+      if (ledger !== '') {
+        const mayFailLater = laterNames.size > 0 || this.hasMaximum(credit, ledger);
+        const isOpened =
+          (mayFailLater && isNew(debit, ledger)) || (laterNames.has(nameOf(credit)) && isNew(credit, ledger));
+        if (isOpened) return this.reader.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
+      }
+      if (at > 0) laterNames.add(nameOf(debit)).add(nameOf(credit));
+    }
+    return false;
+  }
+
+  /** Whether the account has a maximum balance, or would get one if a transfer opened it in this ledger. */
+  private hasMaximum(ref: AccountRef, ledger: string): boolean {
+    const account = this.accountOf(ref);
+    if (account) return account.maxBalance !== undefined;
+    const defaults = this.reader.books(ledger).chart?.entryOf(nameOf(ref)) ?? this.reader.ledger(ledger);
+    return defaults?.defaultMaxBalance !== undefined;
+  }
+
+  /**
    * Whether a transfer would open this missing account automatically. If not, the payer's partition chooses the result
    * code from its own chart of accounts.
    */
@@ -311,7 +342,8 @@ export class LedgerRoutes {
         command: { ...command, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },
       };
     }
-    return { partition, command: this.toCrossTransfer(command, partition, payee) };
+    const start = this.toCrossTransfer(command, partition, payee);
+    return { partition, command: start, opensEarly: start.kind === 'start_crossing' && this.opensEarly([command]) };
   }
 
   /**
@@ -331,10 +363,11 @@ export class LedgerRoutes {
     const hasNames = 'name' in transfer.debit && 'name' in transfer.credit;
     const named = hasNames ? transfer : { ...transfer, debit: { name: debit }, credit: { name: credit } };
     const command = { kind: 'start_crossing', transfer: named, from, to } as const;
-    if (payeeRefusal !== undefined) return { payeeRefusal, ...command };
+
     // Without a payer, only the payee can tell in which ledger the refusal belongs.
     const lacksLedger = transfer.ledger === '' && this.hasNewRules(from) && !this.accountOf(transfer.debit);
-    return lacksLedger ? { payeeLedger: this.accountOf(transfer.credit)?.ledger.number, ...command } : command;
+    if (lacksLedger) return { payeeRefusal, payeeLedger: this.accountOf(transfer.credit)?.ledger.number, ...command };
+    return payeeRefusal === undefined ? command : { payeeRefusal, ...command };
   }
 
   /** Routes a post, void or reversal according to the transfer that it refers to. */
@@ -355,7 +388,11 @@ export class LedgerRoutes {
     const missing = this.partitionReportingMissing(command);
     const retry = this.toIdOwner(command, missing ?? from);
     if (retry) return retry;
-    if (missing !== undefined) return localRoute(missing, command);
+    if (missing !== undefined) {
+      const refusal = this.startOfMissing(command, missing);
+      const needsLedger = refusal.payeeLedger !== undefined && this.hasNewRules(missing);
+      return needsLedger ? { partition: missing, command: refusal } : localRoute(missing, command);
+    }
     const crosses = isReferable(command, other) && other.crossTransfer !== undefined;
     if (!crosses && [debit, credit].every((ref) => !ref || this.partitionOf(ref) === partition)) {
       this.routedPartitions.set(mapKeyOf(command.id), partition);
@@ -377,6 +414,15 @@ export class LedgerRoutes {
     const isMissing = (ref: AccountRef): boolean =>
       !this.accountOf(ref) && !('name' in ref && this.mayBeOpened.has(ref.name));
     return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
+  }
+
+  /** Builds the step that reports a missing account. Without a payer, only the payee can tell the ledger. */
+  private startOfMissing(command: ReferringCommand, partition: number): Start {
+    const { debit, credit } = command;
+    const start = localStart(partition, localRoute(partition, command).command);
+    const payeeLedger = debit && credit && !this.accountOf(debit) ? this.accountOf(credit)?.ledger.number : undefined;
+    if (payeeLedger === undefined || command.ledger !== '') return start;
+    return { payeeRefusal: ResultCode.DEBIT_ACCOUNT_NOT_FOUND, payeeLedger, ...start };
   }
 
   /** Returns the refusal for a command that cannot refer to the other transfer, or names other accounts than it has. */
@@ -485,7 +531,7 @@ export class LedgerRoutes {
     );
     if (at >= 0) return isRetry ? refuseAsDifferent(commands) : refuseTransaction(commands, at, unsupported);
     const isMultiPayer = isOrdered
-      ? isRetry || needsProposals(starts, (account) => this.accountOf(account)?.maxBalance !== undefined)
+      ? isRetry || needsProposals(starts, ({ credit, ledger }) => this.hasMaximum(credit, ledger))
       : payers.some((partition) => partition !== firstPayer);
     const retry = isRetry ? { isRetry, transactionDigest: localDigestOf(commands) } : {};
     const records = isMultiPayer
@@ -494,11 +540,9 @@ export class LedgerRoutes {
         ? withDigest(starts)
         : starts;
     const partition = isMultiPayer ? firstPayer : (payers[0] as number);
-    return records.map((command, i) => ({
-      partition,
-      command,
-      hasAlternative: i === 0 && isOrdered && commands.length > 1,
-    }));
+    const hasAlternative = isOrdered && commands.length > 1;
+    const opensEarly = !isRetry && this.opensEarly(starts.map(({ transfer }) => transfer));
+    return records.map((command, i) => ({ partition, command, ...(i === 0 && { hasAlternative, opensEarly }) }));
   }
 
   /** Builds the first step of each transfer of a transaction. */
@@ -511,7 +555,8 @@ export class LedgerRoutes {
       // The partition that has the id compares the two transfers.
       const retry = this.toIdOwner(command, start.from);
       if (retry) return localStart(retry.partition, retry.command);
-      return duplicate ? localStart(duplicate.from, start.transfer) : start;
+      const repeatsEarlier = duplicate !== undefined && !this.isUsedIn(command.id, false, start.from);
+      return repeatsEarlier ? localStart(duplicate.from, start.transfer) : start;
     });
     const [first] = earlier.values();
     return { starts, firstPayer: first?.from ?? 0 };
@@ -526,7 +571,7 @@ export class LedgerRoutes {
   /** @param earlier the earlier transfers of the transaction, by id */
   private startOfMember(command: ReferringCommand, earlier: ReadonlyMap<string, Start>): Start {
     const missing = this.partitionReportingMissing(command);
-    if (missing !== undefined) return localStart(missing, localRoute(missing, command).command);
+    if (missing !== undefined) return this.startOfMissing(command, missing);
     const [stored] = this.partitionsOf(command);
     const own = stored === undefined ? earlier.get(mapKeyOf(command.to)) : undefined;
     const payer = payerOf(command);

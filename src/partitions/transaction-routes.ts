@@ -1,13 +1,15 @@
 /** Chooses the protocol of a transaction that spans partitions (see cross/cross-transfer.ts), and builds its records. */
 import { encodeTransfer } from '../ledger/commands/command-codec';
 import {
-  type AccountRef,
+  type CrossTransferRequest,
   type ReferringCommand,
   type StartCrossTransferCommand,
   type TransferCommand,
 } from '../ledger/commands/commands';
 import { DecimalBytes } from '../ledger/commands/decimal-bytes';
 import { mapKeyOf } from '../ledger/commands/identifiers';
+import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { ResultCode } from '../ledger/commands/result-codes';
 import { transactionDigest } from '../ledger/commands/transaction-digest';
 import { decodeTransfer } from '../ledger/commands/transfer-codec';
 import { TransferFields } from '../ledger/commands/transfer-fields';
@@ -23,8 +25,12 @@ type Start = StartCrossTransferCommand;
  * Whether a transaction needs the steps of a multi-payer transaction. These cost more, but check the transfers strictly
  * in order. The other protocol gives the same results only if the payers are in one partition and no transfer depends
  * on an earlier one.
+ * @param hasMaximum whether the payee of a transfer has a maximum balance
  */
-export function needsProposals(starts: readonly Start[], hasMaximum: (account: AccountRef) => boolean): boolean {
+export function needsProposals(
+  starts: readonly Start[],
+  hasMaximum: (transfer: CrossTransferRequest) => boolean,
+): boolean {
   if (starts.length === 1) return false;
   if (starts.some(({ from, isLocal }) => from !== starts[0]?.from || isLocal === true)) return true;
   const transfers = starts.map(({ transfer }) => transfer);
@@ -32,10 +38,7 @@ export function needsProposals(starts: readonly Start[], hasMaximum: (account: A
   const holds = transfers.flatMap((one) => (one.kind === 'refer' && changesHold(one) ? mapKeyOf(one.to) : []));
   if (transfers.some(({ kind }) => kind === 'refer')) return new Set(holds).size < transfers.length;
   const payers = new Set(transfers.map(({ debit }) => nameOf(debit)));
-  return (
-    transfers.some(({ credit }) => payers.has(nameOf(credit))) ||
-    transfers.slice(0, -1).some(({ credit }) => hasMaximum(credit))
-  );
+  return transfers.some(({ credit }) => payers.has(nameOf(credit))) || transfers.slice(0, -1).some(hasMaximum);
 }
 
 /**
@@ -63,6 +66,27 @@ export function withDigest(starts: readonly Start[]): readonly Start[] {
   );
   const digest = transactionDigest(transfers);
   return starts.map((start, i) => ({ ...start, transfer: transfers[i] ?? start.transfer, transactionDigest: digest }));
+}
+
+/**
+ * Returns records that only store the refusal of the transfer at index `at`, and start nothing.
+ * @param starts the records that would start the transfers
+ */
+export function refusalRecords(
+  starts: readonly Start[],
+  requests: readonly AnyTransfer[],
+  at: number,
+  { result, ledgerNumber }: OutcomeRow,
+): readonly Start[] {
+  const refused = starts.map(({ kind, transfer, from }, i): Start => {
+    const refusal =
+      i === at
+        ? { payeeRefusal: result, payeeLedger: ledgerNumber }
+        : { payeeRefusal: ResultCode.LINKED_TRANSFER_FAILED };
+    return { kind, transfer, from, to: from, isLocal: true, ...refusal };
+  });
+  if (refused.length > 1) return proposalsOf(refused, requests, { isOrdered: true });
+  return requests[0]?.group ? withDigest(refused) : refused;
 }
 
 /** Returns the digest under which a partition has stored these transfers if it has decided them alone. */

@@ -582,6 +582,7 @@ export interface DecideCrossing<N = string> {
   start: N;
   result: number;
   finishes: boolean;
+  counts_once: boolean;
   keeps_id_free: boolean;
   names_transaction: boolean;
 }
@@ -590,6 +591,7 @@ export interface DecideCrossingOut {
   start?: Int64;
   result?: number;
   finishes?: boolean;
+  counts_once?: boolean;
   keeps_id_free?: boolean;
   names_transaction?: boolean;
 }
@@ -1971,6 +1973,7 @@ export interface SettleCrossing<N = string> {
   start: N;
   oldest: N;
   posts: boolean;
+  counts_once: boolean;
   hold: N;
 }
 
@@ -1979,6 +1982,7 @@ export interface SettleCrossingOut {
   start?: Int64;
   oldest?: Int64;
   posts?: boolean;
+  counts_once?: boolean;
   hold?: Int64;
 }
 

@@ -141,6 +141,8 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
     { kind: 'decide_crossing', start: 2 ** 40, result: 0, finishes: true },
     { kind: 'settle_crossing', ...place, posts: true },
     { kind: 'settle_crossing', ...place, posts: false },
+    { kind: 'settle_crossing', ...place, posts: false, countsOnce: true },
+    { kind: 'decide_crossing', start: 2 ** 40, result: 0, countsOnce: true },
     { kind: 'finish_crossings', starts: [0, 2 ** 40] },
     { kind: 'resolve_crossing', ...place, hold: 9, amount: 50n, transfer: command, subject: 'zoë' },
     { kind: 'resolve_crossing', ...place, hold: 0, amount: 0n, transfer: undefined, subject: '' },

@@ -141,8 +141,14 @@ function publishedCrossTransfer(command: CrossTransferCommand): object {
       };
     }
     case 'decide_crossing': {
-      const { kind, keepsIdFree, namesTransaction, ...rest } = command;
-      return { [kind]: { ...rest, keeps_id_free: keepsIdFree, names_transaction: namesTransaction } };
+      const { kind, keepsIdFree, namesTransaction, countsOnce, ...rest } = command;
+      return {
+        [kind]: { ...rest, keeps_id_free: keepsIdFree, names_transaction: namesTransaction, counts_once: countsOnce },
+      };
+    }
+    case 'settle_crossing': {
+      const { kind, countsOnce, ...rest } = command;
+      return { [kind]: { ...rest, counts_once: countsOnce } };
     }
     case 'resolve_crossing': {
       const { kind, amount, transfer, ...rest } = command;

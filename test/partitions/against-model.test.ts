@@ -1,12 +1,14 @@
 /** Random transfers and transactions get the same outcomes from four partitions as from the model of the rules. */
 import { inspect } from 'node:util';
 import { type Command } from '../../src/ledger/commands/commands';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { type AccountView, type LedgerReader } from '../../src/ledger/reader';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type Outcome } from '../../src/partitions/ledger';
-import { comparableUnits } from '../integration/apis-against-model/partition-limits';
+
 import { Draw } from '../integration/apis-against-model/random-transfers';
 import { commandsOf, type Unit } from '../integration/apis-against-model/transfer-request';
-import { createLedger, openAccount, update } from '../ledger/ledger-under-test';
+import { createLedger, LedgerUnderTest, openAccount, update } from '../ledger/ledger-under-test';
 import { Model } from '../ledger/model/model';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions } from './in-memory-partitions';
@@ -22,7 +24,11 @@ function setUp(draw: Draw): Command[] {
     createLedger('USD'),
     createLedger('JPY', { scale: 0, min: -50n, max: 60n }),
     createLedger('WEI', { scale: 18, min: undefined }),
-    createLedger('DEV', { autoOpen: true, rounding: 1, min: undefined }),
+    createLedger('DEV', {
+      autoOpen: true,
+      rounding: 1,
+      ...draw.one([{ min: undefined }, { min: -3_000n, max: 3_000n }]),
+    }),
   ];
   const accounts = ['USD', 'JPY', 'WEI'].flatMap((ledger) => [
     openAccount(`bank ${ledger}`, { ledger, min: 'none', max: 'none' }),
@@ -40,16 +46,23 @@ function answerOf(outcome: Outcome): string {
 
 async function runHistory(seed: number, partitions: InMemoryPartitions): Promise<void> {
   const [draw, model] = [new Draw(seed), new Model()];
-  const decide = (commands: readonly Command[]) => model.applyAll(commands, 0, Date.now() * 1000);
+  /** The model knows neither the versions of balances nor how a refusal is stored, so one partition tells these. */
+  const single = new LedgerUnderTest();
+  const ids = new Set<string>();
+  const decide = (commands: readonly Command[]) => {
+    single.do(...commands);
+    return model.applyAll(commands, 0, Date.now() * 1000);
+  };
   for (const command of setUp(draw)) {
     decide([command]);
     await partitions.submit(command);
   }
   const isValid = ({ transfers }: Unit): boolean => transfers.every(({ fault }) => fault === undefined);
   for (let i = 0; i < UNITS; i++) {
-    const [unit] = comparableUnits([draw.unit()].filter(isValid), model);
-    if (!unit) continue;
+    const unit = draw.unit();
+    if (!isValid(unit)) continue;
     const commands = commandsOf(unit);
+    for (const { id } of unit.transfers) ids.add(id);
     const expected = decide(commands).map(({ result, replayed, amount }) => `${result} ${replayed} ${amount}`);
     const answers = (await partitions.submit(...commands)).map(answerOf);
     const repeat = `LEDGER_SEED=${seed} LEDGER_HISTORIES=1 npm test -- test/partitions/against-model`;
@@ -59,7 +72,19 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
       );
   }
   const found = partitions.ledger.reader.accountsFrom(1, 1_000).filter(({ name }) => !name.startsWith('in-transit:'));
+  const versions = (reader: LedgerReader, accounts: readonly AccountView[]): string[] =>
+    accounts.map(({ name, handle }) => `${name}: ${reader.balance(handle)?.version}`).sort();
   expect(found.map(({ name }) => name).sort()).toEqual(model.facts.accounts.map(({ name }) => name).sort());
+  const { reader } = single.state;
+  expect(versions(partitions.ledger.reader, found)).toEqual(versions(reader, reader.accountsFrom(1, 1_000)));
+  const stored = (from: LedgerReader): unknown[] =>
+    [...ids].map((id) => {
+      const { result, ledger, amount, debitAccount, creditAccount, moved, reversedBy, hold } =
+        from.transferById(normaliseId(id)!) ?? {};
+      return [id, result, ledger?.code, amount, debitAccount, creditAccount, moved, reversedBy, hold?.status].join();
+    });
+  expect(stored(partitions.ledger.reader)).toEqual(stored(reader));
+  for (const group of partitions.groups) group['state'].assertInvariants();
 }
 
 test.each(Array.from({ length: HISTORIES }, (_, i) => SEED + i))('the history of seed %i', async (seed) => {

@@ -335,6 +335,19 @@ describe('a transaction', () => {
     ]);
   });
 
+  test('that is refused opens no account that it passes money through, and stays refused', async () => {
+    await partitions.submit(openAccount('rich', { ledger: 'EUR', min: 'none' }));
+    const transfers = ['new', 'next'].map((to, i) => pay(`to ${to}`, i === 0 ? 'rich' : 'new', to, `${i + 1}`, 'EUR'));
+    expect(await resultsOf(...transfers)).toEqual([FAILED, 'insufficient_funds']);
+    expect(['new', 'next'].map((name) => partitions.ledger.reader.account(name))).toEqual([undefined, undefined]);
+    await partitions.submit(pay('funds', 'rich', 'new', '5', 'EUR'));
+    expect(await partitions.results(...linked('order', ...transfers))).toEqual([
+      `${FAILED} again`,
+      'insufficient_funds again',
+    ]);
+    expect(await partitions.results(...transfers)).toEqual(['ok', 'insufficient_funds again']);
+  });
+
   test('can reverse a transfer that stayed in one partition', async () => {
     await partitions.submit(pay('local', 'a', 'e', '10'));
     expect(await resultsOf(reversal({ id: 'back', to: 'local', amount: '4' }), pay('fee', 'a', 'c'))).toEqual([

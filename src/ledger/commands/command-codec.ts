@@ -276,7 +276,7 @@ const StartField = { LOCAL: 105, RETRY: 106, AVAILABLE: 107, PAYEE_LEDGER: 108 }
 const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
 const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbn`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
-const DECIDE_TYPES = `${'nnn'.padEnd(99, '-')}nn`;
+const DECIDE_TYPES = `${'nnnn'.padEnd(99, '-')}nn`;
 const DIGEST_BYTES = 32;
 
 function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: MultiPayerTransaction): void {
@@ -334,6 +334,7 @@ function writeCrossTransferCommand(
     out.uint(1, command.start);
     out.uint(2, command.result);
     out.bool(3, command.finishes === true);
+    out.bool(4, command.countsOnce === true);
     out.bool(DecideField.KEEPS_ID_FREE, command.keepsIdFree === true);
     out.bool(DecideField.NAMES_TRANSACTION, command.namesTransaction === true);
   } else {
@@ -342,6 +343,7 @@ function writeCrossTransferCommand(
     out.uint(3, command.oldest);
     if (command.kind === 'settle_crossing') {
       out.bool(4, command.posts);
+      out.bool(5, command.countsOnce === true);
       if (command.hold !== undefined) out.uint(ADDED_FIELD, command.hold + 1);
     } else if (command.kind === 'resolve_crossing') {
       out.uint(4, command.hold);
@@ -576,7 +578,7 @@ export function decodeNonTransfer(
         ? decodeDecideCrossTransfer(message)
         : undefined;
     case LogRecordField.SETTLE_CROSSING:
-      return message.read(bytes, start, end, withAddedField('nnnn', 'n'))
+      return message.read(bytes, start, end, withAddedField('nnnnn', 'n'))
         ? decodeSettleCrossTransfer(message)
         : undefined;
     case LogRecordField.RESOLVE_CROSSING:
@@ -756,6 +758,7 @@ function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferC
   const [start, result] = [message.number(1), message.number(2)];
   const command: Writable<DecideCrossTransferCommand> = { kind: 'decide_crossing', start, result };
   if (message.number(3) !== 0) command.finishes = true;
+  if (message.number(4) !== 0) command.countsOnce = true;
   if (message.number(DecideField.KEEPS_ID_FREE) !== 0) command.keepsIdFree = true;
   if (message.number(DecideField.NAMES_TRANSACTION) !== 0) command.namesTransaction = true;
   return command;
@@ -768,6 +771,7 @@ function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferC
     kind: 'settle_crossing',
     ...decodeOrigin(message),
     posts: message.number(4) !== 0,
+    ...(message.number(5) !== 0 && { countsOnce: true }),
     ...(hold >= 0 && { hold }),
   };
 }

@@ -335,7 +335,7 @@ export interface StartCrossTransferCommand {
   /**
    * Whether partition `from` decides the transfer without an in-transit account. Such a transfer posts or voids a hold
    * that did not cross partitions, or is going to be refused. An account that it omits has an empty name, and
-   * `payeeRefusal` is the refusal that the referenced transfer causes.
+   * `payeeRefusal` is any refusal that the sender has foreseen.
    */
   readonly isLocal?: boolean | undefined;
   /**
@@ -348,7 +348,7 @@ export interface StartCrossTransferCommand {
    * units that are left of it. `reversed` is then the start offset of that earlier transfer.
    */
   readonly available?: bigint | undefined;
-  /** The number of the payee's ledger, if the transfer names no ledger and its payer does not seem to exist. */
+  /** The number of the ledger of a transfer that is going to be refused, in case partition `from` cannot tell. */
   readonly payeeLedger?: number | undefined;
 }
 
@@ -407,6 +407,8 @@ export interface DecideCrossTransferCommand {
   readonly result: number;
   /** True if the payee's side is already settled, so the payer's partition can stop tracking the transfer. */
   readonly finishes?: boolean;
+  /** Whether the temporary hold is taken out of the versions of the two balances. Requires rules version 4. */
+  readonly countsOnce?: boolean | undefined;
   /** Whether a refusal leaves the id of the transaction unused. Requires rules version 4. */
   readonly keepsIdFree?: boolean | undefined;
   /** Whether the id of the transaction is stored with the transfer, for lookups. Requires rules version 4. */
@@ -417,6 +419,8 @@ export interface SettleCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'settle_crossing';
   /** True posts the amount on hold, and false releases it. */
   readonly posts: boolean;
+  /** Whether the temporary hold is taken out of the versions of the two balances. Requires rules version 4. */
+  readonly countsOnce?: boolean | undefined;
   /**
    * Set if this transfer increases a hold. The value is the start offset of the pending transfer in the payer's
    * partition.

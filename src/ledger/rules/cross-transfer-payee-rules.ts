@@ -247,7 +247,7 @@ export class CrossTransferPayeeRules {
       const hold = crossTransfers.findIncomingHold(from, command.hold);
       this.increaseHold(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, hold, context);
     } else if (status === 'held')
-      this.settleHeld(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, posts, context);
+      this.settleHeld(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, command, context);
     else if (isSettled) context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, undefined);
     else if (status === 'posted') this.refuse(ResultCode.PENDING_TRANSFER_ALREADY_POSTED, 0, context);
     else if (posts) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
@@ -275,7 +275,12 @@ export class CrossTransferPayeeRules {
     context.setHold(hold);
   }
 
-  private settleHeld(incoming: IncomingCrossTransfer, posts: boolean, context: ApplyContext): void {
+  private settleHeld(
+    incoming: IncomingCrossTransfer,
+    command: SettleCrossTransferCommand,
+    context: ApplyContext,
+  ): void {
+    const { posts, countsOnce = false } = command;
     const { posting, rules, tables } = this;
     const { debit, credit, amount } = incoming;
     const { plan } = rules;
@@ -283,6 +288,7 @@ export class CrossTransferPayeeRules {
     const staysOnHold = posts && (fields.flags & TransferFlag.PENDING) !== 0;
     if (!staysOnHold) posting.release(debit, credit, plan.moved, !posts);
     if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
+    if (countsOnce && !staysOnHold) posting.hideTemporaryHold(debit, credit, posts);
     if (posts) this.storeTransfer(incoming, fields, staysOnHold, context);
     else tables.crossTransfers.putIncoming({ ...incoming, status: 'cancelled', transfer: NO_BYTES });
     const effect = staysOnHold ? 0 : posts ? OutcomeFlag.POSTS : OutcomeFlag.RELEASES;

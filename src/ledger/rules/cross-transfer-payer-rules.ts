@@ -30,7 +30,7 @@ import { type ApplyContext } from './apply-context';
 import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { MultiPayerRules } from './multi-payer-rules';
-import { type KnownReference, type TransferRules } from './transfer-rules';
+import { type SenderKnowledge, type TransferRules } from './transfer-rules';
 import { decodeLabels, type Labels, ownPart } from '../labels/labels';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
@@ -115,7 +115,7 @@ export class CrossTransferPayerRules {
       isHere: from === to && this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION,
       inTransitAccount: (ledger: LedgerEntry) => this.inTransit.findOrOpen(from, to, ledger, context),
     };
-    return this.rules.decide(this.fields, context.time, payee, knownReferenceOf(command));
+    return this.rules.decide(this.fields, context.time, payee, knowledgeOf(command));
   }
 
   /**
@@ -124,7 +124,7 @@ export class CrossTransferPayerRules {
    */
   private decideLocally(command: Start, context: ApplyContext): ResultCode {
     const { fields, rules } = this;
-    const result = rules.decide(fields, context.time, undefined, knownReferenceOf(command));
+    const result = rules.decide(fields, context.time, undefined, knowledgeOf(command));
     const canStart = command.multiPayer !== undefined && fields.pending.isGiven;
     return result !== ResultCode.OK || rules.originalRow >= 0 || canStart ? result : ResultCode.PARTITION_UNAVAILABLE;
   }
@@ -372,6 +372,8 @@ export class CrossTransferPayerRules {
     if (!posts && !usesExistingHold(started.kind))
       this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
     const { hold } = rules.plan;
+    if (command.countsOnce === true && !usesExistingHold(started.kind) && (!posts || hold === 0))
+      this.posting.hideTemporaryHold(started.debit, started.credit, posts);
     if (posts || burnsId(result)) this.store(result, crossTransfer, command, context);
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
@@ -602,11 +604,11 @@ export class CrossTransferPayerRules {
   }
 }
 
-function knownReferenceOf({ available, isLocal, payeeRefusal }: Start): KnownReference | undefined {
-  // A closed payee is checked later, together with the payer.
-  const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED ? undefined : payeeRefusal;
+function knowledgeOf({ available, isLocal, payeeRefusal, payeeLedger }: Start): SenderKnowledge | undefined {
+  // A closed payee in another partition is checked later, together with the payer.
+  const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED && isLocal !== true ? undefined : payeeRefusal;
   if (available === undefined && (isLocal !== true || refusal === undefined)) return undefined;
-  return { available, refusal: refusal ?? ResultCode.OK };
+  return { available, refusal: refusal ?? ResultCode.OK, ledger: payeeLedger };
 }
 
 function kindOfFields({ flags, reverses }: TransferFields): CrossTransferKind {

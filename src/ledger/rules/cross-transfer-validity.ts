@@ -35,10 +35,11 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
 
 /**
  * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do the
- * transfers that refer to them. Only these may have `from` equal to `to`.
+ * transfers that refer to them. Only these, and foreseen refusals, may have `from` equal to `to`.
  */
-function isAllowedKind({ from, to }: EncodedStep, fields: TransferFields): boolean {
-  return fields.groupSize === 0 ? from !== to || fields.hasReference : (fields.flags & TransferFlag.ADJUST) === 0;
+function isAllowedKind(step: EncodedStep, fields: TransferFields): boolean {
+  if (fields.groupSize > 0) return (fields.flags & TransferFlag.ADJUST) === 0;
+  return step.from !== step.to || fields.hasReference || (step.kind === 'start_crossing' && step.isLocal === true);
 }
 
 /** Like `isAllowedKind`, but under rules version 3. */

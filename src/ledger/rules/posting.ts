@@ -232,6 +232,17 @@ export class Posting {
     this.writePending(debit, credit, bumpsVersion);
   }
 
+  /**
+   * Takes the temporary hold of a cross-partition transfer out of the versions of both accounts, right after the hold has
+   * ended. As with one partition, a posted transfer then counts as one change, and a refused one as none.
+   */
+  hideTemporaryHold(debit: number, credit: number, isPosted: boolean): void {
+    const { accounts } = this.tables;
+    const steps = temporaryHoldSteps(isPosted);
+    accounts.setVersion(debit, accounts.version(debit) - steps);
+    accounts.setVersion(credit, accounts.version(credit) - steps);
+  }
+
   private writePending(debit: number, credit: number, bumpsVersion: boolean): void {
     const { accounts, journal } = this.tables;
     const { cold } = accounts;
@@ -295,4 +306,9 @@ function incrementVersion(page: Uint32Array, row: number): void {
   const version = word(page, row + HotWord.VERSION) + 1;
   page[row + HotWord.VERSION] = version;
   if (version === WORD) page[row + HotWord.VERSION_HIGH] = word(page, row + HotWord.VERSION_HIGH) + 1;
+}
+
+/** Returns how many changes of a balance are due only to the temporary hold of a cross-partition transfer. */
+export function temporaryHoldSteps(isPosted: boolean): number {
+  return isPosted ? 1 : 2;
 }

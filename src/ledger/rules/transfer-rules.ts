@@ -49,13 +49,23 @@ export interface RemotePayee extends RemoteSide {
   readonly ledger?: number | undefined;
 }
 
-/** What the sender of a record knows about the referenced transfer, which this partition cannot look up. */
-export interface KnownReference {
-  /** The minor units that are left to post, void or reverse. Undefined if the transfer cannot refer to it at all. */
+/** What the sender of a record knows about a transfer, and this partition cannot look up. */
+export interface SenderKnowledge {
+  /** The minor units that are left to post, void or reverse. Undefined if the transfer is refused in any case. */
   readonly available: bigint | undefined;
-  /** OK if the referenced transfer causes no refusal. */
+  /** OK if the sender knows of no reason to refuse the transfer. */
   readonly refusal: ResultCode;
+  /** The number of the transfer's ledger, in case this partition has neither of its accounts. */
+  readonly ledger: number | undefined;
 }
+
+/** The refusals that take precedence over the check of the imported time. */
+const ACCOUNT_REFUSALS: ReadonlySet<ResultCode> = new Set([
+  ResultCode.DEBIT_ACCOUNT_NOT_FOUND,
+  ResultCode.CREDIT_ACCOUNT_NOT_FOUND,
+  ResultCode.ACCOUNT_NOT_IN_CHART,
+  ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER,
+]);
 
 /**
  * The rules for transfers, in the order of docs/rules-of-money.md. The first rule that refuses a transfer determines
@@ -80,7 +90,7 @@ export class TransferRules {
   private hash = 0;
   private remotePayee: RemotePayee | undefined;
   private payeeRefusal: ResultCode | undefined;
-  private reference: KnownReference | undefined;
+  private known: SenderKnowledge | undefined;
   private readonly available = new Uint32Array(4);
   private readonly extras = new TransferExtras();
 
@@ -124,7 +134,7 @@ export class TransferRules {
    * OK for an identical transfer or else the code for the first difference.
    * @param payee set if the payee is in another partition
    */
-  decide(fields: TransferFields, time: number, payee?: RemotePayee, reference?: KnownReference): ResultCode {
+  decide(fields: TransferFields, time: number, payee?: RemotePayee, known?: SenderKnowledge): ResultCode {
     const { validator, plan, tables } = this;
     this.originalRow = -1;
     const validationResult = validator.check(fields);
@@ -144,7 +154,7 @@ export class TransferRules {
       return waiting.postpone(fields, debit, credit);
     this.remotePayee = payee;
     this.payeeRefusal = payee?.refusal;
-    this.reference = reference;
+    this.known = known;
     if (payee?.ledger !== undefined) plan.ledger ??= tables.ledgers.byNumber(payee.ledger);
     if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
       // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. No
@@ -195,14 +205,14 @@ export class TransferRules {
   /** Rules 3 to 7. Leaves the plan's amounts in minor units, unless the account checks refuse the transfer first. */
   private checkNew(fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
-    const { reference } = this;
-    if (reference !== undefined && reference.available === undefined) return refusalOf(reference, fields, time);
+    const { known } = this;
+    if (known !== undefined && known.available === undefined) return this.knownRefusal(known, fields, time);
     const accountResult = this.checkAccounts(fields);
     if (accountResult !== ResultCode.OK) return accountResult;
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
     const amountResult =
-      refersToHold && reference === undefined ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
+      refersToHold && known === undefined ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
     // The ledger of a post, void or reversal is known only now, after its target was found.
     if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
     // The limits were checked when the hold was made, so only an increase has to be checked again.
@@ -215,6 +225,18 @@ export class TransferRules {
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
   }
 
+  /** Returns a refusal that the sender has foreseen, and leaves the plan as the other checks would. */
+  private knownRefusal({ refusal, ledger = 0 }: SenderKnowledge, fields: TransferFields, time: number): ResultCode {
+    const { plan } = this;
+    plan.ledger ??= this.tables.ledgers.byNumber(ledger);
+    if (ACCOUNT_REFUSALS.has(refusal)) return refusal;
+    if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
+    if (!burnsId(refusal)) return refusal;
+    // The refusal is stored with its amount, so that a retry can be compared with it.
+    const amountResult = plan.ledger ? plan.readAmount(fields) : ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    return amountResult === ResultCode.OK ? refusal : amountResult;
+  }
+
   private isInClosedPeriod({ attributes }: TransferFields): boolean {
     const { ledger } = this.plan;
     const effectiveTime = attributes.isEmpty ? 0 : attributes.at(ATTRIBUTE_INDEX.effectiveTime);
@@ -223,11 +245,11 @@ export class TransferRules {
 
   private checkAmount(fields: TransferFields): ResultCode {
     const { plan } = this;
-    if (this.reference !== undefined) return this.checkAvailable(fields, this.reference);
+    if (this.known !== undefined) return this.checkAvailable(fields, this.known);
     return fields.reverses.isGiven ? this.reversals.check(fields, plan, this.remotePayee) : plan.readAmount(fields);
   }
 
-  private checkAvailable(fields: TransferFields, { available = 0n, refusal }: KnownReference): ResultCode {
+  private checkAvailable(fields: TransferFields, { available = 0n, refusal }: SenderKnowledge): ResultCode {
     const { plan } = this;
     fromBigInt128(this.available, 0, available);
     const result = plan.readAmount(fields, this.available);
@@ -437,10 +459,4 @@ export class TransferRules {
     if (difference !== ResultCode.OK) return this.writeRefusal(difference, context);
     this.repeatRules.replayOutcome(this.originalRow, context);
   }
-}
-
-/** The ledgers of the accounts are checked before the imported time, and the referenced transfer after it. */
-function refusalOf({ refusal }: KnownReference, { importedTime }: TransferFields, time: number): ResultCode {
-  const isTimeChecked = refusal !== ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
-  return isTimeChecked && importedTime > time ? ResultCode.IMPORTED_TIME_IN_FUTURE : refusal;
 }

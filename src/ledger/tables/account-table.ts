@@ -178,6 +178,13 @@ export class AccountTable {
     return joinWords(word(page, at + HotWord.VERSION), word(page, at + HotWord.VERSION_HIGH));
   }
 
+  setVersion(handle: number, version: number): void {
+    const page = this.hot.writablePageOf(handle);
+    const at = this.hot.startOf(handle);
+    page[at + HotWord.VERSION] = lowWord(version);
+    page[at + HotWord.VERSION_HIGH] = highWord(version);
+  }
+
   debitsPosted(handle: number): bigint {
     return toBigInt128(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.DEBITS_POSTED);
   }

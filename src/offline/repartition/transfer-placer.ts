@@ -127,7 +127,7 @@ export class TransferPlacer {
         settles: true,
       }),
     );
-    add(payer, encodeCommand({ kind: 'decide_crossing', start, result: ResultCode.OK, finishes: true }));
+    add(payer, decisionOf(payer, start, ResultCode.OK));
   }
 
   /** Places a cross-partition transfer whose steps depend on the state: a hold, a change of one, or a reversal. */
@@ -202,7 +202,7 @@ export class TransferPlacer {
       );
       // The decision has no effect if the payer's partition has already refused the transfer.
       const { result } = outcome;
-      payer.add(RecordType.Ledger, encodeCommand({ kind: 'decide_crossing', start, result, finishes: true }));
+      payer.add(RecordType.Ledger, decisionOf(payer, start, result));
       return;
     }
     this.changedRefusals++;
@@ -278,6 +278,11 @@ export function assertNotReserved(name: string): void {
   if (!isReservedName(name)) return;
   const description = `the account "${name}" cannot be moved: names that begin with "in-transit:" are reserved in a ledger with several partitions`;
   throw new StartupError(description, 1);
+}
+
+function decisionOf(payer: NewPartition, start: number, result: ResultCode): Buffer {
+  const countsOnce = payer.reader.inFlight.supportsClaims;
+  return encodeCommand({ kind: 'decide_crossing', start, result, finishes: true, countsOnce });
 }
 
 function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {

@@ -336,9 +336,16 @@ export class CrossTransferDriver implements SeenPartitions {
   ): Promise<boolean> {
     const { partition: from } = this.options;
     const { to } = crossTransfers[0] as CrossTransferState;
+    const countsOnce = this.options.ledger().inFlight.supportsClaims;
     const resultAt = (i: number): ResultCode => (reserved[i] as AppliedRecord).outcome.readUInt8(0);
     const decided = await this.submitWithRetries(from, () =>
-      crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: resultAt(i), finishes: true })),
+      crossTransfers.map(({ start }, i) => ({
+        kind: 'decide_crossing',
+        start,
+        result: resultAt(i),
+        finishes: true,
+        countsOnce,
+      })),
     );
     if (decided === undefined) return false;
     const credited = [{ group: to, index: reserved[0]?.index ?? 0 }];
@@ -371,6 +378,7 @@ export class CrossTransferDriver implements SeenPartitions {
         kind: 'decide_crossing',
         start,
         result: results[i] as ResultCode,
+        countsOnce: supportsClaims,
         namesTransaction: supportsClaims && group !== undefined,
       })),
     );
@@ -386,7 +394,9 @@ export class CrossTransferDriver implements SeenPartitions {
       const ledger = this.options.ledger();
       const changes = posts ? [...holdStarts, ...(ledger.crossTransfer(start)?.earlierChanges ?? [])] : [];
       const steps = [...changes.flatMap((earlier) => ledger.crossTransfer(earlier) ?? []), crossTransfer];
-      return steps.flatMap((step) => settlementOf(step, this.referenceTo(step.start), posts) ?? []);
+      return steps.flatMap(
+        (step) => settlementOf(step, this.referenceTo(step.start), posts, ledger.inFlight.supportsClaims) ?? [],
+      );
     };
     const settled = (await this.submitWithRetries(to, records))?.at(-1);
     if (settled === undefined) return undefined;

@@ -64,10 +64,11 @@ export function settlementOf(
   crossTransfer: CrossTransferView,
   reference: TransferReference,
   posts: boolean,
+  countsOnce = false,
 ): SettleCrossTransferCommand | ResolveCrossTransferCommand | undefined {
   const { kind, transfer, holdStart: hold, subject } = crossTransfer;
   if (!endsHold(crossTransfer))
-    return { kind: 'settle_crossing', ...reference, posts, ...(kind === 'increase' && { hold }) };
+    return { kind: 'settle_crossing', ...reference, posts, countsOnce, ...(kind === 'increase' && { hold }) };
   const releasesAll = kind === 'expiry' || (kind === 'void' && transfer?.amount === undefined);
   const amount = releasesAll ? 0n : crossTransfer.amount;
   return posts ? { kind: 'resolve_crossing', ...reference, hold, amount, transfer, subject } : undefined;

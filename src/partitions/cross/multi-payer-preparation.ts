@@ -70,6 +70,10 @@ export class MultiPayerPreparation {
    */
   *run(): StepSequence<Failure | undefined> {
     const { begun, proposals } = this;
+    if (proposals.some(isSkipped)) {
+      yield* this.start(new Map([[proposals.findIndex((proposal) => !isSkipped(proposal)), {}]]), true);
+      return undefined;
+    }
     for (let first = 0; first < proposals.length;) {
       const end = this.isOrdered ? this.endOfRound(first) : proposals.length;
       const haveResponded = yield* this.start(this.roundOf(first, end), true);
@@ -172,6 +176,11 @@ export class MultiPayerPreparation {
     const record = { allowance, ...reservationOf(started, referenceTo(proposal, begun)) };
     return { at, partition: proposal.to, record: () => record };
   }
+}
+
+/** Whether the transfer is not attempted, because the transaction only stores the refusal of another one. */
+function isSkipped({ proposal }: Proposal): boolean {
+  return proposal.payeeRefusal === ResultCode.LINKED_TRANSFER_FAILED;
 }
 
 /**

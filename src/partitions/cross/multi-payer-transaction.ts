@@ -119,11 +119,17 @@ export class MultiPayerTransaction {
     });
     const steps = open.flatMap(({ at, reference, settlement }): Step[] => {
       const result = decodeOutcomeRow((decided[at] as AppliedRecord).outcome).result;
-      const namesTransaction = this.proposals[at]?.proposal.isOrdered;
+      const hasNewRules = this.proposals[at]?.proposal.isOrdered;
       return [
         {
           partition: reference.from,
-          record: () => ({ kind: 'decide_crossing', start: reference.start, result, namesTransaction }),
+          record: () => ({
+            kind: 'decide_crossing',
+            start: reference.start,
+            result,
+            namesTransaction: hasNewRules,
+            countsOnce: hasNewRules,
+          }),
         },
         ...(settlement ? [settlement] : []),
       ];
@@ -159,6 +165,7 @@ export class MultiPayerTransaction {
       { ...proposal, kind: kindOf(transfer), holdStart, amount },
       referenceTo(proposal, started),
       posts,
+      proposal.proposal.isOrdered,
     );
     return record && { partition: to, record: () => record };
   }

@@ -78,8 +78,9 @@ function balancesSql(offset: number): string {
        SET debits_posted = round(e.debits_posted, l.scale), credits_posted = round(e.credits_posted, l.scale),
            debits_pending = round(e.debits_pending, l.scale), credits_pending = round(e.credits_pending, l.scale),
            version = b.version - u.changes, as_of_offset = greatest(${lastChangeSql('debit')}, ${lastChangeSql('credit')}, -1)
-      FROM (SELECT s.account, count(*) AS changes
+      FROM (SELECT s.account, sum(1 - coalesce(x.hidden_changes, 0)) AS changes
               FROM ledger.transfers t CROSS JOIN LATERAL (VALUES (t.debit_account), (t.credit_account)) s (account)
+              LEFT JOIN ledger.crossings x ON x.id = t.id AND x.ended_offset = t.log_offset
              WHERE t.log_offset > ${offset} AND ${CHANGES_BALANCES_SQL} GROUP BY s.account) u
       JOIN ledger.accounts a ON a.handle = u.account
       JOIN ledger.ledgers l ON l.code = a.ledger
@@ -181,7 +182,8 @@ async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to
     for (const { side, from, start, status, result, command } of sidesStartedIn(batch)) {
       await transaction.query(
         `UPDATE ledger.crossings
-            SET status = $4, result = $5, command = decode($6::text, 'hex'), ended_at = NULL, ended_offset = NULL
+            SET status = $4, result = $5, command = decode($6::text, 'hex'), ended_at = NULL, ended_offset = NULL,
+                hidden_changes = 0
           WHERE side = $1 AND payer_partition = $2::text::integer AND start_offset = $3::text::bigint
             AND ended_offset > $7::text::bigint`,
         [side, String(from), String(start), status, resultName(result), command.toString('hex'), offset],

@@ -16,6 +16,8 @@ interface SideState {
   readonly status: CrossTransferStatus;
   readonly result: string;
   readonly place: RecordContext;
+  /** The number of changes that the record has taken out of the versions of its two accounts. */
+  readonly hiddenChanges?: number;
 }
 
 /** One side of a cross-partition transfer that starts in this change set. */
@@ -74,6 +76,7 @@ export class ChangedCrossTransfers {
         rows.nulls(2);
         rows.bytes(encodeTransfer(crossTransfer.transfer));
       }
+      rows.int4(end?.hiddenChanges ?? 0);
     }
   }
 
@@ -83,7 +86,7 @@ export class ChangedCrossTransfers {
       const { side, from, start } = crossTransfer;
       return this.started.has(key)
         ? []
-        : [[side, from, start, end.status, end.result, end.place.time, end.place.offset]];
+        : [[side, from, start, end.status, end.result, end.place.time, end.place.offset, end.hiddenChanges ?? 0]];
     });
   }
 }

@@ -4,6 +4,7 @@ import { formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { inTransitAccountName } from '../../ledger/rules/in-transit-accounts';
+import { temporaryHoldSteps } from '../../ledger/rules/posting';
 import { type AccountRows } from './account-rows';
 import { type ChangedCrossTransfers } from './changed-cross-transfers';
 import { type AccountCache } from './account-cache';
@@ -109,7 +110,7 @@ export class CrossTransferRows {
   }
 
   private decide(
-    { start }: CommandOf<'decide_crossing'>,
+    { start, countsOnce }: CommandOf<'decide_crossing'>,
     outcome: OutcomeRow,
     context: RecordContext,
     writer: string,
@@ -125,7 +126,8 @@ export class CrossTransferRows {
     });
     this.addCaller(crossTransfer, context, writer);
     const status = outcome.result === ResultCode.OK ? 'posted' : 'cancelled';
-    changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context });
+    const hiddenChanges = countsOnce === true ? this.hideTemporaryHold(outcome) : 0;
+    changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context, hiddenChanges });
   }
 
   private settle(
@@ -146,7 +148,17 @@ export class CrossTransferRows {
     });
     this.addCaller(crossTransfer, context, writer);
     const status = command.posts ? 'posted' : 'cancelled';
-    changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context });
+    const hiddenChanges = command.countsOnce === true ? this.hideTemporaryHold(outcome) : 0;
+    changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context, hiddenChanges });
+  }
+
+  /** Does what `Posting.hideTemporaryHold` does, and returns the number of changes that it has taken back. */
+  private hideTemporaryHold({ effect, hold, debitHandle, creditHandle }: OutcomeRow): number {
+    if (hold !== 0 || effect === 'none') return 0;
+    const steps = temporaryHoldSteps(effect === 'posted');
+    this.dependencies.accounts.get(debitHandle).version -= steps;
+    this.dependencies.accounts.get(creditHandle).version -= steps;
+    return steps;
   }
 
   /** Handles the step that ends a hold in the payee's partition after it has ended in the payer's partition. */

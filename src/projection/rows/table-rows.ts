@@ -161,6 +161,7 @@ export const COLUMNS = {
     'ended_at',
     'ended_offset',
     'command',
+    'hidden_changes',
   ],
 } as const;
 

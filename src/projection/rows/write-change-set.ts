@@ -76,10 +76,11 @@ const END_HOLDS_SQL = `UPDATE ledger.holds h
  * overwritten.
  */
 const END_CROSS_TRANSFERS_SQL = `UPDATE ledger.crossings c
-        SET status = d.status, result = d.result, ended_offset = d.ended, command = NULL,
+        SET status = d.status, result = d.result, ended_offset = d.ended, command = NULL, hidden_changes = d.hidden,
             ended_at = timestamptz 'epoch' + d.micros * interval '1 microsecond'
        FROM unnest($1::text::text[], $2::text::integer[], $3::text::bigint[], $4::text::text[], $5::text::text[],
-                   $6::text::bigint[], $7::text::bigint[]) AS d (side, payer, start, status, result, micros, ended)
+                   $6::text::bigint[], $7::text::bigint[], $8::text::integer[])
+            AS d (side, payer, start, status, result, micros, ended, hidden)
       WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`;
 
 /** Adds to the existing totals, and inserts missing ones. */

@@ -148,3 +148,9 @@ $procedure$;
 
 CREATE OR REPLACE ${waitForOffsetSql(`  ${requirePartitionSql('of_partition')}\n`)}
 `;
+
+/** Schema migration 15. Adding a column with a constant default does not rewrite the table. */
+export const HIDDEN_CHANGES_MIGRATION = `
+ALTER TABLE ledger.crossings ADD COLUMN hidden_changes integer NOT NULL DEFAULT 0;
+COMMENT ON COLUMN ledger.crossings.hidden_changes IS 'The number of changes that the end of this side has taken out of the versions of its two balances.';
+`;

@@ -4,7 +4,7 @@
  */
 import { type Database } from '../database';
 import { CALLERS_MIGRATION } from './callers';
-import { CROSS_TRANSFERS_MIGRATION } from './cross-transfers';
+import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION } from './cross-transfers';
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
 import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
@@ -173,6 +173,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'labels', sql: LABELS_MIGRATION },
     { name: 'charts of accounts', sql: CHARTS_MIGRATION },
     { name: 'totals of name groups', sql: NAME_GROUPS_MIGRATION },
+    { name: 'versions without temporary holds', sql: HIDDEN_CHANGES_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

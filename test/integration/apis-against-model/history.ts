@@ -8,7 +8,7 @@ import { changeAccount, openSome, start } from './accounts';
 import { type Answer, Apis, type Row } from './apis';
 import { Draw } from './random-transfers';
 import { commandsOf, isUuid, type TransferRequest, type Unit } from './transfer-request';
-import { comparableUnits } from './partition-limits';
+import { independentUnits } from './partition-order';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 /** Results for which `POST /api/v1/transfers` uses a different name. */
@@ -74,8 +74,8 @@ export class ApiHistory {
   }
 
   private async transfers(call: number): Promise<void> {
-    const units = this.partitions === 1 ? this.units() : comparableUnits(this.units(), this.model);
-    if (units.length === 0) return;
+    const units = this.partitions === 1 ? this.units() : independentUnits(this.units(), this.model);
+
     await this.learnHandles();
     for (const { transfers } of units) for (const { id } of transfers) this.ids.add(id);
     const node = this.node();

@@ -1,0 +1,104 @@
+/**
+ * Keeps a refused transfer or transaction from opening accounts. The steps of a cross-partition transfer open a new
+ * account before all other checks are done, and an account cannot be removed. So such a write is first tried in a dry
+ * run. If that refuses it, only the refusal is written.
+ */
+import { type AccountRef, type StartCrossTransferCommand } from '../ledger/commands/commands';
+import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { ResultCode } from '../ledger/commands/result-codes';
+import { TransferFlag } from '../ledger/commands/transfer-fields';
+import { localHandle, partitionOfHandle } from './account-placement';
+import { type RoutedUnit } from './call-rounds';
+import { type Ledger, type Outcome } from './ledger';
+import { isRoute, type Route } from './ledger-routes';
+import { type PartitionSet } from './partition-set';
+import { MAX_REMOTE_CROSS_TRANSFERS } from './reads/remote-dry-run';
+import { type AnyTransfer, refusalRecords } from './transaction-routes';
+
+/** The number of transfers in one dry run. It admits the largest transaction. */
+const MAX_TRANSFERS = 1_000;
+
+/** The results that the real attempt has to find out, because they are temporary or come with further details. */
+const NOT_FORESEEN: ReadonlySet<ResultCode> = new Set([
+  ResultCode.TRANSFER_UNDER_WAY,
+  ResultCode.PARTITION_UNAVAILABLE,
+  ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
+  ResultCode.EXISTS_WITH_DIFFERENT_LABELS,
+  ResultCode.CONDITION_FAILED,
+]);
+
+export class ForeseenRefusals {
+  constructor(
+    private readonly partitions: PartitionSet,
+    private readonly ledger: Pick<Ledger, 'read' | 'dryRun'>,
+  ) {}
+
+  /** Returns the first units of the round, at least one. Those that will be refused have the routes of their refusal. */
+  async check(round: readonly RoutedUnit[], deadlineMs: number): Promise<readonly RoutedUnit[]> {
+    const first = round.findIndex(opensEarly);
+    if (first !== 0) return first < 0 ? round : round.slice(0, first);
+    const units = this.portionOf(round);
+    if (units.length === 0) return round.slice(0, 1);
+    const commands = units.flatMap((unit) => unit.commands);
+    const { value } = await this.ledger.read({ level: 'LINEARIZABLE' }, deadlineMs, () => {
+      const outcomes = this.ledger.dryRun(commands, (all) => all);
+      let next = 0;
+      return units.map((unit) => {
+        const own = outcomes.slice(next, (next += unit.commands.length));
+        return opensEarly(unit) ? this.refusalOf(unit, own) : undefined;
+      });
+    });
+    // A refusal is certain only if it follows from the state alone, so any other unit before it has to end first.
+    const isRefused = value[0] !== undefined;
+    const end = value.findIndex((refusal) => (refusal !== undefined) !== isRefused);
+    return units.slice(0, end < 0 ? units.length : end).map((unit, i) => value[i] ?? unit);
+  }
+
+  /** Returns the first units that fit into one dry run. */
+  private portionOf(round: readonly RoutedUnit[]): readonly RoutedUnit[] {
+    let room = this.partitions.holdsAll ? MAX_TRANSFERS : MAX_REMOTE_CROSS_TRANSFERS;
+    const end = round.findIndex(
+      ({ commands }) =>
+        (room -= commands.length) < 0 || commands.some(({ kind }) => kind !== 'transfer' && kind !== 'refer'),
+    );
+    return end < 0 ? round : round.slice(0, end);
+  }
+
+  private refusalOf(unit: RoutedUnit, outcomes: readonly Outcome[]): RoutedUnit | undefined {
+    const rows = outcomes.filter((outcome): outcome is OutcomeRow => 'result' in outcome);
+    const at = rows.findIndex(({ result }) => result !== ResultCode.OK && result !== ResultCode.LINKED_TRANSFER_FAILED);
+    const row = rows[at];
+    if (rows.length < outcomes.length || !row || NOT_FORESEEN.has(row.result)) return undefined;
+    const routes = unit.routes as readonly Route[];
+    const starts = routes.map(({ command }) => command as StartCrossTransferCommand);
+    if (this.dependsOnTransfersInFlight(starts.slice(0, at + 1), row.result)) return undefined;
+    const records = refusalRecords(starts, unit.commands as readonly AnyTransfer[], at, row);
+    return { ...unit, routes: routes.map((route, i) => ({ ...route, command: records[i] ?? route.command })) };
+  }
+
+  /**
+   * Whether the result of the last transfer could change once the transfers in flight have ended. The real attempt
+   * waits for them, which a dry run cannot do.
+   */
+  private dependsOnTransfersInFlight(starts: readonly StartCrossTransferCommand[], result: ResultCode): boolean {
+    return starts.some(({ transfer }, i) => {
+      const isLast = i === starts.length - 1;
+      const hasOpenAmount = transfer.kind === 'refer' || (transfer.flags & TransferFlag.BALANCING) !== 0;
+      const checksPayer = hasOpenAmount || (isLast && result === ResultCode.INSUFFICIENT_FUNDS);
+      const checksPayee = isLast && result === ResultCode.EXCEEDS_MAX_BALANCE;
+      return (checksPayer && this.isBusy(transfer.debit)) || (checksPayee && this.isBusy(transfer.credit));
+    });
+  }
+
+  private isBusy(account: AccountRef): boolean {
+    const reader = this.partitions.combinedReader;
+    const handle = 'name' in account ? reader.account(account.name)?.handle : undefined;
+    if (handle === undefined) return false;
+    const inFlight = reader.inFlightIn(partitionOfHandle(handle));
+    return [...inFlight.outgoing(localHandle(handle)), ...inFlight.incoming(localHandle(handle))].length > 0;
+  }
+}
+
+function opensEarly({ routes: [route] }: RoutedUnit): boolean {
+  return route !== undefined && isRoute(route) && route.opensEarly === true;
+}
