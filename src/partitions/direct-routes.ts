@@ -1,7 +1,7 @@
 /**
- * Routes the most common transfers in their encoded form, which costs a fraction of routing commands. Such a transfer is
- * not part of a transaction, gives its accounts by name, and has a UUID whose home is the payer's partition. A call that
- * has only these can be written in one round, without claiming ids.
+ * Routes the most common transfers without decoding them into commands, which is much cheaper. Such a transfer is not
+ * part of a transaction, gives its accounts by name, and has a UUID whose home is the payer's partition. A call that
+ * contains only such transfers can be written in one round, without claiming ids.
  */
 import { CommandRange, writeEncodedStart } from '../ledger/commands/command-codec';
 import { type TransferId } from '../ledger/commands/identifiers';
@@ -42,8 +42,8 @@ export class DirectRoutes {
   /** The position of each transfer's id in `records`. */
   private readonly idPositions: number[] = [];
   /**
-   * Parts of the ids of the cross-partition transfers so far. A later transfer with the same part may be reusing the id,
-   * so it would have to wait until the earlier transfer has ended.
+   * Fingerprints (a few bytes of the id) of the cross-partition transfers added so far. A later transfer with the same
+   * fingerprint may be reusing the id, and would then have to wait until the earlier transfer has ended.
    */
   private readonly fingerprints = new Set<number>();
 
@@ -53,7 +53,7 @@ export class DirectRoutes {
   ) {}
 
   /**
-   * Divides the transfers among their payers' partitions. Returns undefined if any of them has no direct route.
+   * Divides the transfers among their payers' partitions. Returns undefined if any transfer has no direct route.
    * @param records encoded transfers, each preceded by its length
    */
   static of(records: Buffer, placement: Placement): DirectRoutes | undefined {
@@ -70,9 +70,10 @@ export class DirectRoutes {
   }
 
   /**
-   * Whether the routes hold in the router's state. They do not if a transfer is expected to be refused, or if
-   * another partition has used one of the ids.
-   * @param reliesOnClaims whether a home partition knows about every use of its ids, so that they need no lookup
+   * Whether the direct routes are valid in the router's current state. The routes are invalid if a transfer is expected
+   * to be refused, or if another partition has used one of the ids.
+   * @param reliesOnClaims whether each id's home partition knows about every use of the id. If so, the ids need not be
+   * looked up.
    */
   areConfirmedBy(router: LedgerRoutes, reliesOnClaims: boolean): boolean {
     let isConfirmed = true;
@@ -90,7 +91,7 @@ export class DirectRoutes {
     return isConfirmed;
   }
 
-  /** Adds the record that begins with its length at `at`. Returns false if it has no direct route. */
+  /** Adds the record whose length prefix is at `at`. Returns false if the record has no direct route. */
   private add(at: number, end: number): boolean {
     const { records } = this;
     const { range, reader, fields } = scratch;

@@ -156,8 +156,8 @@ export class LedgerDryRun {
 }
 
 /**
- * Returns the next commands that can be applied together: either a cross-partition transfer with the rest of its
- * transaction, or consecutive other commands for the same partition.
+ * Returns the next commands that can be applied together. These are either a cross-partition transfer and the rest of
+ * its transaction, or a run of other commands that all go to the same partition.
  */
 function runFrom(routes: readonly Route[], from: number): readonly Route[] {
   const first = routes[from] as Route;

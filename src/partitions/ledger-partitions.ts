@@ -32,7 +32,7 @@ interface PartitionedLedgerOptions extends Pick<Ledger, 'history' | 'readRows' |
   readonly time?: CrossTransferClock | undefined;
 }
 
-/** Presents the partitions of a ledger, of which there may be only one, as one ledger. */
+/** Presents one or more partitions as a single ledger. */
 export class PartitionedLedger implements Ledger {
   readonly writeTimes = new WriteTimes();
   readonly history: Ledger['history'];
@@ -119,7 +119,8 @@ export class PartitionedLedger implements Ledger {
     const { partitions } = this;
     const { attempts } = partitions;
     if (attempts) checkRemoteDryRun(commands, partitions.combinedReader);
-    // Each call adds one more partition to the dry run, and rolls that partition back when it returns.
+    // Each recursive call of `dryRunIn` adds one more partition to the dry run, and rolls that partition back before
+    // returning.
     const dryRunIn = (begun: readonly DryRunPartition[]): T => {
       const partition = begun.length;
       if (partition === partitions.count) return inspect(dryRunCommands(commands, begun, partitions.combinedReader));

@@ -33,8 +33,8 @@ export interface Route {
   /** Set on every record of a split: the request that the split's first record carries. */
   readonly split?: SplitRequest;
   /**
-   * Set on the first record of a transaction that may be a retry even if this route does not recognize it. The first
-   * attempt may have taken another route, or spelled its transfers differently.
+   * Set on the first record of a transaction that could be a retry which this route cannot recognize. The first attempt
+   * may have taken another route, or spelled its transfers differently.
    */
   readonly hasAlternative?: boolean;
   /** Set on the first record if a step may open an account before a later step refuses; see foreseen-refusals.ts. */
@@ -43,16 +43,19 @@ export interface Route {
 
 type Start = StartCrossTransferCommand;
 
-/** The transfer that a command refers to, which is either stored or an earlier one of the same transaction. */
+/**
+ * The transfer that a command refers to. This is either a stored transfer or an earlier transfer in the same
+ * transaction.
+ */
 interface Referenced extends Pick<
   TransferView,
   'result' | 'kind' | 'moved' | 'debitAccount' | 'creditAccount' | 'labels' | 'crossTransfer'
 > {
-  /** Set if the transfer is not stored yet. `moved` then only tells whether it moves any money. */
+  /** Set if the transfer is not stored yet. `moved` then only tells whether the transfer moves any money. */
   readonly isOwn?: true;
 }
 
-/** The accounts of a transfer, and its ledger if it names one. */
+/** The accounts of a transfer, and the ledger if the transfer names a ledger. */
 export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger' | 'group'>;
 
 export type Routed = Route | ResultInfo;
@@ -66,8 +69,8 @@ export function isRoute(routed: Routed): routed is Route {
 
 export class LedgerRoutes {
   /**
-   * The partition of each transfer routed so far, by id, because later commands may refer to it. The value is undefined
-   * for a cross-partition transfer.
+   * The partition of each transfer routed so far, keyed by id, because later commands may refer to those transfers. The
+   * value is undefined for a cross-partition transfer.
    */
   private readonly routedPartitions = new Map<string, number | undefined>();
   /**
@@ -121,8 +124,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * Returns a partition that has used the id. Returns undefined if none has, or if one of the `expected` partitions
-   * has.
+   * Returns a partition that has used the id. Returns undefined if no partition has used the id, or if one of the
+   * `expected` partitions has used it.
    */
   otherOwner(id: TransferId, isTransaction: boolean, ...expected: readonly number[]): number | undefined {
     for (let partition = 0; partition < this.count; partition++) {
@@ -133,8 +136,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * Routes the command to the partition that has already used its id, if that is not the expected partition. That
-   * partition compares it with the original transfer, as it does for any retry.
+   * If a partition other than the expected partition has already used the command's id, routes the command there. That
+   * partition then compares the command with the original transfer, as for any retry.
    */
   private toIdOwner(
     command: TransferCommand | ReferringCommand,
@@ -152,8 +155,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * Predicts whether the payee, which is in another partition, will refuse the transfer, based on this node's copy of
-   * that account. Returns the result code of the refusal.
+   * Predicts whether a payee in another partition will refuse the transfer, based on this node's copy of the payee's
+   * account. Returns the result code of the refusal.
    */
   payeeRefusal({ debit, credit, ledger, group }: Parties): ResultCode | undefined {
     const payee = this.accountOf(credit);
@@ -172,8 +175,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * Returns the code of the ledger of an account that exists, or that an earlier transfer of the transaction uses. That
-   * transfer either opens the account or makes the transaction fail.
+   * Returns the ledger code of an account. The account must either exist or be used by an earlier transfer of the
+   * transaction. In the second case, the earlier transfer either opens the account or makes the transaction fail.
    */
   private ledgerOf(ref: AccountRef, group: Parties['group']): string | undefined {
     const code = this.accountOf(ref)?.ledger.code;
@@ -184,7 +187,7 @@ export class LedgerRoutes {
 
   /**
    * Whether a step of these cross-partition transfers may open an account before another step can still be refused. A
-   * new payee is opened last, unless a later transfer needs it.
+   * new payee is opened last, unless a later transfer needs the payee's account.
    */
   opensEarly(transfers: readonly Parties[]): boolean {
     const isNew = (ref: AccountRef, ledger: string): boolean =>
@@ -269,8 +272,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * Routes a label change. It goes to the payer's partition, or, if `origin` is set, to the payee's partition, which
-   * has its own copy of the transfer.
+   * Routes a label change to the payer's partition. If `origin` is set, routes the change to the payee's partition
+   * instead, because that partition has its own copy of the transfer.
    */
   private label(command: LabelTransferCommand): Route {
     const [payer = 0] = this.reader.partitionsWith(command.id);
@@ -323,8 +326,8 @@ export class LedgerRoutes {
 
   private transfer(command: TransferCommand): Routed {
     const { debit, credit } = command;
-    // Callers must not use in-transit accounts. If one is given by handle, return the same result as the account's own
-    // partition would.
+    // Callers must not use in-transit accounts. If an in-transit account is given by handle, return the same result as
+    // the account's own partition would.
     const { DEBIT_ACCOUNT_CLOSED, CREDIT_ACCOUNT_CLOSED } = ResultCode;
     if (this.isReserved(debit))
       return 'name' in debit ? VALIDATION_ERRORS.debit_account_invalid : resultInfo(DEBIT_ACCOUNT_CLOSED);
@@ -347,7 +350,7 @@ export class LedgerRoutes {
   }
 
   /**
-   * Builds a cross-partition transfer, which needs both accounts by name. If one does not exist, returns a plain
+   * Builds a cross-partition transfer, which needs both accounts by name. If an account does not exist, returns a plain
    * transfer, so that the payer's partition reports the missing account.
    */
   private toCrossTransfer(transfer: TransferCommand, from: number, to: number): Start | TransferCommand {
@@ -364,7 +367,7 @@ export class LedgerRoutes {
     const named = hasNames ? transfer : { ...transfer, debit: { name: debit }, credit: { name: credit } };
     const command = { kind: 'start_crossing', transfer: named, from, to } as const;
 
-    // Without a payer, only the payee can tell in which ledger the refusal belongs.
+    // If the payer does not exist, only the payee's account shows which ledger the refusal belongs to.
     const lacksLedger = transfer.ledger === '' && this.hasNewRules(from) && !this.accountOf(transfer.debit);
     if (lacksLedger) return { payeeRefusal, payeeLedger: this.accountOf(transfer.credit)?.ledger.number, ...command };
     return payeeRefusal === undefined ? command : { payeeRefusal, ...command };
@@ -405,10 +408,7 @@ export class LedgerRoutes {
     return { partition: from, command: start };
   }
 
-  /**
-   * If the command names an account that does not exist, returns a partition that will refuse the command for that
-   * reason.
-   */
+  /** If the command names an account that does not exist, returns a partition that will report the missing account. */
   private partitionReportingMissing({ debit, credit }: ReferringCommand): number | undefined {
     const givenAccounts = [debit, credit].filter((ref) => ref !== undefined);
     const isMissing = (ref: AccountRef): boolean =>
@@ -416,7 +416,10 @@ export class LedgerRoutes {
     return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
   }
 
-  /** Builds the step that reports a missing account. Without a payer, only the payee can tell the ledger. */
+  /**
+   * Builds the step that reports a missing account. If the payer does not exist, the ledger can be determined only from
+   * the payee's account.
+   */
   private startOfMissing(command: ReferringCommand, partition: number): Start {
     const { debit, credit } = command;
     const start = localStart(partition, localRoute(partition, command).command);
@@ -425,7 +428,10 @@ export class LedgerRoutes {
     return { payeeRefusal: ResultCode.DEBIT_ACCOUNT_NOT_FOUND, payeeLedger, ...start };
   }
 
-  /** Returns the refusal for a command that cannot refer to the other transfer, or names other accounts than it has. */
+  /**
+   * Returns the refusal for a command that does not match the referenced transfer `other`. Either `other` cannot be
+   * posted, voided or reversed, or the command names different accounts.
+   */
   private mismatchOf({ action, debit, credit, ledger }: ReferringCommand, other: Referenced | undefined): ResultCode {
     const ledgers = [debit, credit].flatMap((ref) => (ref && this.accountOf(ref)?.ledger.code) ?? []);
     if (ledger !== '') ledgers.push(ledger);
@@ -444,8 +450,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * Returns the partitions in which payers have used the referenced id. If there are several, the accounts in the
-   * command narrow them down.
+   * Returns the partitions in which payers have used the referenced id. If there are several such partitions, the
+   * command's accounts are used to narrow the list.
    */
   private partitionsOf(command: ReferringCommand): readonly number[] {
     const known = this.reader.partitionsWith(command.to);
@@ -466,10 +472,10 @@ export class LedgerRoutes {
   }
 
   /**
-   * Builds the first step of a post, void or reversal. A post or void starts where the pending transfer did; a reversal
-   * starts at the payee, who now pays. Omitted fields are filled in from the other transfer, because the target partition
-   * may not be able to look it up by id.
-   * @param partition the partition of the other transfer's payer
+   * Builds the first step of a post, void or reversal. A post or void starts in the same partition as the pending
+   * transfer. A reversal starts in the partition of the original payee, who now pays. Omitted fields are filled in from
+   * the referenced transfer, because the target partition may not be able to look up that transfer by id.
+   * @param partition the partition of the referenced transfer's payer
    */
   private startOfReference(command: ReferringCommand, partition: number, other: Referenced | undefined): Start {
     const from = payerPartitionOf(command, partition, other);
@@ -480,7 +486,8 @@ export class LedgerRoutes {
     if (command.action !== 'reverse') {
       const transfer = { ...command, debit: payer, credit: payee };
       if (!crossTransfer) return localStart(from, transfer);
-      // The deciding partition of a transaction cannot look up where the hold has started.
+      // The partition that decides a transaction cannot look up the hold's start offset, so the record has to include
+      // that offset.
       const reversed = command.group && crossTransfer.start;
       return { kind: 'start_crossing', transfer, from, to: crossTransfer.partition, reversed };
     }
@@ -502,7 +509,8 @@ export class LedgerRoutes {
    * @param routes the route that each transfer would take alone
    */
   private routeTransaction(commands: readonly AnyTransfer[], routes: readonly Routed[]): readonly Routed[] {
-    // This refusal means that the transfer refers to an earlier one of the transaction.
+    // Ignore `partitions_must_be_same`. Here that refusal only means that the transfer refers to an earlier transfer in
+    // the same transaction.
     const refused = routes.findIndex((route) => !isRoute(route) && route !== VALIDATION_ERRORS.partitions_must_be_same);
     if (refused >= 0) return refuseTransaction(routes, refused, routes[refused] as ResultInfo);
     const [first] = routes;
@@ -552,7 +560,7 @@ export class LedgerRoutes {
       const start = command.kind === 'refer' ? this.startOfMember(command, earlier) : this.startOfTransfer(command);
       const duplicate = earlier.get(mapKeyOf(command.id));
       if (!duplicate) earlier.set(mapKeyOf(command.id), start);
-      // The partition that has the id compares the two transfers.
+      // The partition that has already used the id compares this transfer with the original.
       const retry = this.toIdOwner(command, start.from);
       if (retry) return localStart(retry.partition, retry.command);
       const repeatsEarlier = duplicate !== undefined && !this.isUsedIn(command.id, false, start.from);
@@ -619,18 +627,21 @@ function localRoute(partition: number, command: ReferringCommand): Route & { rea
   return { partition, command: { ...command, debit: toLocal(command.debit), credit: toLocal(command.credit) } };
 }
 
-/** Whether the other transfer is of a kind that the command can post, void or reverse. */
+/** Whether the referenced transfer `other` is of a kind that the command can post, void or reverse. */
 function isReferable({ action }: ReferringCommand, other: Referenced | undefined): other is Referenced {
   return other?.result === ResultCode.OK && (action === 'reverse' ? other.moved > 0n : other.kind === 'pending');
 }
 
-/** @param partition the partition of the other transfer's payer */
+/** @param partition the partition of the referenced transfer's payer */
 function payerPartitionOf(command: ReferringCommand, partition: number, other: Referenced | undefined): number {
   const isReversal = command.action === 'reverse' && isReferable(command, other);
   return isReversal ? (other.crossTransfer?.partition ?? partition) : partition;
 }
 
-/** Describes an earlier transfer of the transaction. Returns undefined for one that lacks an account, and so will fail. */
+/**
+ * Describes an earlier transfer of the transaction. Returns undefined if that transfer lacks an account, because such a
+ * transfer will fail.
+ */
 function ownReference({ transfer, to }: Start): Referenced | undefined {
   const [kind, debitAccount, creditAccount] = [kindOf(transfer), nameOf(transfer.debit), nameOf(transfer.credit)];
   if (debitAccount === '' || creditAccount === '') return undefined;
@@ -655,14 +666,14 @@ function refuseAsDifferent(commands: readonly Command[]): readonly ResultInfo[] 
 }
 
 /**
- * Returns the account, as given in the command, that paid in the referenced transfer. Falls back to the account that
- * was paid.
+ * Returns the payer of the referenced transfer, as the command gives it. If the command omits that account, returns the
+ * payee of the referenced transfer instead.
  */
 function payerOf({ action, debit, credit }: ReferringCommand): AccountRef | undefined {
   return action === 'reverse' ? (credit ?? debit) : (debit ?? credit);
 }
 
-/** Returns the size of the transaction or split that starts with this command, or 0 if the command starts none. */
+/** Returns the size of the transaction or split that starts with this command, or 0 if the command starts neither. */
 export function unitSize(command: Command | undefined): number {
   if (command?.kind === 'split') return command.index === 0 ? command.size : 0;
   if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;

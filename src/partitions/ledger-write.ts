@@ -39,7 +39,7 @@ const NOT_WRITTEN_OUTCOME = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
 export class LedgerWrite {
   private readonly deadline: number;
   private readonly positions: GroupPosition[] = [];
-  /** Maps the ids of this call (see `idKey`) to the partitions that have used them, as learned from claims. */
+  /** Maps each id of this call (see `idKey`) to the partition that has used the id, as learned from claims. */
   private readonly idOwners = new Map<string, number>();
   /** The transactions (by `idKey`) that are being retried on their alternative route. */
   private readonly rerouted = new Set<string>();
@@ -138,8 +138,9 @@ export class LedgerWrite {
   }
 
   /**
-   * Writes transfers in one round if they all have direct routes.
-   * @param decode returns the same transfers as commands, which are needed for any other route and for retries
+   * Writes transfers in one round if all transfers have direct routes.
+   * @param decode returns the same transfers as commands. Commands are needed for retries, and for transfers without a
+   * direct route.
    */
   private async writeEncoded(
     records: Buffer,
@@ -172,8 +173,8 @@ export class LedgerWrite {
   private async prepare(hasIds: boolean): Promise<boolean> {
     const { partitions } = this;
     if (partitions.lacksFirstLedger()) {
-      // Without catching up, a partition would refuse the commands because it lacks their ledger, and their ids would
-      // be used up.
+      // Catch up first. Otherwise a partition that lacks the commands' ledger would refuse the commands, and the
+      // refusals would use up their ids.
       await partitions.catchUp(this.remainingMs());
       await this.copyLedgers();
       await partitions.reach(this.positions, this.remainingMs());
@@ -212,8 +213,8 @@ export class LedgerWrite {
   }
 
   /**
-   * Tries a transaction on its alternative route if its id is already in use. It may be a retry, and a retry is
-   * recognized only on the route that the first attempt took.
+   * Tries a transaction on its alternative route if the transaction's id is already in use. The transaction may be a
+   * retry, and a retry is recognized only on the route that the first attempt took.
    */
   private rerouteIfUnrecognized(
     { first, commands, routes: [route], ids: [wanted] }: RoutedUnit,
@@ -249,7 +250,7 @@ export class LedgerWrite {
     });
   }
 
-  /** Waits before the next round. Resolves to false if there is no time left for it. */
+  /** Waits before the next round. Resolves to false if there is no time left for another round. */
   private async pauseBetweenRounds(delayMs: number): Promise<boolean> {
     const { partitions } = this;
     // The length of the pause differs between callers, so that two transactions that block each other do not retry at
@@ -264,7 +265,7 @@ export class LedgerWrite {
 
   /**
    * Claims the ids that the units need, and returns the units that can be written now. The first unit whose claim is
-   * denied has to be routed again, and all later units wait for it, so that the call keeps its order.
+   * denied has to be routed again, and all later units wait for that unit, so that the call's commands stay in order.
    */
   private async claimIds(
     round: readonly RoutedUnit[],
@@ -276,7 +277,7 @@ export class LedgerWrite {
     const { unused, shared } = await this.route([], (router) => {
       const ids = round.flatMap((unit) => unit.ids).filter((one) => !isInHomePartition(one));
       const used = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));
-      // Every payer's partition has stored the transaction's id, but only the first payer's partition owns it.
+      // Every payer's partition has stored the transaction's id, but only the first payer's partition owns the id.
       return {
         unused: ids.filter((one) => !used.has(one)),
         shared: [...used].filter((one) => isRetry && one.isTransaction),
@@ -347,15 +348,15 @@ export class LedgerWrite {
   }
 
   /**
-   * Checks a transaction whose transfers were all replayed. If it is not a retry of the original one, its outcomes are
-   * replaced with refusals.
+   * Checks a transaction whose transfers were all replayed. If the transaction is not a retry of the original
+   * transaction, its outcomes are replaced with refusals.
    */
   private async verifyReplay(unit: RoutedUnit, outcomes: Outcome[]): Promise<void> {
     const { partitions } = this;
     const [replay] = findReplayedTransactions(unit.routes, outcomesOf(unit, outcomes));
     if (replay === undefined) return;
     const { partition, transfers } = replay;
-    // The leader may have applied transfers that this node has not.
+    // The leader may have applied transfers that this node has not applied yet.
     await partitions.reach(this.positions, this.remainingMs());
     const stored = await partitions.lookUp(this.remainingMs(), () =>
       transfers.map(({ id }) => partitions.reader(partition).transferById(id)),
@@ -420,8 +421,8 @@ export class LedgerWrite {
   }
 
   /**
-   * Awaits `work`. If it fails after part of the call was committed, the error must not claim that nothing was done, so
-   * it is marked as a partial write.
+   * Awaits `work`. If `work` fails after part of the call was committed, marks the error as a partial write, because
+   * the error must not claim that nothing was done.
    */
   private async flagPartialWrite<T>(work: Promise<T>): Promise<T> {
     try {
@@ -462,8 +463,8 @@ function mustRepeat(result: ResultCode | undefined): boolean {
 }
 
 /**
- * Adjusts the outcome of a resubmitted transfer: if an earlier round of this same call started the transfer, it is not
- * reported as a duplicate.
+ * Adjusts the outcome of a resubmitted transfer: if an earlier round of this same call started the transfer, the
+ * transfer is not reported as a duplicate.
  */
 function outcomeAfterRetry(row: OutcomeRow, earlier: Outcome): OutcomeRow {
   const wasInFlight = 'result' in earlier && earlier.result === ResultCode.TRANSFER_UNDER_WAY;

@@ -22,9 +22,9 @@ export type AnyTransfer = TransferCommand | ReferringCommand;
 type Start = StartCrossTransferCommand;
 
 /**
- * Whether a transaction needs the steps of a multi-payer transaction. These cost more, but check the transfers strictly
- * in order. The other protocol gives the same results only if the payers are in one partition and no transfer depends
- * on an earlier one.
+ * Whether a transaction needs the steps of a multi-payer transaction. These steps cost more, but check the transfers
+ * strictly in order. The cheaper protocol for ordinary transactions gives the same results only if the payers are in
+ * one partition and no transfer depends on an earlier transfer.
  * @param hasMaximum whether the payee of a transfer has a maximum balance
  */
 export function needsProposals(
@@ -51,15 +51,18 @@ export function proposalsOf(
   requests: readonly AnyTransfer[],
   fields: Pick<Start, 'isOrdered' | 'isRetry' | 'transactionDigest'>,
 ): readonly Start[] {
-  // The fields that a post, void or reversal inherits are not part of the digest, because they may be unknown at the
-  // first attempt and known at a retry.
+  // The digest omits the fields that a post, void or reversal inherits. Those fields may be unknown at the first
+  // attempt but known at a retry.
   const digest = transactionDigest(
     requests.map((request, i) => (request.kind === 'refer' ? request : (starts[i] as Start).transfer)),
   );
   return starts.map((start) => ({ multiPayer: { digest }, ...fields, ...start }));
 }
 
-/** Returns the records of a transaction that needs no proposals. Their partition adds the inherited labels itself. */
+/**
+ * Returns the records of a transaction that needs no proposals. The records contain no inherited labels, because the
+ * payers' partition adds those labels itself.
+ */
 export function withDigest(starts: readonly Start[]): readonly Start[] {
   const transfers = starts.map(({ transfer }) =>
     transfer.inheritedLabels ? { ...transfer, inheritedLabels: undefined } : transfer,
@@ -89,7 +92,10 @@ export function refusalRecords(
   return requests[0]?.group ? withDigest(refused) : refused;
 }
 
-/** Returns the digest under which a partition has stored these transfers if it has decided them alone. */
+/**
+ * Returns the digest that a single partition would have stored for these transfers if it had decided all of them
+ * itself.
+ */
 export function localDigestOf(requests: readonly AnyTransfer[]): Buffer {
   const [content, wire, fields] = [new TransactionContent(new DecimalBytes()), new WireReader(), new TransferFields()];
   content.begin();

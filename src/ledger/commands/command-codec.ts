@@ -75,7 +75,10 @@ export const LogRecordField = {
   LABEL_TRANSFER: 41,
 } as const;
 
-/** The commands whose fields are independent of each other, and that are too rare to need a codec written for speed. */
+/**
+ * Generic codecs for the commands that are too rare to need a hand-optimised codec. The fields of these commands are
+ * independent of each other.
+ */
 const CODECS = [
   commandCodec('create_ledger', 1, {
     code: text(1),
@@ -106,7 +109,7 @@ const CODEC_OF_FIELD = new Map(CODECS.map((codec) => [codec.field, codec]));
 /** Number of the field that rules version 4 added to OpenAccount, UpdateAccount and SettleCrossing. */
 const ADDED_FIELD = 40;
 
-/** Extends the field types of a message (see MessageFields) by the type of ADDED_FIELD. */
+/** Adds the type of ADDED_FIELD to a message's string of field types (see MessageFields). */
 function withAddedField(types: string, type: 'b' | 'n'): string {
   return types.padEnd(ADDED_FIELD - 1, '-') + type;
 }
@@ -133,7 +136,10 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
   return body.finish();
 }
 
-/** Appends a record, preceded by its length, that starts the encoded transfer as a cross-partition transfer. */
+/**
+ * Appends a record that starts the encoded `transfer` as a cross-partition transfer. The record is preceded by its
+ * length.
+ */
 export function writeEncodedStart(body: WireWriter, transfer: Buffer, from: number, to: number): void {
   const start = body.beginRecord();
   writeCommand(body, { kind: 'start_crossing', transfer, from, to });
@@ -174,7 +180,9 @@ function writeCommand(record: WireWriter, command: Command | EncodedStep): void 
 }
 
 const LIMIT_KINDS = ['default', 'none', 'given'] as const;
-/** Limit kinds in UpdateAccount, indexed by wire value. Unlike OpenAccount, it can leave a limit unchanged. */
+/**
+ * Limit kinds in UpdateAccount, indexed by wire value. Unlike OpenAccount, UpdateAccount can leave a limit unchanged.
+ */
 const CHANGE_KINDS = ['keep', 'none', 'given', 'default'] as const;
 
 function encodeOpenAccount(command: OpenAccountCommand): Buffer {
@@ -302,7 +310,10 @@ function writeSharedOrderFields(out: WireWriter, { isTentative, allowance }: Sha
   if (allowance !== undefined) out.bytes(OrderField.ALLOWANCE, u128ToBytes(allowance));
 }
 
-/** Reads the ordering fields that start and reserve steps share into `command`. Returns false if they are malformed. */
+/**
+ * Reads the ordering fields into `command`. Start steps and reserve steps both have these fields. Returns false if the
+ * fields are malformed.
+ */
 function readSharedOrderFields(message: MessageFields, command: Writable<SharedOrderFields>): boolean {
   const allowance = message.bytes(OrderField.ALLOWANCE);
   if (message.number(OrderField.TENTATIVE) !== 0) command.isTentative = true;
@@ -370,7 +381,10 @@ export class CommandRange {
   field = 0;
   start = 0;
   end = 0;
-  /** Whether the record lists the offsets up to which its sender had read other partitions; see seen-offsets.ts. */
+  /**
+   * Whether the record has seen offsets, which say how far its sender had read the other partitions; see
+   * seen-offsets.ts.
+   */
   hasSeenOffsets = false;
   private readonly reader = new WireReader();
 
@@ -448,8 +462,8 @@ export function decodeCommands(body: Buffer): Command[] {
 }
 
 /**
- * Decodes a `ledger.v1.TransferCommand`. Returns undefined if it is malformed, or if it lacks an account or amount and
- * does not refer to another transfer that supplies them.
+ * Decodes a `ledger.v1.TransferCommand`. Returns undefined if the command is malformed. Also returns undefined if an
+ * account or the amount is missing, unless the command refers to another transfer that supplies the missing value.
  */
 export function decodeTransferCommand(
   bytes: Uint8Array,
@@ -633,8 +647,8 @@ function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 
 }
 
 /**
- * Decodes a `start_crossing` or `reserve_crossing`, except for its transfer, which is not checked and shares the memory
- * of `bytes`. Returns undefined if the rest is malformed.
+ * Decodes a `start_crossing` or `reserve_crossing` step, but leaves the step's transfer encoded. The transfer is not
+ * checked, and shares memory with `bytes`. Returns undefined if any other field is malformed.
  */
 export function decodeEncodedStep(
   field: number,
@@ -667,13 +681,16 @@ function transferOfStep(step: EncodedStep): CrossTransferRequest | undefined {
     : decodeCrossTransferRequest(transfer, 0, transfer.length);
 }
 
-/** Decodes a transfer, and gives the accounts that it omits an empty name. */
+/** Decodes a transfer. Each omitted account gets an empty name. */
 export function decodeWithParties(bytes: Buffer): CrossTransferRequest | undefined {
   const command = decodeTransferCommand(bytes, 0, bytes.length);
   return command && withParties(command);
 }
 
-/** Gives the accounts that a transfer omits an empty name, which is encoded like an omitted one. */
+/**
+ * Gives each omitted account of a transfer an empty name. An empty name is encoded in the same way as an omitted
+ * account.
+ */
 export function withParties(command: TransferCommand | ReferringCommand): CrossTransferRequest {
   if (command.kind === 'transfer') return command;
   const { debit = { name: '' }, credit = { name: '' } } = command;

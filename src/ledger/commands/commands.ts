@@ -23,8 +23,8 @@ export interface CreateLedgerCommand {
 }
 
 /**
- * A balance limit in a command. `default` selects the ledger's default limit. `given` has a decimal with no more places
- * than the ledger's scale.
+ * A balance limit in a command. `default` selects the ledger's default limit. `given` specifies the limit as a decimal,
+ * which must not have more decimal places than the ledger's scale.
  */
 export type LimitSpec =
   { readonly kind: 'default' } | { readonly kind: 'none' } | { readonly kind: 'given'; readonly text: string };
@@ -37,7 +37,9 @@ export interface OpenAccountCommand {
   readonly max: LimitSpec;
   readonly userData: bigint;
   readonly metadata: Buffer;
-  /** When the account was opened in the system that it is imported from, in microseconds since the Unix epoch. */
+  /**
+   * For an imported account: when the account was opened in the previous system, in microseconds since the Unix epoch.
+   */
   readonly importedTime?: number | undefined;
   readonly labels?: Labels | undefined;
 }
@@ -59,7 +61,7 @@ export interface UpdateAccountCommand {
 export interface LabelTransferCommand {
   readonly kind: 'label_transfer';
   readonly id: TransferId;
-  /** Offset of the transfer's record in this partition, by which readers of the log find the transfer. */
+  /** Offset of the transfer's record in this partition. Readers of the log use this offset to find the transfer. */
   readonly offset: number;
   readonly change: LabelChange;
   /** Set for the payee's side of a cross-partition transfer: the payer's partition and the start offset there. */
@@ -87,7 +89,10 @@ interface CommonFields extends TransferAttributes {
   readonly metadata: Buffer;
   readonly group?: TransactionPosition | undefined;
   readonly labels?: Labels | undefined;
-  /** Set by the payer's partition in the steps of a cross-partition transfer that refers to a labelled one. */
+  /**
+   * The labels that a cross-partition transfer inherits from the transfer that it refers to. The payer's partition sets
+   * this field in the transfer's steps.
+   */
   readonly inheritedLabels?: Labels | undefined;
   readonly conditions?: readonly Condition[] | undefined;
 }
@@ -105,8 +110,8 @@ export interface TransferCommand extends CommonFields {
 }
 
 /**
- * A transfer that posts, voids or adjusts a hold, or reverses a transfer. Undefined fields are taken from the transfer it refers
- * to.
+ * A transfer that posts, voids or adjusts a hold, or reverses a transfer. Undefined fields are taken from the
+ * referenced transfer.
  */
 export interface ReferringCommand extends CommonFields {
   readonly kind: 'refer';
@@ -115,8 +120,8 @@ export interface ReferringCommand extends CommonFields {
   readonly debit: AccountRef | undefined;
   readonly credit: AccountRef | undefined;
   /**
-   * The amount, or undefined for the full amount. A void has an amount only with `keepRest`. For an adjustment, this is
-   * the new amount of the hold.
+   * The amount, or undefined for the full amount. A void has an amount only if `keepRest` is set. For an adjustment,
+   * this is the new amount of the hold.
    */
   readonly amount: AmountSpec | undefined;
   /** For a post or a void with an amount: whether the rest stays on hold. */
@@ -125,7 +130,10 @@ export interface ReferringCommand extends CommonFields {
   readonly timeoutMs?: number | undefined;
 }
 
-/** Releases the hold that expired first, if one has expired by the time of the batch. Written by the leader. */
+/**
+ * Releases the hold with the earliest expiry time, provided that this hold has expired by the time of the batch. The
+ * leader writes this command.
+ */
 export interface ExpireHoldCommand {
   readonly kind: 'expire_hold';
 }
@@ -137,7 +145,10 @@ export interface SetDedupAgeCommand {
   readonly ageMs: number;
 }
 
-/** Places accounts by the key in their names; see partitions/account-placement.ts. Written when a cluster is created. */
+/**
+ * Makes the cluster assign each account to a partition by the key in the account's name; see
+ * partitions/account-placement.ts. This command is written when a cluster is created.
+ */
 export interface UsePlacementKeysCommand {
   readonly kind: 'use_placement_keys';
 }
@@ -195,8 +206,8 @@ export interface CommitPositionsCommand {
 export interface PartitionPosition {
   readonly partition: number;
   /**
-   * Incremented by the member that takes over the partition. A commit that raises the epoch leaves the offset
-   * unchanged.
+   * The ownership epoch. A consumer member increments the epoch when it takes over the partition. A commit that raises
+   * the epoch leaves the offset unchanged.
    */
   readonly epoch: number;
   /** All records before this offset have been processed. */
@@ -234,7 +245,7 @@ export interface CreateWebhookCommand {
   readonly secret: Buffer;
   /** An encoded log.v1.RecordFilter; empty for all records. */
   readonly filter: Buffer;
-  /** Offset of the first record to deliver. Undefined starts with the next record that is written. */
+  /** Offset of the first record to deliver. If undefined, delivery starts with the next record that is written. */
   readonly from: number | undefined;
   /** Offsets of the first records to deliver from ledger partitions 1, 2 and so on. */
   readonly others?: readonly number[] | undefined;
@@ -277,13 +288,16 @@ export interface ReferringCrossTransfer extends ReferringCommand {
 export type CrossTransferRequest = TransferCommand | ReferringCrossTransfer;
 
 /**
- * A transaction whose payers are in several partitions. The first payer's partition coordinates it, and first records
- * each transfer as a proposal.
+ * A transaction whose payers are in several partitions. The first payer's partition coordinates the transaction, and
+ * begins by recording each transfer as a proposal.
  */
 export interface MultiPayerTransaction {
-  /** SHA-256 hash of all transfers in the transaction; see src/partitions/transaction-digest.ts. */
+  /** SHA-256 hash of all transfers in the transaction; see transaction-digest.ts. */
   readonly digest: Buffer;
-  /** In the payer's partition, identifies the record that proposed the transfer. Undefined in the proposal itself. */
+  /**
+   * Identifies the record that proposed the transfer. This field is set in the payer's partition, and is undefined in
+   * the proposal itself.
+   */
   readonly proposal?: ProposalRef | undefined;
 }
 
@@ -298,7 +312,8 @@ export interface ProposalRef {
 }
 
 /**
- * Starts a cross-partition transfer. Requires rules version 3. src/partitions/cross-transfer.ts describes the protocol.
+ * Starts a cross-partition transfer. Requires rules version 3. src/partitions/cross/cross-transfer.ts describes the
+ * protocol.
  */
 export interface StartCrossTransferCommand {
   readonly kind: 'start_crossing';
@@ -309,16 +324,19 @@ export interface StartCrossTransferCommand {
   /** For a reversal: the offset in partition `to` at which the reversed transfer started. */
   readonly reversed?: number | undefined;
   readonly multiPayer?: MultiPayerTransaction | undefined;
-  /** For a transaction whose payers are all in one partition: its `transactionDigest`. Requires rules version 4. */
+  /**
+   * The `transactionDigest` of the transaction, set if all of its payers are in one partition. Requires rules version
+   * 4.
+   */
   readonly transactionDigest?: Buffer | undefined;
   /**
-   * The reason why the payee's account would refuse the transfer, if the sender of this record has read that account.
-   * The rules report this refusal at the same point as for a local payee. Requires rules version 4.
+   * The reason why the payee's account would refuse the transfer. Set only if the sender of this record has read that
+   * account. The rules report this refusal at the point where they would check a local payee. Requires rules version 4.
    */
   readonly payeeRefusal?: ResultCode | undefined;
   /**
-   * For a proposal: whether the transfers of its transaction are checked in order. Only then may the fields below be
-   * used. This field and those below require rules version 4.
+   * For a proposal: whether the transfers of its transaction are checked in order. The fields below may be used only
+   * for transfers that are checked in order. This field and the fields below require rules version 4.
    */
   readonly isOrdered?: boolean | undefined;
   /**
@@ -326,29 +344,36 @@ export interface StartCrossTransferCommand {
    * RECORD_UNUSED.
    */
   readonly isTentative?: boolean | undefined;
-  /** For a tentative transfer: the offset of an earlier proposal that must have started in this partition. */
+  /**
+   * For a tentative transfer: the offset of an earlier proposal. This transfer may start only if the transfer of that
+   * proposal has already started in this partition.
+   */
   readonly follows?: number | undefined;
   /** Cancels the transfer: if it has not started yet, it fails with LINKED_TRANSFER_FAILED. */
   readonly isCancelled?: boolean | undefined;
   /** The amount that earlier transfers of the transaction have reserved for the payer, in minor units. */
   readonly allowance?: bigint | undefined;
   /**
-   * Whether partition `from` decides the transfer without an in-transit account. Such a transfer posts or voids a hold
-   * that did not cross partitions, or is going to be refused. An account that it omits has an empty name, and
-   * `payeeRefusal` is any refusal that the sender has foreseen.
+   * Whether partition `from` decides the transfer without an in-transit account. Such a transfer either posts or voids
+   * a hold within one partition, or is going to be refused. If the transfer omits an account, that account has an empty
+   * name. `payeeRefusal` is then any refusal that the sender has foreseen.
    */
   readonly isLocal?: boolean | undefined;
   /**
-   * Set if the id of the transaction is in use. The transfers are only compared with the stored ones, and none starts.
-   * In a proposal, `transactionDigest` is then the digest that a partition stores if it decides the transfers alone.
+   * Set if the transaction's id is already in use. The transfers are then only compared with the stored transfers, and
+   * no transfer starts. In a proposal with this flag, `transactionDigest` is the digest that a single partition would
+   * store if it decided all the transfers itself.
    */
   readonly isRetry?: boolean | undefined;
   /**
-   * Set if an earlier transfer of the transaction is, or has changed, the transfer that this one refers to: the minor
-   * units that are left of it. `reversed` is then the start offset of that earlier transfer.
+   * The minor units that are left of the referenced transfer. Set only if an earlier transfer of the same transaction
+   * is the referenced transfer, or has changed it. `reversed` is then the start offset of that earlier transfer.
    */
   readonly available?: bigint | undefined;
-  /** The number of the ledger of a transfer that is going to be refused, in case partition `from` cannot tell. */
+  /**
+   * For a transfer that is going to be refused: the number of the transfer's ledger. Used if partition `from` cannot
+   * determine the ledger itself.
+   */
   readonly payeeLedger?: number | undefined;
 }
 
@@ -356,7 +381,7 @@ export interface StartCrossTransferCommand {
 export interface ClaimIdCommand {
   readonly kind: 'claim_id';
   readonly id: TransferId;
-  /** Transfers and transactions have separate ids. */
+  /** Whether `id` is a transaction id. Transfer ids and transaction ids are separate namespaces. */
   readonly isTransaction: boolean;
   /** The partition that applies this record. */
   readonly from: number;
@@ -372,7 +397,10 @@ export interface ClaimIdCommand {
 interface CrossTransferOrigin {
   readonly from: number;
   readonly start: number;
-  /** All transfers that `from` started before this offset have finished, so the payee's partition can discard them. */
+  /**
+   * All transfers that partition `from` started before this offset have finished, so the payee's partition can discard
+   * its entries for them.
+   */
   readonly oldest: number;
 }
 
@@ -392,8 +420,8 @@ export interface ReserveCrossTransferCommand extends CrossTransferOrigin {
    */
   readonly settles?: boolean;
   /**
-   * A tentative reservation never opens the payee's account. If it would have to, nothing changes and the result is
-   * RECORD_UNUSED. This field and the next require rules version 4.
+   * A tentative reservation never opens the payee's account. If the account would have to be opened, nothing changes
+   * and the result is RECORD_UNUSED. This field and the next require rules version 4.
    */
   readonly isTentative?: boolean | undefined;
   /** The amount that earlier transfers of the transaction take from the payee, in minor units. */

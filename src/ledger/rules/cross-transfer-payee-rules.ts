@@ -36,8 +36,8 @@ interface AcceptedAccounts extends Pick<IncomingCrossTransfer, 'debit' | 'credit
 }
 
 /**
- * The payee's side of cross-partition transfers. It checks the payee and reserves the amount, then settles as the
- * payer's partition instructs.
+ * The payee's side of cross-partition transfers. These rules check the payee and reserve the amount, and then settle
+ * the transfer as the payer's partition instructs.
  */
 export class CrossTransferPayeeRules {
   private readonly fields = new TransferFields();
@@ -55,8 +55,9 @@ export class CrossTransferPayeeRules {
   }
 
   /**
-   * Puts the amount on hold or settles it immediately, or stores the reason for refusing it. If the transfer is already
-   * settled or cancelled, the command is a late duplicate and only gets an outcome that reports this.
+   * Reserves an incoming transfer: puts the amount on hold, settles the transfer immediately, or stores the reason for
+   * a refusal. If the transfer is already settled or cancelled, the command is a late duplicate, and only an outcome
+   * that says so is written.
    */
   reserve(command: Reserve, context: ApplyContext): boolean {
     const { from, start, oldest, amount } = command;
@@ -138,7 +139,7 @@ export class CrossTransferPayeeRules {
       this.rules.waiting.couldCredit(payee, command.amount - allowance, fields.transactionId);
     const limitResult = mustWait ? ResultCode.PARTITION_UNAVAILABLE : checked;
     if (limitResult !== ResultCode.OK) {
-      // The outcome includes the in-transit account, because this record may have opened it.
+      // The outcome includes the in-transit account, because this record may have opened that account.
       context.write(limitResult, 0, debit, 0, ledger);
       return limitResult;
     }
@@ -210,7 +211,8 @@ export class CrossTransferPayeeRules {
   /** @param payee handle, or 0 for an account that does not exist */
   private checkAccount(payee: number, ledger: LedgerEntry | undefined, { scale }: Reserve): ResultCode {
     const { accounts } = this.tables;
-    // As within a single partition, an account is opened automatically only if the transfer specifies the ledger.
+    // An account is opened automatically only if the transfer specifies the ledger. The same rule applies within a
+    // single partition.
     const mayOpen = payee === 0 && ledger !== undefined && this.fields.ledgerLength > 0;
     const policy = mayOpen ? this.tables.accounting.openingPolicy(ledger, this.payeeName) : undefined;
     if (policy?.isAllowed === false) return ResultCode.ACCOUNT_NOT_IN_CHART;
@@ -336,7 +338,8 @@ export class CrossTransferPayeeRules {
   }
 
   /**
-   * Fills in the plan as if the transfer were local. Its lookup key is derived from its origin; see `writeOriginKey`.
+   * Fills in the plan as if the transfer were local. The transfer's lookup key is derived from the transfer's origin;
+   * see `writeOriginKey`.
    */
   private plan(parties: Parties, transfer: Buffer): TransferFields {
     decodeTransfer(this.wire, this.fields, transfer, 0, transfer.length);

@@ -40,7 +40,9 @@ import { isValidStep } from './cross-transfer-validity';
 
 type Start = Encoded<StartCrossTransferCommand>;
 
-/** The payer's side of cross-partition transfers. It records the decision and stores each transfer under its id. */
+/**
+ * The payer's side of cross-partition transfers. These rules record the decision and store each transfer under its id.
+ */
 export class CrossTransferPayerRules {
   private readonly fields = new TransferFields();
   private readonly wire = new WireReader();
@@ -119,8 +121,9 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * Only a post or void in a multi-payer transaction can start without an in-transit account. If any other transfer is
-   * accepted, the state has changed since it was routed, so the sender has to route it again.
+   * Only a post or void in a multi-payer transaction can start without an in-transit account. If the rules accept any
+   * other transfer here, the state has changed since the transfer was routed, so the sender has to route the transfer
+   * again.
    */
   private decideLocally(command: Start, context: ApplyContext): ResultCode {
     const { fields, rules } = this;
@@ -135,7 +138,8 @@ export class CrossTransferPayerRules {
     if (result === ResultCode.TRANSFER_UNDER_WAY && rules.inProgress?.multiPayer?.id === fields.transactionId)
       return ResultCode.EXISTS;
     if (result !== ResultCode.OK || rules.originalRow >= 0 || !fields.pending.isGiven) return result;
-    // The decision is final, so the hold must not change before it. Earlier changes must also have reached the payee.
+    // The decision is final, so the hold must not change before the decision is made. Earlier changes to the hold must
+    // also have reached the payee's partition.
     const isReady =
       command.available === undefined
         ? !rules.waiting.isActive || !tables.crossTransfers.isHoldInFlight(rules.plan.hold)
@@ -143,14 +147,20 @@ export class CrossTransferPayerRules {
     return isReady ? result : ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** Returns the transfer of the same transaction that creates the hold, or that is the first to change it. */
+  /**
+   * Returns the earlier transfer in the same transaction that either creates the hold or makes the first change to the
+   * hold.
+   */
   private earlierTransferOf({ reversed = 0, available }: Start): OpenCrossTransfer | undefined {
     const earlier = available === undefined ? undefined : this.tables.crossTransfers.openAt(reversed);
     const hasHold = earlier !== undefined && (earlier.kind === 'pending' || locksHold(earlier));
     return hasHold && earlier.multiPayer?.id === this.fields.transactionId ? earlier : undefined;
   }
 
-  /** A transfer that refers to one of its own transaction has only a start offset until that one is decided. */
+  /**
+   * A transfer may refer to an earlier transfer of the same transaction. Until the earlier transfer is decided, only
+   * its start offset is known.
+   */
   private holdOf(command: Start): Pick<OpenCrossTransfer, 'hold' | 'holdStart'> {
     const { hold } = this.rules.plan;
     if (command.available === undefined)
@@ -181,7 +191,7 @@ export class CrossTransferPayerRules {
     const unsettled = result === ResultCode.OK ? this.unsettled(rules.originalRow) : undefined;
     const conflict = this.transactionIds.conflictOf(fields, result, command.transactionDigest !== undefined);
     const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
-    // From rules version 4 on, only the first transfer of a transaction that fails may use up its id. Older rules also
+    // From rules version 4 on, only the first failed transfer in a transaction may use up its id. Older rules also
     // stored the refusals of later transfers.
     const defersToEarlierRefusal = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
     if (conflict !== undefined) rules.writeRefusal(conflict, context);
@@ -203,13 +213,14 @@ export class CrossTransferPayerRules {
     context: ApplyContext,
   ): void {
     const { fields, rules, multiPayer } = this;
-    // The records of this chunk come from different calls, so one of them having to wait must not delay the others.
+    // The records of this chunk come from different calls, so a record that has to wait must not delay the other
+    // records.
     rules.waiting.reset();
     const savepoint = this.tables.begin();
     const result = this.decideProposed(command, context);
     const isSkipped = rules.originalRow < 0 && this.isSkipped(command, proposal, result);
-    // A skipped transfer is rolled back, because checking it may have opened an in-transit account that its outcome
-    // would not report.
+    // Roll back a skipped transfer. The checks may have opened an in-transit account, and the transfer's outcome would
+    // not report that account.
     if (isSkipped) this.tables.rollBack(savepoint);
     else this.tables.commit(savepoint);
     if (isSkipped && command.isCancelled !== true)
@@ -240,7 +251,7 @@ export class CrossTransferPayerRules {
 
   /**
    * Whether a new transfer is skipped, meaning neither started nor refused. This applies to a cancelled transfer, and
-   * to a tentative one that cannot start yet.
+   * to a tentative transfer that cannot start yet.
    */
   private isSkipped(
     { isCancelled, isTentative, follows }: Start,
@@ -320,7 +331,10 @@ export class CrossTransferPayerRules {
     else if (multiPayer) this.multiPayer.setStartedAmount(started, fields, context);
   }
 
-  /** Applies the decision on a transfer. The first decision in the log is final, and later ones get its outcome. */
+  /**
+   * Applies the decision on a transfer. The first decision in the log is final, and any later decision gets the outcome
+   * of the first.
+   */
   decide(command: DecideCrossTransferCommand, context: ApplyContext): boolean {
     const { start, result, finishes = false } = command;
     if (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY) return false;
@@ -336,8 +350,8 @@ export class CrossTransferPayerRules {
 
   /**
    * Returns the result of a transfer, taking its transaction into account. The first decision in a transaction applies
-   * to all of its transfers, so they are all posted or all cancelled. A transaction can be posted only if all of its
-   * transfers are in progress.
+   * to the whole transaction, so the transfers are all posted or all cancelled. A transaction can be posted only if all
+   * of its transfers are in progress.
    */
   private resultInTransaction({ group, start }: OpenCrossTransfer, result: ResultCode): ResultCode {
     if (group === undefined) return result;
@@ -361,7 +375,7 @@ export class CrossTransferPayerRules {
     if (started.group !== undefined && burnsId(proposed) && !keepsIdFree)
       this.rememberRefusal(started, proposed, context);
     if (started.kind === 'proposal') return multiPayer.decide(started, proposed, context);
-    // The hold of a multi-payer transaction has been locked since it was checked.
+    // In a multi-payer transaction, the hold has been locked since it was checked, so no second check is needed.
     const checksHold = requested === ResultCode.OK && started.hold !== 0 && started.multiPayer === undefined;
     const result = checksHold ? this.checkHolds(started, proposed, context.time) : proposed;
     const posts = result === ResultCode.OK;
@@ -378,7 +392,8 @@ export class CrossTransferPayerRules {
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
     const decided = finishes && hold === crossTransfer.hold ? crossTransfer : { ...crossTransfer, hold, decision };
-    // A transfer that this command finishes is removed right afterwards, so it need not be updated.
+    // If this command also finishes the transfer, the transfer's entry is removed right afterwards and need not be
+    // updated.
     if (!finishes) tables.crossTransfers.putOpen(decided);
     tables.count(result);
     const inherits = posts && fields.labels.length > 0 && ownPart(fields.labels).length < fields.labels.length;
@@ -424,8 +439,9 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * Checks whether the transfer's hold has expired or been changed by another transfer since this one started. The
-   * first transfer of a transaction checks the holds of all of them, because its decision applies to them all.
+   * Checks whether the transfer's hold has expired or been changed by another transfer since this transfer started. The
+   * first transfer of a transaction checks the holds of every transfer in the transaction, because the first decision
+   * applies to the whole transaction.
    * @param proposed the result to return if the holds are still valid
    */
   private checkHolds(crossTransfer: OpenCrossTransfer, proposed: ResultCode, time: number): ResultCode {
@@ -450,12 +466,13 @@ export class CrossTransferPayerRules {
     const held = this.tables.holds.amount(hold);
     if (kind === 'post' || kind === 'void')
       return amount <= held ? ResultCode.OK : ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
-    // An adjustment that now needs a different increase than the payee has accepted must start again.
+    // The payee has accepted a specific increase. If the adjustment now needs a different increase, the adjustment must
+    // start again.
     const isStillValid = kind === 'increase' ? held + moved === amount : amount <= held;
     return isStillValid ? ResultCode.OK : ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** Fills in the amount of a command that has none, which is the amount on hold at the time of the decision. */
+  /** If the command gives no amount, fills in the amount that is on hold at the time of the decision. */
   private withCurrentAmount(crossTransfer: OpenCrossTransfer): OpenCrossTransfer {
     const { hold, kind, transfer } = crossTransfer;
     if (!usesExistingHold(kind)) return crossTransfer;
@@ -538,7 +555,7 @@ export class CrossTransferPayerRules {
     const effect = hasNoEffect ? 0 : posts ? this.effectOf(crossTransfer, flags) : OutcomeFlag.RELEASES;
     context.write(decision.result, effect | flags, debit, credit, this.ledgerOf(crossTransfer));
     fromBigInt128(this.amount, 0, hasNoEffect ? 0n : moved);
-    // The amount that a decrease releases is known only while the decrease is being decided.
+    // The amount released by decreasing a hold is known only while that decrease is being decided.
     const isNewAdjustment = posts && kind === 'adjust' && (flags & OutcomeFlag.REPLAYED) === 0;
     context.setAmount(isNewAdjustment ? this.rules.plan.moved : this.amount, 0);
     context.setHold(posts ? hold : 0);

@@ -35,7 +35,8 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
 
 /**
  * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do the
- * transfers that refer to them. Only these, and foreseen refusals, may have `from` equal to `to`.
+ * transfers that refer to them. Only these transfers, and transfers with a foreseen refusal, may have `from` equal to
+ * `to`.
  */
 function isAllowedKind(step: EncodedStep, fields: TransferFields): boolean {
   if (fields.groupSize > 0) return (fields.flags & TransferFlag.ADJUST) === 0;

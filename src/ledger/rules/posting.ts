@@ -32,8 +32,8 @@ const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const LIMIT_MASK = (1 << LIMIT_PAGE_SHIFT) - 1;
 const WORD = 0x1_0000_0000;
 /**
- * A 128-bit number is small if it is below 2^52: its two upper words are zero and its second word is below this. The
- * sum of two small numbers is exact as a double.
+ * A 128-bit number is small if it is below 2^52. Its second word is then below this limit, and its two upper words are
+ * zero. The sum of two small numbers is exact as a double.
  */
 const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;
 
@@ -62,8 +62,8 @@ export class Posting {
   }
 
   /**
-   * The fast path: posts if all numbers are small and no rule forbids it. If it returns false, nothing was changed and
-   * the full rules must decide.
+   * The fast path: posts the amount if all numbers are small and no rule forbids the transfer. If this method returns
+   * false, nothing was changed and the full rules must decide.
    * @param debit,credit handles of two accounts that exist
    * @param amount from 1 to 2^52 - 1
    */
@@ -233,8 +233,9 @@ export class Posting {
   }
 
   /**
-   * Takes the temporary hold of a cross-partition transfer out of the versions of both accounts, right after the hold has
-   * ended. As with one partition, a posted transfer then counts as one change, and a refused one as none.
+   * Removes the version increments that a cross-partition transfer's temporary hold caused in both accounts. Call this
+   * right after the hold has ended. As in a ledger with one partition, a posted transfer then counts as one change, and
+   * a refused transfer counts as no change.
    */
   hideTemporaryHold(debit: number, credit: number, isPosted: boolean): void {
     const { accounts } = this.tables;
@@ -274,7 +275,10 @@ export class Posting {
     if (bumpsVersion) incrementVersion(page, start);
   }
 
-  /** Returns Infinity if there is no limit, and -Infinity if the limit is not small, so that `postSmall` declines. */
+  /**
+   * Returns a limit as a double. Returns Infinity if there is no limit. Returns -Infinity if the limit is too large for
+   * the fast path, which makes `postSmall` return false.
+   */
   private smallLimit(row: number, presenceFlag: number, at: number): number {
     const page = this.tables.limits.rows.pages[row >>> LIMIT_PAGE_SHIFT] as Uint32Array;
     const start = (row & LIMIT_MASK) * LIMIT_WORDS;

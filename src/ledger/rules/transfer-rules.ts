@@ -35,7 +35,10 @@ import { WaitingRules } from './waiting-rules';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {
-  /** Returns the handle of the in-transit account for that partition, or 0 if a user's account has taken its name. */
+  /**
+   * Returns the handle of the in-transit account for the payee's partition, or 0 if a user's account already has the
+   * in-transit account's name.
+   */
   inTransitAccount(ledger: LedgerEntry): number;
   /** For a reversal: the offset in the payee's partition at which the reversed transfer started. */
   readonly reversed?: number | undefined;
@@ -49,7 +52,7 @@ export interface RemotePayee extends RemoteSide {
   readonly ledger?: number | undefined;
 }
 
-/** What the sender of a record knows about a transfer, and this partition cannot look up. */
+/** Facts about a transfer that the sender of the record knows. This partition cannot look up these facts itself. */
 export interface SenderKnowledge {
   /** The minor units that are left to post, void or reverse. Undefined if the transfer is refused in any case. */
   readonly available: bigint | undefined;
@@ -131,7 +134,7 @@ export class TransferRules {
 
   /**
    * Evaluates all rules without changing the state. If the id was used before, `originalRow` is set, and the result is
-   * OK for an identical transfer or else the code for the first difference.
+   * OK if the two transfers are identical. If they differ, the result is the code for the first difference.
    * @param payee set if the payee is in another partition
    */
   decide(fields: TransferFields, time: number, payee?: RemotePayee, known?: SenderKnowledge): ResultCode {
@@ -157,8 +160,8 @@ export class TransferRules {
     this.known = known;
     if (payee?.ledger !== undefined) plan.ledger ??= tables.ledgers.byNumber(payee.ledger);
     if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
-      // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. No
-      // in-transit account may be opened, because the outcome does not name it and the projection would miss it.
+      // Store the refusal in the same way as for a missing local payee, so that retries are compared in the same way.
+      // Do not open an in-transit account: the outcome would not name that account, so the projection would miss it.
       plan.credit = 0;
     } else if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
@@ -202,7 +205,10 @@ export class TransferRules {
     return time - created > dedupAge ? ResultCode.ID_EXPIRED : ResultCode.OK;
   }
 
-  /** Rules 3 to 7. Leaves the plan's amounts in minor units, unless the account checks refuse the transfer first. */
+  /**
+   * Checks rules 3 to 7. Afterwards the plan's amounts are in minor units, unless the account checks refused the
+   * transfer first.
+   */
   private checkNew(fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
     const { known } = this;
@@ -213,7 +219,7 @@ export class TransferRules {
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
     const amountResult =
       refersToHold && known === undefined ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
-    // The ledger of a post, void or reversal is known only now, after its target was found.
+    // For a post, void or reversal, the ledger is known only now that the referenced transfer has been found.
     if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
     // The limits were checked when the hold was made, so only an increase has to be checked again.
     if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;

@@ -6,9 +6,9 @@ import { PagedRows } from './paged-rows';
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word } from '../commands/words';
 
 /**
- * Words per row of the hot table, which has the fields that every transfer reads or writes. A row is as long as a cache
- * line, but a page may start 16 bytes into a line. The fields that every transfer needs are therefore in the first 48
- * bytes of the row.
+ * Words per row of the hot table. The hot table has the fields that every transfer reads or writes. A row is as long as
+ * a CPU cache line, but a page may start 16 bytes into a cache line. The fields that every transfer needs are therefore
+ * in the first 48 bytes of the row.
  */
 export const HOT_WORDS = 16;
 export const HOT_PAGE_SHIFT = 14;
@@ -20,7 +20,7 @@ export const HotWord = {
   LIMITS: 10,
   VERSION: 11,
   VERSION_HIGH: 12,
-  /** When the account was opened in the system that it was imported from; 0 if it was not imported. */
+  /** For an imported account: when the account was opened in the previous system. 0 if the account was not imported. */
   IMPORTED_AT: 13,
 } as const;
 export const ACCOUNT_CLOSED = 1;
@@ -103,7 +103,7 @@ export class AccountTable {
     return this.findName(bytes, 0, bytes.length);
   }
 
-  /** Returns the handle if an account has it, and otherwise 0. */
+  /** Returns the given handle if an account with that handle exists, and otherwise 0. */
   findHandle(low: number, high: number): number {
     return high === 0 && low <= this.count ? low : 0;
   }
@@ -232,7 +232,7 @@ export class AccountTable {
     for (let handle = 1; handle <= this.count; handle++) this.indexName(handle);
   }
 
-  /** Removes the accounts with handles above `count`, which a transaction opened before it was rolled back. */
+  /** Removes the accounts with handles above `count`. Used to roll back the transaction that opened those accounts. */
   truncate(count: number): void {
     for (let handle = this.count; handle > count; handle--) this.names.remove(this.hashOfName(handle), handle);
     this.hot.truncate(count + 1);

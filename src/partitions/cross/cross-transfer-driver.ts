@@ -47,14 +47,14 @@ interface CrossTransferDriverOptions {
 }
 
 /**
- * The final result of each transfer that was driven together, keyed by start offset. Undefined if another leader has
- * taken over, so that this node cannot learn the results.
+ * The final results of transfers that were driven together, keyed by start offset. Undefined if another leader has
+ * taken over, because this node then cannot learn the results.
  */
 type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
 
 type Reply = (results: FinalResults) => void;
 
-/** The outcome row of a transfer in flight, which the final outcome will overwrite. */
+/** The outcome row of a transfer in flight. The final outcome will overwrite this row. */
 interface WaitingRow {
   readonly row: Buffer;
   readonly start: number;
@@ -74,21 +74,24 @@ const POLL_INTERVAL_MS = 500;
  */
 const FINISH_DELAY_MS = 200;
 const MAX_FINISHED_PER_RECORD = 1_000;
-/** How long the result of a completed transfer is cached while the transfer has not been removed from the state. */
+/** How long the result of a completed transfer stays cached, as long as the transfer is still in the state. */
 const RESULT_CACHE_MS = 5_000;
 /**
  * Maximum number of standalone transfers that are processed together in one run. Their records must fit into one entry.
  */
 const MAX_STANDALONE_PER_RUN = 64;
-/** Maximum time that the decision of a standalone transfer waits for the responses to transfers that started with it. */
+/**
+ * Maximum time that a standalone transfer's decision is delayed, to wait for the responses to other transfers that
+ * started at the same time.
+ */
 const DECISION_DELAY_MS = 100;
 /** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
 export const MAX_CROSS_TRANSFERS = 50_000;
 
 /**
- * Runs on a partition's leader, and drives the cross-partition transfers that start there through their steps (see
- * cross-transfer.ts). All it needs is in the partition's state, and every step is idempotent, so any node can resume
- * where another one stopped.
+ * Runs on a partition's leader, and drives the cross-partition transfers that start in that partition through their
+ * steps (see cross-transfer.ts). Everything that the driver needs is in the partition's state, and every step is
+ * idempotent, so any node can resume where another node stopped.
  */
 export class CrossTransferDriver implements SeenPartitions {
   private readonly batchers = new Map<number, CrossTransferBatcher>();
@@ -104,8 +107,8 @@ export class CrossTransferDriver implements SeenPartitions {
   constructor(private readonly options: CrossTransferDriverOptions) {}
 
   /**
-   * Resumes the transfers that earlier leaders left open. It checks for them immediately and then periodically, since
-   * this node may become leader at any time.
+   * Resumes the transfers that earlier leaders left open. The driver looks for such transfers immediately and then
+   * periodically, since this node may become leader at any time.
    */
   start(): void {
     this.resume();
@@ -162,8 +165,8 @@ export class CrossTransferDriver implements SeenPartitions {
 
   /**
    * Starts driving the transfers that these outcomes report as in flight. Returns their outcome rows, grouped by the
-   * run (background task) that will complete them. A transfer that has already finished has no run, so its caller has
-   * to resubmit it to get the result.
+   * run (background task) that will complete the transfers. A transfer that has already finished has no run, so the
+   * caller has to resubmit that transfer to get the result.
    */
   private runsOf(
     outcomes: Buffer,
@@ -198,7 +201,8 @@ export class CrossTransferDriver implements SeenPartitions {
 
   /**
    * Starts runs (background tasks) for the transfers that are not being driven yet. Each transaction gets its own run.
-   * Standalone transfers to the same partition share runs, because a run costs more than the records of one transfer.
+   * Standalone transfers to the same partition share runs, because the overhead of a run is greater than the cost of
+   * one transfer's records.
    */
   private drive(starts: readonly number[]): void {
     const { inFlight } = this.options.ledger();
@@ -219,8 +223,8 @@ export class CrossTransferDriver implements SeenPartitions {
         return { portion, reserved: this.reserveStandalone(to, portion) };
       }),
     );
-    // Transfers that start together usually have one caller, who waits for all of them. Their decisions therefore wait
-    // for each other too, so that they need only one commit.
+    // Transfers that start together usually have one caller, who waits for all of the transfers. So the decisions are
+    // delayed until all responses have arrived, and then share one commit.
     const responses = Promise.allSettled(runs.map(({ reserved }) => reserved));
     const othersReserved = runs.length > 1 && withTimeout(this.options.time, DECISION_DELAY_MS, responses);
     for (const { portion, reserved } of runs) {
@@ -274,7 +278,7 @@ export class CrossTransferDriver implements SeenPartitions {
     const decided = await this.decide(crossTransfers);
     if (decided === undefined) return false;
     const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
-    // A refusal changes nothing for the payee, so it is reported at once. A payment is reported only after the
+    // A refusal changes nothing for the payee, so the refusal is reported at once. A payment is reported only after the
     // payee's side is settled.
     if (!posts) reply(finalResultsOf(crossTransfers, decided));
     // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
@@ -313,8 +317,9 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Drives standalone transfers whose payees are in one partition. That partition settles its side in one step, and its
-   * response is final. So these transfers must never time out, however long that partition is unreachable.
+   * Drives standalone transfers whose payees are in one partition. The payees' partition settles its side in one step,
+   * and its response is final. So these transfers must never time out, no matter how long the payees' partition is
+   * unreachable.
    */
   private reserveStandalone(
     to: number,
@@ -365,8 +370,8 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Writes the decision, and resolves to the outcomes of the first decision in the log, which may come from an earlier
-   * leader.
+   * Writes the decision. Resolves to the outcomes of the first decision in the log. That decision may have been written
+   * by an earlier leader.
    */
   private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
     const { supportsClaims } = this.options.ledger().inFlight;
@@ -461,8 +466,8 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Returns the offsets that this node has seen in other partitions. A step that is sent now may depend on them; see
-   * consistent-cut.ts.
+   * Returns the offsets that this node has seen in other partitions. A step that is sent now may depend on the records
+   * before these offsets; see consistent-cut.ts.
    */
   seen(): readonly SeenOffset[] {
     const { partition, ledger } = this.options;
@@ -524,7 +529,7 @@ function finalResultsOf(
 /**
  * Rewrites the outcomes of a transaction so that they are all-or-nothing: the first failed transfer keeps its result,
  * and the others get LINKED_TRANSFER_FAILED. A transfer that was already executed outside this transaction also makes
- * it fail.
+ * the transaction fail.
  */
 export function linkOutcomes(rows: Buffer): void {
   const results: { readonly at: number; readonly result: number; readonly isReplay: boolean }[] = [];

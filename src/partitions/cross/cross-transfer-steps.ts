@@ -28,8 +28,9 @@ export function endsHold({ kind }: Pick<CrossTransferState, 'kind'>): boolean {
 }
 
 /**
- * Whether the payee's partition settles its side as soon as it has checked the payee. That is not the case in a
- * transaction, which must wait for all its transfers, or for a change to a hold, which the payer's partition decides.
+ * Whether the payee's partition settles its side as soon as it has checked the payee. This is false for a transfer in a
+ * transaction, because the transaction must wait for all its transfers. It is also false for a change to a hold,
+ * because the payer's partition decides such changes.
  */
 export function settlesAtOnce(crossTransfer: CrossTransferState): boolean {
   return (
@@ -57,8 +58,8 @@ export function reservationOf(
 }
 
 /**
- * Builds the record that settles the payee's side. Returns undefined for a refused attempt to end a hold, which the
- * payee's partition never saw.
+ * Builds the record that settles the payee's side. Returns undefined for a refused attempt to end a hold, because the
+ * payee's partition never saw that attempt.
  */
 export function settlementOf(
   crossTransfer: CrossTransferView,
@@ -96,8 +97,8 @@ export function assertSettled(
 }
 
 /**
- * Converts the outcome of the decision into the transfer's outcome. Only a pending transfer reports a hold to its
- * caller; the amount was put on hold when the transfer started.
+ * Converts the outcome of the decision into the transfer's outcome. Only the outcome of a pending transfer reports a
+ * hold to the caller. The amount of that hold was reserved when the transfer started.
  */
 export function finalOutcomeOf(crossTransfer: Pick<CrossTransferState, 'kind' | 'amount'>, decided: Buffer): Buffer {
   const finalOutcome = Buffer.from(decided);

@@ -37,17 +37,22 @@ type Start = Encoded<StartCrossTransferCommand>;
 
 /**
  * Starts and reserves the transfers of a multi-payer transaction with the same results as if one partition checked them
- * in order. It works in rounds, and most transactions need only one:
+ * in order. The work is done in rounds, and most transactions need only one round:
  *
- * - A round ends before a transfer that depends on another one of that round, because its payer receives money or it
- *   refers to the same transfer. The next round can then tell it what it may count on; see TransactionProgress.
- * - Only the first transfer of a round may be refused, because all earlier ones have succeeded. The others are tentative.
- *   If one of them does not start, nothing is stored, and the next round begins with it.
+ * - A round ends before a transfer that depends on an earlier transfer of that round: either the earlier transfer pays
+ *   this transfer's payer, or both involve the same referenced transfer. In the next round, the dependent transfer's
+ *   record can then include the amounts from the earlier transfers; see TransactionProgress.
+ * - Only the first transfer of a round may be refused, because all transfers before it have succeeded. The round's
+ *   other transfers are tentative. If a tentative transfer does not start, nothing is stored, and the next round begins
+ *   with that transfer.
  *
  * Under rules version 3, there is one round, in which nothing is tentative.
  */
 export class MultiPayerPreparation {
-  /** For each transfer, the final response of its payer's partition to the `start` step. Undefined until it arrives. */
+  /**
+   * For each transfer, the final response of its payer's partition to the `start` step. Undefined until the response
+   * arrives.
+   */
   readonly begun: (AppliedRecord | undefined)[];
   private readonly isOrdered: boolean;
   private readonly reservations: Reservations;
@@ -89,8 +94,8 @@ export class MultiPayerPreparation {
   }
 
   /**
-   * Gets a final response for every transfer. Those that have not started yet are cancelled, so that a delayed record
-   * cannot start them. Returns false if a partition has not responded.
+   * Gets a final response for every transfer. Transfers that have not started yet are cancelled, so that a delayed
+   * record cannot start them later. Returns false if a partition has not responded.
    */
   *cancelOthers(mayTimeOut: boolean): StepSequence<boolean> {
     const missing = [...this.begun.keys()].filter((at) => this.begun[at] === undefined);
@@ -106,7 +111,7 @@ export class MultiPayerPreparation {
       payees.add(nameOf(transfer.credit));
       ids.add(mapKeyOf(transfer.id));
       if (referenced === undefined || !changesHold(transfer)) continue;
-      // The payer gets back what is released.
+      // The released amount returns to the payer, so the payer also counts as receiving money.
       payees.add(nameOf(transfer.debit));
       ids.add(referenced);
     }
@@ -163,8 +168,8 @@ export class MultiPayerPreparation {
   }
 
   /**
-   * Builds the reservation for the transfer at this index. It must be called once for each transfer, in order. A post or
-   * void needs none, because its hold has reserved the amount.
+   * Builds the reservation for the transfer at this index. Call this once for each transfer, in order. A post or void
+   * needs no reservation, because its hold has already reserved the amount.
    */
   private reservationAt(at: number): Reservation | undefined {
     const [proposal, begun] = [this.proposals[at] as Proposal, this.begun[at] as AppliedRecord];
@@ -178,7 +183,7 @@ export class MultiPayerPreparation {
   }
 }
 
-/** Whether the transfer is not attempted, because the transaction only stores the refusal of another one. */
+/** Whether the transfer is not attempted, because the transaction only stores the refusal of another transfer. */
 function isSkipped({ proposal }: Proposal): boolean {
   return proposal.payeeRefusal === ResultCode.LINKED_TRANSFER_FAILED;
 }

@@ -24,8 +24,8 @@ type Reply = (finalResults: readonly FinalResult[]) => void;
 const { OK, PENDING_TRANSFER_NOT_FOUND } = ResultCode;
 
 /**
- * Drives a multi-payer transaction through its steps (see cross-transfer.ts). Every step is idempotent, so this node or
- * another one can repeat it.
+ * Drives a multi-payer transaction through its steps (see cross-transfer.ts). Every step is idempotent, so any node can
+ * repeat a step.
  */
 export class MultiPayerTransaction {
   /** The index of each transfer, by its id. */
@@ -44,7 +44,7 @@ export class MultiPayerTransaction {
 
   /**
    * Runs all steps of the transaction.
-   * @param reply called with the final result of each transfer, as soon as it is visible in all partitions
+   * @param reply called with the final result of each transfer, as soon as the result is visible in all partitions
    * @returns false if this node could not continue
    */
   *run(reply: Reply): StepSequence<boolean> {
@@ -65,12 +65,13 @@ export class MultiPayerTransaction {
       posts || begun.every(isReplay)
         ? undefined
         : decided.map((record, i) => this.refusalOf(i, record, begun[i], flags));
-    // If a partition is down, the refusal is reported at once, because the cleanup has to wait for that partition. Any
-    // other refusal is reported after the cleanup, so that a retry is decided anew instead of joining this attempt.
+    // If a partition is down, the refusal is reported before the cleanup, because the cleanup has to wait for that
+    // partition. Any other refusal is reported after the cleanup, so that a retry is decided anew instead of joining
+    // this attempt.
     const repliesBeforeCleanup = decided.some((record) => hasResult(record, ResultCode.PARTITION_UNAVAILABLE));
     if (refusals && repliesBeforeCleanup) reply(refusals);
-    // A partition that timed out may have started its transfer, or may still do so. Wait for it, so that its transfer
-    // can be ended.
+    // A partition that timed out may have started its transfer, or may still do so. Wait for that partition's response,
+    // so that the transfer can be ended.
     if (!(yield* preparation.cancelOthers(false)) || !begun.every(hasResponded)) return false;
     if (begun.every(isReplay))
       reply(begun.map((record, i) => this.payerResultOf(i, record, record, 0, OutcomeFlag.REPLAYED)));
@@ -80,7 +81,10 @@ export class MultiPayerTransaction {
     return true;
   }
 
-  /** Returns the outcomes of the first decision in the log, or undefined if this node can no longer find them out. */
+  /**
+   * Returns the outcomes of the first decision in the log, or undefined if this node can no longer learn those
+   * outcomes.
+   */
   private *decide(
     results: readonly ResultCode[],
     begun: readonly (AppliedRecord | undefined)[],
@@ -88,21 +92,22 @@ export class MultiPayerTransaction {
   ): StepSequence<readonly AppliedRecord[] | undefined> {
     const steps = this.proposals.map(({ start }, i): Step => {
       const result = results[i] as ResultCode;
-      // As in a ledger with one partition, the transaction's id stays unused if the cause of the failure is a transfer
-      // that was refused earlier, outside of this transaction.
+      // If the transaction fails because one of its transfers was already refused outside this transaction, the
+      // transaction's id stays unused. A ledger with one partition behaves in the same way.
       const keepsIdFree = isOrdered && burnsId(result) && isRefusedBefore(begun[i]);
       const record = () => ({ kind: 'decide_crossing', start, result, keepsIdFree }) as const;
       return { partition: this.coordinator.partition, record };
     });
     const decided = yield* submitSteps(steps, false);
-    // The proposals are finished together. The result for just one of them is the refusal of a post or void.
+    // All proposals of a transaction finish together. So if only one proposal has the "already finished" result code,
+    // that code is really the refusal of a post or void.
     return decided.every(hasResponded) && !decided.every(isAlreadyFinished) ? decided : undefined;
   }
 
   /**
-   * Applies the decision. Each partition gets all its steps in one chunk and in the order of the transfers, so that an
-   * account receives money before it passes it on, and no other write runs between the steps. Returns false if this
-   * node could not continue.
+   * Applies the decision. Each partition gets all its steps in one chunk, so that no other write runs between the
+   * steps. The steps are in the order of the transfers, so that an account receives money before passing that money on.
+   * Returns false if this node could not continue.
    */
   private *settle(
     begun: readonly AppliedRecord[],
@@ -152,7 +157,10 @@ export class MultiPayerTransaction {
     return true;
   }
 
-  /** Returns the step in the payee's partition. A post or void has none if it is cancelled or its hold did not cross. */
+  /**
+   * Returns the settlement step for the payee's partition. A post or void needs no such step if it is cancelled, or if
+   * its hold is within one partition.
+   */
   private settlementAt(at: number, begun: readonly AppliedRecord[], posts: boolean): Step | undefined {
     const [proposal, started] = [this.proposals[at] as Proposal, begun[at] as AppliedRecord];
     const { transfer, to } = proposal;
