@@ -180,11 +180,21 @@ export class SplitRules {
     const { request } = split;
     const size = legs.length;
     if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
-    else applyRecords(encodeLegs(split, legs), size);
+    else applyRecords(encodeLegs(split, legs, this.transactionDigestOf(split)), size);
     for (let index = 0; index < size; index++) {
       const { selector, amount } = legs[index] as Leg;
       context.markLeg(size - index, selector, size, amount);
     }
+  }
+
+  /**
+   * Returns the digest under which the rules for cross-partition transactions remember a refusal of the legs. A retry
+   * has been compared with the original request already, so it takes the digest of a stored refusal, and is then
+   * answered from that refusal instead of being decided again.
+   */
+  private transactionDigestOf({ key, digest }: Split): Buffer {
+    const refusal = this.tables.notes.find(NoteKind.TRANSACTION_REFUSAL, key.id.words);
+    return refusal?.subarray(0, digest.length) ?? Buffer.from(digest, 'latin1');
   }
 
   private applyStoredLegs(
@@ -232,13 +242,14 @@ export class SplitRules {
   }
 }
 
-function encodeLegs({ body, request, records }: Split, legs: readonly Leg[]): Buffer {
+function encodeLegs({ body, request, records }: Split, legs: readonly Leg[], transactionDigest: Buffer): Buffer {
   const size = legs.length;
   const commands = legs.map((leg, index) => {
     const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
     const conditions =
       request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
-    return legCommand(request, leg, position, conditions);
+    const command = legCommand(request, leg, position, conditions);
+    return command.kind === 'start_crossing' ? { transactionDigest, ...command } : command;
   });
   return encodeCommands(commands);
 }
