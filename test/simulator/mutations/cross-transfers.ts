@@ -295,8 +295,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: ROUTES,
-        original: `command: { ...command, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },`,
-        replacement: `command: { ...command, amount: { text: '11' }, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },`,
+        original: `if ('name' in debit && 'name' in credit) return { partition, command };`,
+        replacement: `if ('name' in debit && 'name' in credit) return { partition, command: { ...command, amount: { text: '11' } } };`,
       },
     ],
   },
