@@ -15,7 +15,7 @@ const MAX_MEMORY_BYTES = 512 * 1024 * 1024;
 const SETTINGS = [
   // Temporary files are on the same disk as the log, so they must not fill that disk.
   `SET LOCAL temp_file_limit = '512MB'`,
-  // An error message can quote a huge value, and the server log passes through JavaScript's heap.
+  // Turn off error logging. An error message can quote a huge value, and logging would copy it into the JavaScript heap.
   `SET LOCAL log_min_messages = 'panic'`,
 ].join(';');
 /**

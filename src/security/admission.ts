@@ -24,7 +24,7 @@ export interface AdmissionOptions {
 }
 
 /** Returns the admission for a node without access control, where every caller may do everything. */
-export function openAdmission(options: Pick<AdmissionOptions, 'clock' | 'log'>): Admission {
+export function unrestrictedAdmission(options: Pick<AdmissionOptions, 'clock' | 'log'>): Admission {
   return new Admission({
     ...options,
     policy: NO_POLICY,

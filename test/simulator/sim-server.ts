@@ -9,7 +9,7 @@ import type { FeedClock } from '../../src/service/follow/wait-for-record';
 import { systemClock } from '../../src/platform/environment';
 import { serverDefinition } from '../../src/proto/load';
 import { type Access, fullAccess } from '../../src/security/access';
-import { openAdmission } from '../../src/security/admission';
+import { unrestrictedAdmission } from '../../src/security/admission';
 import { type Backend } from '../../src/service/backend';
 
 /** A node's response: either an encoded message or the final status of the call. */
@@ -144,7 +144,12 @@ class VirtualTimeServer extends GrpcApi {
     override readonly time: FeedClock,
     onUnexpected: (error: unknown) => void,
   ) {
-    super(node, DEFAULT_LIMITS, onUnexpected, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
+    super(
+      node,
+      DEFAULT_LIMITS,
+      onUnexpected,
+      unrestrictedAdmission({ clock: systemClock, log: { warn: () => undefined } }),
+    );
   }
 
   /** Simulations have no access control. */

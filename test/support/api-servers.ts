@@ -11,14 +11,14 @@ import {
 import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from '../../src/api/grpc/server';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../src/api/http/server';
 import { systemClock } from '../../src/platform/environment';
-import { type Admission, openAdmission } from '../../src/security/admission';
+import { type Admission, unrestrictedAdmission } from '../../src/security/admission';
 import { clientDefinition, type ServiceName } from '../../src/proto/load';
 import { statusOf } from '../../src/proto/rpc-status';
 import { type SingleNodePort } from './single-node-port';
 
 /** Returns an Admission that gives every caller all permissions. */
 export function withoutAccessControl(): Admission {
-  return openAdmission({ clock: systemClock, log: { warn: () => undefined } });
+  return unrestrictedAdmission({ clock: systemClock, log: { warn: () => undefined } });
 }
 
 /** Collects the servers' unexpected errors, so that a test can fail if it did not cause them deliberately. */

@@ -11,7 +11,7 @@ export interface ObjectStore {
    * Lists the names of the objects directly in a folder, in ascending order. Returns at most {@link LIST_PAGE_SIZE}
    * names.
    * @param folder ends with a slash
-   * @param after only greater names are listed
+   * @param after exclusive lower bound for the returned names
    */
   list(folder: string, after: string): Promise<readonly string[]>;
   /** Lists the names of all subfolders. The root folder is the empty string. */

@@ -7,8 +7,8 @@ export const NAME_MAX_BYTES = 128;
 /** Maximum length of a name before white space is trimmed, in UTF-16 code units. */
 const PADDED_NAME_MAX_LENGTH = 4096;
 /**
- * Maximum length of a name before Unicode normalisation. NFC composes at most three UTF-16 code units into two bytes,
- * so longer text can never become a valid name. Such text is refused early, because normalising takes time quadratic in
+ * Maximum length of a name before Unicode normalisation. NFC produces at least two UTF-8 bytes for every three UTF-16
+ * code units of input, so text above this limit can never become a valid name. Such text is refused early, because normalising takes time quadratic in
  * the number of combining marks.
  */
 const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;

@@ -98,9 +98,11 @@ async function ledgerBackups(
   const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(prepared.map((item) => item.end(deadlineMs)));
   try {
     for (const partition of partitions) prepared.push(await partition.prepare());
-    const acknowledged = await currentEnds();
+    const acknowledgedEnds = await currentEnds();
     const ends =
-      partitions.length === 1 ? acknowledged : await findConsistentEnds(prepared, acknowledged, await currentEnds());
+      partitions.length === 1
+        ? acknowledgedEnds
+        : await findConsistentEnds(prepared, acknowledgedEnds, await currentEnds());
     return prepared.map((item, partition) => item.run(ends[partition] as PartitionEnd));
   } catch (error) {
     await Promise.all(prepared.map((item) => item.close()));

@@ -38,8 +38,8 @@ export class Applier {
   private paused = false;
   private waiters: IndexWaiter[] = [];
   private stopCoalescing: (() => void) | undefined;
-  /** Resumes applying. Set only while applying is suspended for an incoming snapshot. */
-  private stopYielding: (() => void) | undefined;
+  /** Cancels the timer that resumes applying. Set only while applying is suspended for an incoming snapshot. */
+  private cancelSnapshotWaitTimer: (() => void) | undefined;
   /**
    * Batches that were already read from the log, but cannot be applied until the state machine has prepared the first
    * batch.
@@ -98,7 +98,7 @@ export class Applier {
     if (this.stopped || this.appliedTo >= this.commit) return;
     if (this.waiters.some(({ index }) => index <= this.commit)) return;
     this.endYielding();
-    this.stopYielding = this.scheduler.every(SNAPSHOT_IDLE_TIMEOUT_MS, () => this.resume());
+    this.cancelSnapshotWaitTimer = this.scheduler.every(SNAPSHOT_IDLE_TIMEOUT_MS, () => this.resume());
   }
 
   /** Stops applying until `stateReplaced` is called. */
@@ -128,7 +128,7 @@ export class Applier {
       );
     }
     if (this.stopCoalescing && !this.hasWaiters) this.scheduler.defer(() => this.run());
-    if (this.stopYielding && index <= this.commit) this.scheduler.defer(() => this.resume());
+    if (this.cancelSnapshotWaitTimer && index <= this.commit) this.scheduler.defer(() => this.resume());
     return new Promise((resolve, reject) => this.waiters.push({ index, deadlineAt, resolve, reject }));
   }
 
@@ -160,8 +160,8 @@ export class Applier {
   }
 
   private endYielding(): void {
-    this.stopYielding?.();
-    this.stopYielding = undefined;
+    this.cancelSnapshotWaitTimer?.();
+    this.cancelSnapshotWaitTimer = undefined;
   }
 
   private resume(): void {
@@ -171,7 +171,7 @@ export class Applier {
 
   private run(): void {
     this.endCoalescing();
-    if (this.running || this.stopped || this.paused || this.stopYielding) return;
+    if (this.running || this.stopped || this.paused || this.cancelSnapshotWaitTimer) return;
     this.running = true;
     try {
       this.runTimeSlice();

@@ -43,7 +43,7 @@ interface Part {
  */
 export class RowDryRunner implements RowSink {
   private stream: DryRunStream | undefined;
-  private singleOutcome: DryRunOutcome | undefined;
+  private wholeInputOutcome: DryRunOutcome | undefined;
 
   constructor(private readonly client: LedgerClient) {}
 
@@ -58,12 +58,12 @@ export class RowDryRunner implements RowSink {
 
   /** Position of the state that the dry run was based on. Undefined if nothing was sent. */
   get position(): ReadPosition | undefined {
-    return this.singleOutcome?.position ?? this.stream?.position;
+    return this.wholeInputOutcome?.position ?? this.stream?.position;
   }
 
   /** Yields the resulting balances of all accounts involved. No more rows can be submitted afterwards. */
   async *balances(): AsyncGenerator<readonly BalanceView[], void, undefined> {
-    if (this.singleOutcome) yield this.singleOutcome.balances;
+    if (this.wholeInputOutcome) yield this.wholeInputOutcome.balances;
     if (this.stream) yield* this.stream.balances();
   }
 
@@ -94,7 +94,7 @@ export class RowDryRunner implements RowSink {
     items: DryRunInput,
     isWholeInput: boolean,
   ): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
-    if (isWholeInput && !this.stream) return (this.singleOutcome = await this.client.dryRun(items));
+    if (isWholeInput && !this.stream) return (this.wholeInputOutcome = await this.client.dryRun(items));
     this.stream ??= this.client.dryRunStream();
     return this.stream.send(items);
   }
