@@ -1,6 +1,7 @@
 /** Concurrent transactions, reads and produces share one stream, and each keeps its own outcome and retry rules. */
 import { type LedgerClient, type LedgerError } from '../../src/client';
 import { Connection } from '../../src/client/connection';
+import { clientDefinition } from '../../src/proto/load';
 import { eventually, InMemoryCluster } from './in-memory-cluster';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
@@ -55,6 +56,14 @@ test('concurrent calls of all kinds get their own results and errors, without a 
   expect([balance.account, missing, invalid]).toEqual(['A', 'ACCOUNT_NOT_FOUND', 'STREAM_NOT_FOUND']);
   expect(cluster.shared.posted('B')).toBe('3.00');
   expect(unaryMethods()).toEqual([]);
+});
+
+test('a message has up to 256 records, or up to 128 other calls', async () => {
+  const encode = jest.spyOn(clientDefinition('ledger.v1.Ledger').BatchCalls, 'requestSerialize');
+  const offsets = await Promise.all(times(300, (i) => client.produce(String(i))));
+  await Promise.all(times(130, () => client.transaction({ transfers: [pay] })));
+  expect(offsets).toEqual(times(300, (i) => offsets[0]! + i));
+  expect(encode.mock.calls.map(([{ calls }]) => calls?.length)).toEqual([256, 44, 128, 2]);
 });
 
 test('concurrent transactions and sends share a chunk, and each is applied or refused by itself', async () => {

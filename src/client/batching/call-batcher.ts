@@ -19,6 +19,9 @@ const BATCH_CALLS = clientDefinition('ledger.v1.Ledger').BatchCalls;
  * the next.
  */
 export const MAX_BATCH_CALLS = 128;
+/** A record takes so little work that one commit for two such batches saves more than overlapping them would. */
+const MAX_BATCH_RECORDS = 256;
+const PRODUCE_PATH = clientDefinition('log.v1.Log').Produce.path;
 const MAX_BATCH_BYTES = 256 * 1024;
 /**
  * Maximum size of a batched request. A larger one is sent as a unary call, because it would delay the calls behind it
@@ -135,7 +138,8 @@ export class CallBatcher {
     let batchBytes = 0;
     let previousPath = '';
     for (const call of calls) {
-      if (batch.length === MAX_BATCH_CALLS || batchBytes >= MAX_BATCH_BYTES) {
+      const maxCalls = call.method.path === PRODUCE_PATH ? MAX_BATCH_RECORDS : MAX_BATCH_CALLS;
+      if (batch.length >= maxCalls || batchBytes >= MAX_BATCH_BYTES) {
         stream.duplex.write(BATCH_CALLS.requestSerialize({ calls: batch }));
         batch = [];
         batchBytes = 0;
