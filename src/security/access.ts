@@ -48,6 +48,7 @@ export class Access {
    */
   private checks: Map<string, () => void> | undefined;
   private checksPassedUnder: unknown;
+  private lastReadRefusal: string | undefined;
 
   constructor(
     readonly caller: Caller,
@@ -171,7 +172,9 @@ export class Access {
    */
   refusal(action: Action, object: string, advice?: string): RefusedError {
     const refusal = notPermitted(this.caller, action, object, advice);
-    this.options.onRefused(refusal);
+    // A read of a partition on another node is attempted several times, but it is still one refusal.
+    if (refusal.message !== this.lastReadRefusal) this.options.onRefused(refusal);
+    if (action === 'read') this.lastReadRefusal = refusal.message;
     return refusal;
   }
 }

@@ -144,6 +144,14 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     expect(open.filter((one) => one?.kind === 'proposal').map((one) => one?.proposal?.isOrdered)).toEqual([true, true]);
     expect(reader.transferById({ kind: 'text', text: 'in' })).toMatchObject({ result: 0, group: 'done' });
   },
+  'mixed-transactions': ({ reader }) => {
+    const find = (text: string) => reader.transferById({ kind: 'text', text });
+    expect(['post', 'void', 'back'].map((id) => find(id)?.group)).toEqual(['done', 'done', 'done']);
+    expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ posted: -300n, version: 7 });
+    expect(find('lost')).toMatchObject({ result: ResultCode.DEBIT_ACCOUNT_NOT_FOUND, ledger: { code: 'USD' } });
+    expect([find('poor')?.result, reader.account('m')]).toEqual([ResultCode.INSUFFICIENT_FUNDS, undefined]);
+    expect([find('kept')?.hold?.status, reader.nextExpiry()]).toEqual(['pending', undefined]);
+  },
   'ordered-transactions-payers': ({ reader }) => {
     expect(reader.balance(reader.account('d')!.handle)).toMatchObject({ posted: 500n, debitsPending: 5_500n });
     expect(reader.transferById({ kind: 'text', text: 'cancelled' })).toBeUndefined();

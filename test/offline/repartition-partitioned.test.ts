@@ -19,6 +19,25 @@ const SALE = {
     ...[2, 4, 6].map((i) => ({ debitAccount: 'bank', creditAccount: NAMES[i]!, amount: '1' })),
   ],
 };
+/** The first send crosses partitions, and the second one stays within the first shop. */
+const SENDS = [
+  {
+    id: 'payout',
+    from: [{ account: 'bank' }],
+    amount: '2',
+    to: [2, 3].map((i) => ({ account: NAMES[i]!, share: '50%' })),
+  },
+  { id: 'tip', from: [{ account: NAMES[0]! }], amount: '1', to: [{ account: NAMES[1]!, share: '100%' }] },
+];
+/** Creates a hold, posts a part of it, and passes some of that on. */
+const CAPTURE: Parameters<LedgerClient['transaction']>[0] = {
+  id: 'capture',
+  transfers: [
+    { id: 'reserved', debitAccount: 'bank', creditAccount: NAMES[7]!, amount: '3', kind: 'pending' },
+    { id: 'captured', kind: 'post', pendingId: 'reserved', amount: '2' },
+    { debitAccount: NAMES[7]!, creditAccount: NAMES[4]!, amount: '1' },
+  ],
+};
 const CALLERS = 12;
 const CALLS = 12;
 
@@ -81,6 +100,8 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   }));
   for (const hold of kept) await client.hold(hold);
   expect((await client.transaction(SALE)).result).toBe('ok');
+  for (const send of SENDS) expect((await client.send(send)).result).toBe('ok');
+  expect((await client.transaction(CAPTURE)).result).toBe('ok');
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
   const balances = async (): Promise<string[][]> =>
@@ -118,7 +139,9 @@ test('a ledger with three partitions, placement keys, holds and reversals become
       else expect({ was: result, ...again }).not.toMatchObject({ result: 'ok' });
     }),
   );
-  expect(await client.transaction(SALE)).toMatchObject({ result: 'ok', replayed: true });
+  for (const transaction of [SALE, CAPTURE])
+    expect(await client.transaction(transaction)).toMatchObject({ result: 'ok', replayed: true });
+  for (const send of SENDS) expect(await client.send(send)).toMatchObject({ result: 'ok', replayed: true });
   expect(await client.getTransaction('sale')).toMatchObject({ posted: '33.00' });
   expect(await balances()).toEqual(before);
   await expectPlacedByKeys(2);

@@ -117,7 +117,7 @@ export class LedgerReplay {
       if (opened !== undefined) this.openAutomatically(opened);
       if (transfer) this.addTransfer(transfer);
     } else if (command.kind === 'transfer' || command.kind === 'refer') {
-      this.addTransfer({ command, outcome, subject });
+      this.addTransfer({ command, outcome, subject, send: record.send });
     } else if (command.kind === 'split') {
       this.transfers.placeWithoutLegs(command, outcome, subject);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {

@@ -20,6 +20,7 @@ import { type OldPartition, type OldRecord } from './old-partition';
 import { type DecidedTransfer } from './transfer-placer';
 
 interface UndecidedTransfer {
+  readonly send?: OldRecord['send'];
   readonly transfer: CrossTransferRequest;
   readonly subject: string;
   /** False while the transfer waits for the payee's partition to accept it. */
@@ -84,9 +85,10 @@ export class OldCrossTransfers {
     }
   }
 
-  take(partition: number, command: CrossTransferCommand, { outcome, subject: writer }: OldRecord): StepEffects {
+  take(partition: number, command: CrossTransferCommand, record: OldRecord): StepEffects {
+    const { outcome } = record;
     if (outcome.replayed) return {};
-    if (command.kind === 'start_crossing') return this.takeStart(partition, command, outcome, writer);
+    if (command.kind === 'start_crossing') return this.takeStart(partition, command, record);
     if (command.kind === 'reserve_crossing' && outcome.result === ResultCode.OK) {
       const opened = outcome.openedCredit ? nameOf(command.transfer, 'credit') : undefined;
       const started = this.undecided.get(keyOf(command.from, command.start));
@@ -116,8 +118,7 @@ export class OldCrossTransfers {
   private takeStart(
     partition: number,
     command: StartCrossTransferCommand,
-    outcome: OutcomeRow,
-    writer: string,
+    { outcome, subject: writer, send }: OldRecord,
   ): StepEffects {
     const { multiPayer, transfer } = command;
     const [key, proposal] = [keyOf(partition, outcome.offset), multiPayer?.proposal];
@@ -131,7 +132,7 @@ export class OldCrossTransfers {
     if (!hasStarted) return { transfer: this.toDecidedTransfer({ transfer, subject }, outcome) };
     // If a step puts nothing on hold, the step changes an existing hold. The payee has already accepted that hold.
     const isAccepted = outcome.effect !== 'held';
-    const undecided = { transfer, subject, isAccepted, isReplayed: false, started: proposal && outcome };
+    const undecided = { transfer, subject, send, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
     if (proposal && this.proposals.has(keyOf(proposal.partition, proposal.start)))
       this.proposals.set(keyOf(proposal.partition, proposal.start), undecided);
@@ -148,7 +149,7 @@ export class OldCrossTransfers {
   }
 
   private toDecidedTransfer(
-    { transfer, subject }: Pick<UndecidedTransfer, 'transfer' | 'subject'>,
+    { transfer, subject, send }: Pick<UndecidedTransfer, 'transfer' | 'subject' | 'send'>,
     outcome: OutcomeRow,
   ): DecidedTransfer {
     const handleOf = (side: 'debit' | 'credit'): number => this.reader.account(nameOf(transfer, side))?.handle ?? 0;
@@ -161,6 +162,7 @@ export class OldCrossTransfers {
     return {
       command: { ...transfer, group, inheritedLabels: undefined },
       subject,
+      send,
       outcome: { ...outcome, ...handles },
     };
   }

@@ -3,6 +3,7 @@ import { type Command, decodeCommand } from '../../ledger/commands/command-codec
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type SplitCommand } from '../../ledger/commands/split-command';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { type BatchHeader, BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
@@ -15,6 +16,8 @@ export interface OldRecord {
   /** The decoded command. Undefined for a produced value, and for a record that the ledger refused as malformed. */
   readonly command: Command | undefined;
   readonly outcome: OutcomeRow;
+  /** If the record is the first leg of a send: all records of that send. */
+  readonly send: readonly SplitCommand[] | undefined;
 }
 
 /** One partition of the ledger in the backup. It applies its log batch by batch, and hands out the records one by one. */
@@ -71,8 +74,14 @@ function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
       const outcome = decodeOutcomeRow(outcomes, at);
       const isCommand = type === RecordType.Ledger && outcome.result !== ResultCode.MALFORMED_RECORD;
       const command = !isCommand ? undefined : width === PACKED_ROW_BYTES ? transferAt(bytes, 0) : decodeCommand(bytes);
-      records.push({ type, bytes, subject, command, outcome });
+      records.push({ type, bytes, subject, command, outcome, send: outcome.leg && sendAt(chunk, i) });
     }
   }
   return records;
+}
+
+function sendAt(chunk: Chunk, at: number): readonly SplitCommand[] | undefined {
+  const first = decodeCommand(chunk.record(at));
+  if (first?.kind !== 'split' || first.request?.order.action !== 'send') return undefined;
+  return Array.from({ length: first.size }, (_, i) => decodeCommand(chunk.record(at + i)) as SplitCommand);
 }

@@ -9,6 +9,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../partitions/account-placement';
 import { type Outcome } from '../../partitions/ledger';
+import { routeSplit } from '../../partitions/split-routes';
 import { StartupError } from '../../platform/startup-error';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
@@ -20,6 +21,8 @@ export interface DecidedTransfer {
   readonly command: AnyTransfer;
   readonly outcome: OutcomeRow;
   readonly subject: string;
+  /** If the transfer is the first leg of a send: all records of that send. */
+  readonly send?: readonly SplitCommand[] | undefined;
 }
 
 /** Handles from this value upwards exist in no partition. Distinct unknown accounts get distinct handles above it. */
@@ -44,6 +47,7 @@ export class TransferPlacer {
     const [first] = transfers as readonly [DecidedTransfer, ...DecidedTransfer[]];
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
     if (!transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result))) return;
+    if (first.send && this.placeSend(first.send, transfers)) return;
     const partitions = new Set(transfers.flatMap((transfer) => this.partitionsOf(transfer)));
     const hasPayers = transfers.every(
       ({ command, outcome }) => this.nameOf(command.debit, outcome.debitHandle) !== undefined,
@@ -67,6 +71,50 @@ export class TransferPlacer {
     if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
       this.spendId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
     }
+  }
+
+  /**
+   * Places a successful send as a send, so that its retry is recognized. Returns false, and writes nothing, if its
+   * sources are now in several partitions or it would get other legs.
+   */
+  private placeSend([head, ...others]: readonly SplitCommand[], legs: readonly DecidedTransfer[]): boolean {
+    if (!head?.request || legs.some(({ outcome }) => outcome.result !== ResultCode.OK)) return false;
+    // The conditions held at the time, and a retry is not compared with them.
+    const routed = routeSplit({ ...head.request, conditions: [] }, this.ledger.reader);
+    if (!('partition' in routed)) return false;
+    const { request } = routed;
+    const [partition, records] = [this.ledger.at(routed.partition), [{ ...head, request }, ...others]];
+    if (this.isReordered && !this.hasSameLegsIn(partition, records, legs)) return false;
+    const subject = legs[0]?.subject ?? '';
+    const check = (outcome: Outcome, i: number): void => {
+      const leg = legs[i];
+      if (leg === undefined) return;
+      if ('result' in outcome) return assertSameOutcome(leg, outcome);
+      throw new StartupError(`send ${formatId(request.id)} would be ${outcome.name} in the new partitions`, 1);
+    };
+    if (request.partitions) this.ledger.execute(records, subject).forEach(check);
+    else
+      records.forEach((record, i) =>
+        partition.add(RecordType.Ledger, encodeCommand(record), subject, (outcome) => check(outcome, i)),
+      );
+    return true;
+  }
+
+  /** The legs of a send depend on the balances of its sources, and so on the order of the transfers. */
+  private hasSameLegsIn(
+    partition: NewPartition,
+    records: readonly SplitCommand[],
+    legs: readonly DecidedTransfer[],
+  ): boolean {
+    const outcomes = this.ledger.dryRunIn(partition, records).filter(({ leg }) => leg !== undefined);
+    return (
+      outcomes.length === legs.length &&
+      outcomes.every(({ leg, result }, i) => {
+        const { amount } = (legs[i] as DecidedTransfer).command;
+        const isAccepted = result === ResultCode.OK || result === ResultCode.TRANSFER_UNDER_WAY;
+        return isAccepted && amount !== undefined && 'minor' in amount && amount.minor === leg?.amount;
+      })
+    );
   }
 
   /**
