@@ -1,3 +1,6 @@
+import { execFile } from 'node:child_process';
+import { resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { type TestPostgres, start } from '../support/postgres';
 import { ApiHistory } from './apis-against-model/history';
@@ -6,6 +9,7 @@ import { testSeed } from '../support/test-seed';
 
 /** Number of calls per history. Set API_MODEL_CALLS for a longer manual run. */
 const CALLS = Number(process.env['API_MODEL_CALLS'] ?? 250);
+const LEDGER_NODE = resolve(__dirname, '../../dist/cli/ledger-node.js');
 const SEED = testSeed('API_MODEL_SEED');
 const REPEAT = `To repeat: API_MODEL_SEED=${SEED} API_MODEL_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
 
@@ -52,5 +56,15 @@ describe.each([
     const connections = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
     const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
     expect([...connections, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
+  });
+
+  test('the projection of that history agrees with the log', async () => {
+    await cluster.stop(0);
+    const verify = ['verify', '--projection', '--data-dir', cluster.node(0).dataDir, '--database-url', postgres.url];
+    const result = await promisify(execFile)(process.execPath, [LEDGER_NODE, ...verify]).then(
+      () => 'ok',
+      (error: { stdout: string; stderr: string }) => error.stdout + error.stderr,
+    );
+    expect(result).toBe('ok');
   });
 });

@@ -24,22 +24,12 @@ export interface HeldRecord {
 export class InMemoryPartitions {
   readonly groups: readonly SingleNodePort[];
   readonly ledger: PartitionedLedger;
-  private readonly drivers: readonly CrossTransferDriver[];
+  private readonly drivers: CrossTransferDriver[];
 
   constructor(partitionCount: number) {
     const groups = Array.from({ length: partitionCount }, () => new SingleNodePort());
     this.groups = groups;
-    this.drivers = groups.map((group, partition) => {
-      const partitionAt = (other: number) => partitionOf(groups[other]!);
-      return new CrossTransferDriver({
-        partition,
-        ledger: () => group.reader,
-        partitionAt,
-        isLeader: () => true,
-        time,
-        events: QUIET,
-      });
-    });
+    this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
       const submit = completingWrite(
         (...write) => group.submit(...write),
@@ -92,6 +82,25 @@ export class InMemoryPartitions {
       };
     });
     return { arrived, release };
+  }
+
+  /** Starts another driver, as a new leader of the partition would. The old one does not notice and continues. */
+  takeOver(partition: number): void {
+    const driver = this.newDriver(partition);
+    this.drivers.push(driver);
+    driver.start();
+  }
+
+  private newDriver(partition: number): CrossTransferDriver {
+    const { groups } = this;
+    return new CrossTransferDriver({
+      partition,
+      ledger: () => groups[partition]!.reader,
+      partitionAt: (other) => partitionOf(groups[other]!),
+      isLeader: () => true,
+      time,
+      events: QUIET,
+    });
   }
 
   stop(): void {

@@ -1,4 +1,5 @@
 /** Several partitions keep the guarantees of one. Each test delays a step so that the critical order is certain. */
+import { setImmediate } from 'node:timers/promises';
 import { partitionOfKey, uuidForPartition } from '../../src/client';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
@@ -401,6 +402,36 @@ describe('a transaction', () => {
       const again = reversal({ id: 'again', to: 'rest', amount: '65.01' });
       expect(await partitions.results(again)).toEqual(['reversed_transfer_amount_exceeded']);
     });
+
+    test.each([
+      [0, 'start_crossing'],
+      [1, 'decide_crossing'],
+      [0, 'decide_crossing'],
+      [3, 'settle_crossing'],
+      [0, 'finish_crossings'],
+    ] as const)(
+      'is applied once if a new leader takes over while partition %i waits for %s',
+      async (partition, step) => {
+        await partitions.submit(hold());
+        const commands = linked(
+          'order',
+          pay('first', 'd', 'b'),
+          { ...post({ id: 'part', to: 'hold', amount: '30' }), keepRest: true },
+          post({ id: 'rest', to: 'hold' }),
+          reversal({ id: 'back', to: 'rest', amount: '5' }),
+        );
+        const late = partitions.holdBack(partition, step);
+        const done = partitions.results(...commands);
+        await late.arrived;
+        partitions.takeOver(1);
+        while (partitions.groups[1]!.reader.crossTransferStarts().length > 0) await setImmediate();
+        late.release();
+        expect((await done).map((result) => result.slice(0, 2))).toEqual(Array(4).fill('ok'));
+        expect(await partitions.results(...commands)).toEqual(Array(4).fill('ok again'));
+        expect(await balances('a', payee, 'b')).toEqual(['500/0/0', '19500/0/0', '10100/0/0']);
+        for (const group of partitions.groups) group['state'].assertInvariants();
+      },
+    );
 
     test('keeps it from expiring and from being voided while another partition decides', async () => {
       await partitions.submit(hold(3_600_000));
