@@ -13,6 +13,7 @@ export function advanceCommit(r: RaftState): void {
   if (index <= r.log.commit || !r.log.has(index, r.term)) return;
   r.log.commitTo(index);
   r.uncommitted.committedTo(index);
+  for (const peer of r.progress.values()) peer.commitAdvanced(index);
 }
 
 /**

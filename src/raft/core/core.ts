@@ -9,7 +9,7 @@ import { RaftState } from './raft-state';
 import { requestRead, startReadRound } from './read-index';
 import type { Ready, StorageAck } from './ready';
 import { takeReady, type ReportedState } from './take-ready';
-import { appendLoaded, flushAppends, loadingEnded, peerUnreachable, snapshotSent } from './replication';
+import { announce, appendLoaded, flushAppends, loadingEnded, peerUnreachable, snapshotSent } from './replication';
 import { linkChanged, wakeFollower } from './quiescence';
 import { statusOf, type CoreStatus } from './status';
 import { step } from './step';
@@ -171,7 +171,7 @@ export class RaftCore {
    * CoreOptions.waitsToAnnounce.
    */
   announceCommit(index: number): void {
-    this.r.announced = Math.max(this.r.announced, Math.min(index, this.r.log.commit));
+    announce(this.r, Math.min(index, this.r.log.commit));
   }
 
   applied(index: number): void {

@@ -34,6 +34,10 @@ export class Progress {
   loading = false;
   /** The highest commit index that was sent in an append. */
   sentCommit = 0;
+  /** Whether the newest commit index was reached without this peer, so that writes need not wait for the peer. */
+  isSpare = false;
+  /** While true, new entries for this spare peer accumulate until the next `announceCommit`; see `flushTo`. */
+  isDeferred = false;
   /** The newest read round that this peer has confirmed. */
   readRound = 0;
   /** True if the peer is quiescent. The peer stays quiescent until it receives another message. */
@@ -84,6 +88,12 @@ export class Progress {
     this.snapshotIndex = index;
     this.enter('snapshot');
     this.waitedTicks = 0;
+  }
+
+  /** Called when the commit index has advanced. */
+  commitAdvanced(commit: number): void {
+    this.isSpare = this.match < commit;
+    if (!this.isSpare) this.isDeferred = false;
   }
 
   /** Records an append that was sent and ends at `lastIndex`. */
@@ -137,6 +147,7 @@ export class Progress {
   private enter(state: ProgressState): void {
     this.state = state;
     this.probeSent = false;
+    this.isDeferred = false;
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);
     this.inflights.reset();
   }

@@ -11,6 +11,9 @@ const MAX_ENTRIES_PER_MESSAGE = 1024;
  */
 const REQUEST_RETRY_TIMEOUTS = 10;
 
+/** Larger entries are not deferred for a spare peer, because the fixed cost of an append is a small part of their cost. */
+const MAX_DEFERRED_ENTRY_BYTES = 4096;
+
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /**
@@ -22,8 +25,14 @@ export function flushAppends(r: RaftState): void {
   // All members need to know when a new configuration or a new leader's no-op entry is committed. Such a commit is
   // therefore announced without waiting for `announceCommit`.
   const urgent = [r.termStart, r.membership.index].some((index) => index > r.announced && index <= commit);
-  if (urgent || !r.options.waitsToAnnounce) r.announced = commit;
+  if (urgent || !r.options.waitsToAnnounce) announce(r, commit);
   for (const [id, peer] of r.progress) flushTo(r, id, peer);
+}
+
+/** Makes the next flush send the commit index, and the entries that were deferred for spare peers. */
+export function announce(r: RaftState, commit: number): void {
+  r.announced = Math.max(r.announced, commit);
+  for (const peer of r.progress.values()) peer.isDeferred = false;
 }
 
 /** Sends a peer the entries that were loaded for Ready.reads. Returns false if the peer no longer needs the entries. */
@@ -92,12 +101,18 @@ export function repeatRequests(r: RaftState): void {
   }
 }
 
+/**
+ * Sends a peer the entries that it lacks. Under a steady stream of small writes, a peer that the majority does not need
+ * receives several entries at a time, which saves most of its wake-ups and syncs. If another peer stalls, writes wait
+ * until the next announcement. The spare peer then completes the majority, and gets further entries without delay.
+ */
 function flushTo(r: RaftState, id: NodeId, peer: Progress): void {
   if (peer.loading || peer.state === 'snapshot') return;
   if (peer.state === 'probe') {
     if (!peer.probeSent) sendNext(r, id, peer);
     return;
   }
+  if (peer.isDeferred && !peer.mustSend) return;
   const { log } = r;
   while (peer.next <= log.lastIndex && !peer.inflights.full) {
     if (!sendNext(r, id, peer)) return;
@@ -154,4 +169,8 @@ function sendAppend(r: RaftState, to: NodeId, peer: Progress, prevTerm: number, 
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.length;
   peer.sent(prevIndex + entries.length, bytes, entries.length, commit);
+  // An announcement is due only after the next commit, so later entries may be deferred only behind an uncommitted one.
+  const last = entries.at(-1);
+  peer.isDeferred =
+    peer.isSpare && last !== undefined && last.index > commit && last.data.length <= MAX_DEFERRED_ENTRY_BYTES;
 }

@@ -8,11 +8,17 @@ import type { RaftCore } from '../core';
  * carries the commit index.
  */
 const ANNOUNCE_DELAY_MS = 5;
+/**
+ * How many announcements in a row are skipped while commits keep coming. The entries then carry the commit index, and an
+ * announcement only sends the small entries that have accumulated for a follower that the majority does not need.
+ */
+const MAX_SKIPPED_ANNOUNCEMENTS = 1;
 
 /** Announces a leader's commit index to its followers when there are no new entries to carry it. */
 export class CommitAnnouncer {
   private stopWaiting: (() => void) | undefined;
   private pendingCommit = 0;
+  private skipped = 0;
 
   constructor(
     private readonly core: Pick<RaftCore, 'announceCommit' | 'unannouncedCommit'>,
@@ -33,6 +39,13 @@ export class CommitAnnouncer {
   }
 
   private announce(): void {
+    const commit = this.core.unannouncedCommit();
+    if (commit > this.pendingCommit && this.skipped < MAX_SKIPPED_ANNOUNCEMENTS) {
+      this.pendingCommit = commit;
+      this.skipped += 1;
+      return;
+    }
+    this.skipped = 0;
     this.core.announceCommit(this.pendingCommit);
     this.send();
     this.pendingCommit = this.core.unannouncedCommit();

@@ -69,6 +69,60 @@ describe('5.3 log replication', () => {
     expect(solo.sent('append').at(-1)).toMatchObject({ entries: [], commit: 2 });
   });
 
+  describe('a follower that the majority did not need', () => {
+    /** Follower 2 has acknowledged the entries up to 2 first, so follower 3 is spare. */
+    function withSpare() {
+      const solo = new Solo([1, 2, 3], { waitsToAnnounce: true });
+      const sent = () => solo.sent('append').flatMap((m) => (m.entries.length > 0 ? [[m.to, m.entries.length]] : []));
+      const write = (value = 'x') => {
+        solo.propose(value);
+        solo.sync();
+        return sent();
+      };
+      const announce = () => {
+        solo.core.announceCommit(solo.core.unannouncedCommit());
+        solo.turn();
+        return sent();
+      };
+      solo.lead();
+      write();
+      solo.hearAccept(2, 2);
+      return { solo, write, announce };
+    }
+
+    test('gets small entries together, with the next announcement', () => {
+      const { solo, write, announce } = withSpare();
+      expect(write()).toEqual([[id(2), 1]]);
+      solo.hearAccept(2, 3);
+      expect(write()).toEqual([[id(2), 1]]);
+      expect(announce()).toEqual([[id(3), 2]]);
+    });
+
+    test('completes the majority if the other one stalls, and then gets entries at once', () => {
+      const { solo, write, announce } = withSpare();
+      write();
+      expect(announce()).toEqual([[id(3), 1]]);
+      solo.hearAccept(3, 3);
+      expect(solo.core.status().commit).toBe(3);
+      for (const index of [4, 5]) {
+        expect(write()).toContainEqual([id(3), 1]);
+        solo.hearAccept(3, index);
+      }
+    });
+
+    test('gets the first entry after a pause, and large entries, at once', () => {
+      const { solo, write, announce } = withSpare();
+      announce();
+      for (const index of [3, 4]) {
+        expect(write('x'.repeat(5_000))).toEqual([
+          [id(2), 1],
+          [id(3), 1],
+        ]);
+        solo.hearAccept(2, index);
+      }
+    });
+  });
+
   test('proposals of one turn are sent together', () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();
