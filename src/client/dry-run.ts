@@ -9,7 +9,14 @@ import { ClientReason, type ErrorCode, fromServiceError, LedgerError } from './e
 import { type SeenPosition } from './seen-position';
 import { checked } from './shape';
 import { uuidV7 } from './uuid-v7';
-import { accountSpecOut, balanceView, consistencyOut, itemOutcome, positionOf, transferOut } from './wire-views';
+import {
+  accountSpecToWire,
+  balanceView,
+  consistencyToWire,
+  itemOutcome,
+  positionOf,
+  transferToWire,
+} from './wire-views';
 import {
   type BalanceView,
   type DryRunInput,
@@ -119,7 +126,7 @@ export class DryRunStream {
    */
   private open(request: DryRunRequestOut): Promise<DryRunResponse> {
     const { consistency, timeoutMs } = this.options;
-    const first = { ...request, consistency: consistencyOut(consistency, this.seen.token) };
+    const first = { ...request, consistency: consistencyToWire(consistency, this.seen.token) };
     return this.caller.call(
       { target: 'follower', kind: 'read', timeoutMs, signal: this.signal },
       async (server, time) => {
@@ -200,8 +207,8 @@ interface PreparedDryRun {
 export function dryRunRequest({ accounts = [], transfers = [] }: DryRunInput): PreparedDryRun {
   const ids = transfers.map((transfer) => transfer.id ?? uuidV7());
   const request = {
-    accounts: accounts.map(accountSpecOut),
-    transfers: transfers.map((transfer, i) => transferOut(ids[i] ?? '', transfer, transfer.transaction ?? '')),
+    accounts: accounts.map(accountSpecToWire),
+    transfers: transfers.map((transfer, i) => transferToWire(ids[i] ?? '', transfer, transfer.transaction ?? '')),
   };
   return { request, ids };
 }

@@ -16,17 +16,17 @@ import { LedgerError } from './errors';
 import { type SeenPosition } from './seen-position';
 import {
   accountHandle,
-  accountSpecOut,
-  accountUpdateOut,
+  accountSpecToWire,
+  accountUpdateToWire,
   accountView,
   balanceView,
   type ConsistencyOut,
-  consistencyOut,
+  consistencyToWire,
   itemOutcome,
-  ledgerOut,
+  ledgerToWire,
   listRequest,
   openAccountOutcome,
-  pointOut,
+  pointToWire,
   positionOf,
   transferPage,
   transferView,
@@ -59,9 +59,9 @@ import {
   type TransferPage,
   type TransferView,
 } from './types';
-import { flowOutcome, followUpOut, sendOut, transactionView } from './flows/flow-messages';
+import { flowOutcome, followUpToWire, sendToWire, transactionView } from './flows/flow-messages';
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
-import { labelChangeOut, labelsOut } from './flows/label-messages';
+import { labelChangeToWire, labelsToWire } from './flows/label-messages';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 
@@ -74,19 +74,19 @@ export class LedgerCalls {
   ) {}
 
   async createLedgers(ledgers: readonly LedgerInput[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const response = await this.write(options, LEDGER.CreateLedgers, { ledgers: ledgers.map(ledgerOut) });
+    const response = await this.write(options, LEDGER.CreateLedgers, { ledgers: ledgers.map(ledgerToWire) });
     this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
 
   async openAccounts(accounts: readonly AccountInput[], options: Timed<CallOptions>): Promise<OpenAccountOutcome[]> {
-    const response = await this.write(options, LEDGER.OpenAccounts, { accounts: accounts.map(accountSpecOut) });
+    const response = await this.write(options, LEDGER.OpenAccounts, { accounts: accounts.map(accountSpecToWire) });
     this.recordPosition(response.position);
     return response.results.map(openAccountOutcome);
   }
 
   async updateAccounts(changes: readonly AccountChange[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const response = await this.write(options, LEDGER.UpdateAccounts, { accounts: changes.map(accountUpdateOut) });
+    const response = await this.write(options, LEDGER.UpdateAccounts, { accounts: changes.map(accountUpdateToWire) });
     this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
@@ -112,7 +112,7 @@ export class LedgerCalls {
   }
 
   send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
-    const request = LEDGER.Send.requestSerialize(sendOut(id, input));
+    const request = LEDGER.Send.requestSerialize(sendToWire(id, input));
     if (input.dryRun === true) return this.dryRunSend(request, options);
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, SEND_METHOD, request).then(({ outcome, offset }) => {
@@ -138,7 +138,7 @@ export class LedgerCalls {
     input: FollowUpInput,
     options: Timed<CallOptions>,
   ): Promise<FlowOutcome> {
-    const request = followUpOut(id, transaction, input);
+    const request = followUpToWire(id, transaction, input);
     return this.caller.untilDecided(options, async (limits) => {
       const response = await this.write(limits, LEDGER[method], request);
       this.recordPosition(response.position);
@@ -158,7 +158,7 @@ export class LedgerCalls {
     change: LabelChange,
     options: Timed<CallOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
-    const request = { id, ...labelChangeOut(change) };
+    const request = { id, ...labelChangeToWire(change) };
     const response = await this.write(options, LEDGER.LabelTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
@@ -185,7 +185,7 @@ export class LedgerCalls {
     name: string,
     options: Timed<BalanceOptions>,
   ): Promise<BalanceView & { readonly position: ReadPosition }> {
-    const at = options.at ? pointOut(options.at) : null;
+    const at = options.at ? pointToWire(options.at) : null;
     const request = { account: name, consistency: this.consistency(options), at };
     const response = await this.batchedRead(options, LEDGER.GetBalance, request);
     // Use `Object.assign`, because V8 is many times slower when a property follows an object spread.
@@ -232,7 +232,7 @@ export class LedgerCalls {
       page_size: pageSize,
       page_token: pageToken,
       name_prefix: prefix,
-      labels: labelsOut(options.labels),
+      labels: labelsToWire(options.labels),
       consistency,
     };
     const response = await this.read(options, LEDGER.ListAccounts, request);
@@ -326,7 +326,7 @@ export class LedgerCalls {
   }
 
   private consistency(options: ReadOptions): ConsistencyOut {
-    return consistencyOut(options.consistency, this.seen.token);
+    return consistencyToWire(options.consistency, this.seen.token);
   }
 
   private recordPosition(position: WirePosition | null): ReadPosition {

@@ -45,7 +45,7 @@ import { type ResumeOptions } from './streams/resumable-stream';
 import { checkpoint, type FollowUpMethod, LedgerCalls, signedHead } from './ledger-calls';
 import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
 import { LogStream, streamDescription, streamView } from './streams/log-stream';
-import { filterOut, recordStream } from './streams/record-stream';
+import { filterToWire, recordStream } from './streams/record-stream';
 import { isReturnedTransfer } from './returned-fields';
 import { RowSender } from './batching/row-sender';
 import { SeenPosition } from './seen-position';
@@ -807,7 +807,7 @@ export class LedgerClient {
   async createWebhook(name: string, url: string, options: WebhookOptions & CallOptions = {}): Promise<string> {
     const { filter, from, ...limits } = this.timed(args.webhookOptions, options);
     const target = { name: checked(args.name, name, 'name'), url: checked(args.name, url, 'url') };
-    const request = { ...target, ...definedFields({ filter: filter && filterOut(filter), from }) };
+    const request = { ...target, ...definedFields({ filter: filter && filterToWire(filter), from }) };
     return (await this.writeToLeader('once', LOG_SERVICE.CreateWebhook, request, limits, WEBHOOK_RETRY_ADVICE)).secret;
   }
 

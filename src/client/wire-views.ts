@@ -26,7 +26,7 @@ import {
   type TransferView,
 } from './types';
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
-import { conditionsOut, labelChangeOut, labelsIn, labelsOut } from './flows/label-messages';
+import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
 
 export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
 
@@ -34,7 +34,7 @@ export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
  * Converts a read's consistency option to its wire message.
  * @param newestToken consistency token of the newest state that this client has seen; empty until the first response
  */
-export function consistencyOut(consistency: ReadConsistency | undefined, newestToken: string): ConsistencyOut {
+export function consistencyToWire(consistency: ReadConsistency | undefined, newestToken: string): ConsistencyOut {
   if (consistency === undefined || consistency === 'linearizable') return { level: ConsistencyLevel.LINEARIZABLE };
   if (consistency === 'stale') return { level: ConsistencyLevel.STALE };
   if (consistency === 'at-least') {
@@ -49,7 +49,7 @@ export function consistencyOut(consistency: ReadConsistency | undefined, newestT
   return { level: ConsistencyLevel.STALE, max_staleness_ms: maxStalenessMs };
 }
 
-export function ledgerOut(ledger: LedgerInput): Partial<wire.LedgerSpec> {
+export function ledgerToWire(ledger: LedgerInput): Partial<wire.LedgerSpec> {
   const { code, scale, autoOpen = false, rounding = 'reject', defaultMinBalance, defaultMaxBalance } = ledger;
   return {
     code,
@@ -62,7 +62,7 @@ export function ledgerOut(ledger: LedgerInput): Partial<wire.LedgerSpec> {
   };
 }
 
-export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
+export function accountSpecToWire(account: AccountInput): wire.AccountSpecOut {
   const { name, ledger, maxBalance, userData = 0, metadata, importedTime = 0 } = account;
   // If the account object came from this client, an undefined `minBalance` means "no minimum" rather than "the ledger's
   // default".
@@ -76,11 +76,11 @@ export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
     ...(maxBalance === undefined ? {} : { max_balance: maxBalance }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata) }),
     imported_time: String(importedTime),
-    labels: labelsOut(account.labels),
+    labels: labelsToWire(account.labels),
   };
 }
 
-export function accountUpdateOut(change: AccountChange): wire.AccountUpdateOut {
+export function accountUpdateToWire(change: AccountChange): wire.AccountUpdateOut {
   const { account = '', handle = 0, minBalance, maxBalance, closed } = change;
   return {
     account,
@@ -90,7 +90,7 @@ export function accountUpdateOut(change: AccountChange): wire.AccountUpdateOut {
     max_change: limitChangeOf(maxBalance),
     max_balance: limitTextOf(maxBalance),
     ...(closed === undefined ? {} : { closed }),
-    ...labelChangeOut(change.labels),
+    ...labelChangeToWire(change.labels),
   };
 }
 
@@ -108,13 +108,13 @@ function limitTextOf(limit: string | null | undefined): string {
  * Converts a transfer to its wire message.
  * @param group id of the transaction that contains the transfer, or empty if there is none
  */
-export function transferOut(id: string, transfer: DryRunTransfer, group: string): wire.TransferOut {
+export function transferToWire(id: string, transfer: DryRunTransfer, group: string): wire.TransferOut {
   return {
     id,
     group,
-    labels: labelsOut(transfer.labels),
-    conditions: conditionsOut(transfer.if),
-    group_conditions: conditionsOut(transfer.transactionIf),
+    labels: labelsToWire(transfer.labels),
+    conditions: conditionsToWire(transfer.if),
+    group_conditions: conditionsToWire(transfer.transactionIf),
     keep_rest: transfer.keepRest ?? false,
     debit_account: transfer.debitAccount ?? '',
     credit_account: transfer.creditAccount ?? '',
@@ -162,7 +162,7 @@ export function accountView(account: wire.Account | null): AccountView {
     metadata,
     openedAt: Number(opened_at),
     importedTime: Number(imported_time),
-    ...(account?.labels.length && { labels: labelsIn(account.labels) }),
+    ...(account?.labels.length && { labels: labelsFromWire(account.labels) }),
   };
 }
 
@@ -218,7 +218,7 @@ export function transferView(transfer: wire.TransferView | null): TransferView {
     ...attributesByKey(({ name }) => Number(t[name])),
     hold: t.hold === null ? undefined : holdView(t.hold),
     ...(t.subject !== '' && { subject: t.subject }),
-    ...(t.labels.length > 0 && { labels: labelsIn(t.labels) }),
+    ...(t.labels.length > 0 && { labels: labelsFromWire(t.labels) }),
   };
 }
 
@@ -240,10 +240,10 @@ function requireField<T>(value: T | null, fieldName: string): T {
   throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', `The server's answer holds no ${fieldName}.`);
 }
 
-export function pointOut(at: PointInTime): Partial<wire.PointInTime<Int64>> {
+export function pointToWire(at: PointInTime): Partial<wire.PointInTime<Int64>> {
   if ('offset' in at && at.offset !== undefined) return { offset: String(at.offset) };
   const { by, time } = at as { readonly time: number; readonly by?: TimeBasis };
-  return { time: String(time), by: basisOut(by) };
+  return { time: String(time), by: basisToWire(by) };
 }
 
 export function listRequest(
@@ -263,8 +263,8 @@ export function listRequest(
     codes: codes.map((code) => code),
     min_amount: minAmount,
     max_amount: maxAmount,
-    labels: labelsOut(options.labels),
-    by: basisOut(by),
+    labels: labelsToWire(options.labels),
+    by: basisToWire(by),
     page_size: pageSize,
     page_token: pageToken,
     newest_first: options.newestFirst ?? false,
@@ -310,6 +310,6 @@ function listedTransfer({
   };
 }
 
-function basisOut(by: 'posting' | 'effective' | undefined): number {
+function basisToWire(by: 'posting' | 'effective' | undefined): number {
   return by === 'effective' ? wire.TimeBasis.BY_EFFECT : wire.TimeBasis.BY_POSTING;
 }

@@ -19,7 +19,7 @@ const MAX_STORED_CHECKS = 1_000;
 export interface AccessOptions {
   /** Returns the caller's permissions under the current policy. */
   readonly grants: () => Grants;
-  /** Returns a value that is a different object after every policy change. */
+  /** Returns an object that identifies the current policy. Compare it by reference to detect a policy change. */
   readonly policy: () => unknown;
   /**
    * Throws a RefusedError if the call itself would now be refused. Permissions can be revoked, and credentials can

@@ -1,6 +1,6 @@
 /** The direct path for plain sends must write the same records and responses as the general one. */
 import fc from 'fast-check';
-import { flowOut } from '../../src/api/grpc/flow-calls';
+import { flowToWire } from '../../src/api/grpc/flow-calls';
 import { encodeSendResponse } from '../../src/api/grpc/groups/send-response';
 import { SEND_METHOD } from '../../src/client/batching/send-codec';
 import { flowOutcome } from '../../src/client/flows/flow-messages';
@@ -127,7 +127,7 @@ function compare(bytes: Buffer): string[] {
   const outcomes = apply(plain.records, plain.count);
   const position = { token: 'token', offset: state.nextOffset - 1 };
   const result = splitResult(split, commands, { outcomes, balances: [], position });
-  const response = method.responseSerialize(flowOut(result));
+  const response = method.responseSerialize(flowToWire(result));
   expect(encodeSendResponse(plain, outcomes, position).toString('hex')).toBe(response.toString('hex'));
   const outcome = flowOutcome(method.responseDeserialize(response) as TransactionResponse);
   expect(SEND_METHOD.responseDeserialize(response)).toEqual({ outcome, offset: position.offset });

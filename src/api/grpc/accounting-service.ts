@@ -24,12 +24,12 @@ function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
   return {
     async ListLedgers({ consistency }, context) {
       const { value, position } = await listLedgers(node.ledger, decodeConsistency(consistency), context);
-      return { ledgers: value.map(ledgerOut), position };
+      return { ledgers: value.map(ledgerToWire), position };
     },
     SetChart: async ({ ledger, strict, accounts }, context) =>
-      chartOut(await setChart(node, ledger, { strict, accounts: accounts.map(parseChartEntry) }, context)),
+      chartToWire(await setChart(node, ledger, { strict, accounts: accounts.map(parseChartEntry) }, context)),
     GetChart: async ({ ledger, consistency }, context) =>
-      chartOut(await getChart(node, ledger, decodeConsistency(consistency), context)),
+      chartToWire(await getChart(node, ledger, decodeConsistency(consistency), context)),
     async GetTotals(request, context) {
       const query = { ...request, at: request.at ? parsePoint(request.at) : undefined };
       const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);
@@ -39,26 +39,26 @@ function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
       const query = parseReportRequest(request);
       const { value, position } = await readReport(node.ledger, query, decodeConsistency(request.consistency), context);
       const { rows, types, total } = value;
-      return { ...value, rows: rows.map(rowOut), types: types.map(rowOut), total: rowOut(total), position };
+      return { ...value, rows: rows.map(rowToWire), types: types.map(rowToWire), total: rowToWire(total), position };
     },
     async ClosePeriod(request, context) {
       const before = parseTimestamp(request.before, 'before');
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
       const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);
-      return { period: periodOut(value), position, replayed };
+      return { period: periodToWire(value), position, replayed };
     },
     async ListClosedPeriods({ ledger, consistency }, context) {
       const { value, position } = await listClosedPeriods(node, ledger, decodeConsistency(consistency), context);
-      return { periods: value.map(periodOut), position };
+      return { periods: value.map(periodToWire), position };
     },
     async GetBalanceProof({ account, before }, context) {
       const proof = await proveBalance(node, account, parseTimestamp(before, 'before'), context);
-      return { ...proof, path: [...proof.path], seal: sealOut(proof.seal) };
+      return { ...proof, path: [...proof.path], seal: sealToWire(proof.seal) };
     },
   };
 }
 
-function ledgerOut(ledger: ListedLedger): wire.LedgerInfoOut {
+function ledgerToWire(ledger: ListedLedger): wire.LedgerInfoOut {
   const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore } = ledger;
   return {
     code,
@@ -78,8 +78,8 @@ function parseReportRequest(request: wire.GetReportRequest): ReportRequest {
   return { ...request, ...range, kind, by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT) };
 }
 
-function rowOut(row: ReportRow): wire.ReportRowOut {
-  return { ...row, type: typeOut(row.type) };
+function rowToWire(row: ReportRow): wire.ReportRowOut {
+  return { ...row, type: typeToWire(row.type) };
 }
 
 function parseChartEntry(entry: wire.ChartEntrySpec, i: number): ChartEntrySpec {
@@ -89,24 +89,24 @@ function parseChartEntry(entry: wire.ChartEntrySpec, i: number): ChartEntrySpec 
   throw invalid(field, 'CHART_INVALID', `${field} must be one of ${ACCOUNT_TYPES.join(', ')}.`);
 }
 
-function typeOut(type: AccountType | null): number {
+function typeToWire(type: AccountType | null): number {
   return type === null ? 0 : ACCOUNT_TYPES.indexOf(type) + 1;
 }
 
-function chartOut({ value: { strict, accounts }, position }: Read<StoredChartSpec>): wire.ChartResponseOut {
-  return { strict, accounts: accounts.map((entry) => ({ ...entry, type: typeOut(entry.type) })), position };
+function chartToWire({ value: { strict, accounts }, position }: Read<StoredChartSpec>): wire.ChartResponseOut {
+  return { strict, accounts: accounts.map((entry) => ({ ...entry, type: typeToWire(entry.type) })), position };
 }
 
-function sealOut({ clusterId, nodeId, totalsHash, ...seal }: SignedSeal): wire.SignedSealOut {
+function sealToWire({ clusterId, nodeId, totalsHash, ...seal }: SignedSeal): wire.SignedSealOut {
   return { ...seal, cluster_id: clusterId, node_id: nodeId, totals_hash: totalsHash };
 }
 
-function periodOut({ before, closedAt, seal, totals, totalsSalt }: PeriodView): wire.ClosedPeriodInfoOut {
+function periodToWire({ before, closedAt, seal, totals, totalsSalt }: PeriodView): wire.ClosedPeriodInfoOut {
   return {
     before,
     closed_at: closedAt,
-    totals: totals.map(({ type, closing }) => ({ type: typeOut(type), closing })),
-    ...(seal && { seal: sealOut(seal) }),
+    totals: totals.map(({ type, closing }) => ({ type: typeToWire(type), closing })),
+    ...(seal && { seal: sealToWire(seal) }),
     ...(totalsSalt && { totals_salt: totalsSalt }),
   };
 }

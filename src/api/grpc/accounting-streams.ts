@@ -25,7 +25,7 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
         moneyIn: SIDES[side],
         reading: { profile, options, format, sheet, deriveIds },
       };
-      for await (const part of reconcile(api, query, context)) yield partOut(part);
+      for await (const part of reconcile(api, query, context)) yield partToWire(part);
     }),
     ExportJournal: finiteStream(api, 'ExportJournal', async function* (request: wire.ExportJournalRequest, context) {
       const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
@@ -53,7 +53,7 @@ function finiteStream<Request, Response>(
   });
 }
 
-function partOut(part: ReconciliationPart): wire.ReconcileResponseOut {
+function partToWire(part: ReconciliationPart): wire.ReconcileResponseOut {
   if (!('summary' in part)) return { [part.list]: part.rows.map(withoutNulls) };
   const { money_in: side, balances, applied, account, ledger } = part.summary;
   const summary = {

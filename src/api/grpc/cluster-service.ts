@@ -41,7 +41,7 @@ function clusterCalls(api: GrpcApi): UnaryHandlers {
   const { cluster } = node;
   return {
     Status: (request, { access }) => status(api, request, access),
-    Members: () => ({ members: cluster.members().map(memberOut) }),
+    Members: () => ({ members: cluster.members().map(memberToWire) }),
     TransferLeadership: async ({ node_name }, { budget }) => ({
       leader: await changeLeader(cluster, node_name, budget),
     }),
@@ -73,7 +73,7 @@ function status(api: GrpcApi, request: StatusRequest, access: Access): StatusRes
     node_name: info.nodeName,
     node_id: info.nodeId,
     version: info.version,
-    groups: view.groups.map(groupOut),
+    groups: view.groups.map(groupToWire),
     projection_lag_records: view.projectionLagRecords,
     projection: view.projection,
     archive: view.archive?.state ?? 'off',
@@ -84,7 +84,7 @@ function status(api: GrpcApi, request: StatusRequest, access: Access): StatusRes
   };
 }
 
-function groupOut(view: GroupStatusView): GroupStatus<Int64> {
+function groupToWire(view: GroupStatusView): GroupStatus<Int64> {
   return {
     group: view.group,
     role: view.role,
@@ -115,7 +115,7 @@ function listPartitions(api: GrpcApi): ListPartitionsResponse {
   };
 }
 
-function memberOut(view: MemberView): MembersResponse['members'][number] {
+function memberToWire(view: MemberView): MembersResponse['members'][number] {
   return {
     name: view.name,
     node_id: view.nodeId,

@@ -6,7 +6,7 @@ import { type FeedPage, recordPages } from '../../service/follow/record-feed';
 import { RecordFilter } from '../../service/follow/record-filter';
 import { type GrpcApi } from './grpc-api';
 import { type SubscriptionCall, subscriptionStream, writeTo } from './calls/subscription-stream';
-import { offsetOf, recordOut } from './record-codec';
+import { offsetOf, recordToWire } from './record-codec';
 
 /**
  * A response is sent once its values and keys add up to this size. The size is small because a reader buffers several
@@ -51,8 +51,8 @@ function* responsesOf(
     const last = records[end - 1]!;
     const next = isFiltered ? last.offset + 1 : 0;
     yield maxRecords === 0
-      ? { record: recordOut(last), next_offset: next }
-      : { records: records.slice(start, end).map(recordOut), next_offset: next };
+      ? { record: recordToWire(last), next_offset: next }
+      : { records: records.slice(start, end).map(recordToWire), next_offset: next };
     start = end;
   }
 }

@@ -8,16 +8,16 @@ import { type Int64 } from '../../proto/log-v1';
 import { Oversized } from '../../proto/oversized';
 import { type DryRunResult } from '../../service/ledger/dry-run-batch';
 import { type ApiError } from '../../service/errors';
-import { balanceOut, transactionResult, openAccountResult, transferResult } from './ledger-codec';
+import { balanceToWire, transactionResult, openAccountResult, transferResult } from './ledger-codec';
 import { requireDecoded } from './grpc-api';
 
-export function dryRunOut(answer: DryRunResult): DryRunResponse<Int64> {
+export function dryRunToWire(answer: DryRunResult): DryRunResponse<Int64> {
   const { accounts, transfers, groups, balances, position } = answer;
   return {
     accounts: accounts.map(openAccountResult),
     transfers: transfers.map(transferResult),
     groups: groups.map((group) => transactionResult(group, transfers)),
-    balances: balances.map(balanceOut),
+    balances: balances.map(balanceToWire),
     position,
     error: null,
   };

@@ -4,14 +4,14 @@
 import { runDryRunWorker } from '../../group/dry-run/dry-run-worker';
 import { DryRunCopy } from '../../service/ledger/dry-run-copy';
 import { ApiError } from '../../service/errors';
-import { decodeDryRun, dryRunOut, dryRunRefusal, encodeDryRun } from './dry-run-codec';
+import { decodeDryRun, dryRunToWire, dryRunRefusal, encodeDryRun } from './dry-run-codec';
 
 runDryRunWorker((partitions, { limits, position }) => {
   const copy = new DryRunCopy(partitions, limits, position);
   return {
     decide: (request) => {
       try {
-        return encodeDryRun(dryRunOut(copy.applyBatch(decodeDryRun(request))));
+        return encodeDryRun(dryRunToWire(copy.applyBatch(decodeDryRun(request))));
       } catch (error) {
         if (error instanceof ApiError) return encodeDryRun(dryRunRefusal(error, position));
         throw error;
@@ -19,7 +19,7 @@ runDryRunWorker((partitions, { limits, position }) => {
     },
     balances: () => {
       const page = copy.nextBalances();
-      return page && encodeDryRun(dryRunOut(page));
+      return page && encodeDryRun(dryRunToWire(page));
     },
   };
 });

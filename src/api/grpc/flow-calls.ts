@@ -10,23 +10,23 @@ import { readableTransaction } from '../../service/flows/transaction-state';
 import { labelList } from '../../service/ledger/label-items';
 import { readAt } from '../../service/ledger/reads';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import { balanceOut, decodeConsistency, itemResult, transferOut, transferResult } from './ledger-codec';
+import { balanceToWire, decodeConsistency, itemResult, transferToWire, transferResult } from './ledger-codec';
 
 export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   const { ledger } = api.node;
   const services: FlowServices = { ledger, transfers: api.transfers };
   return {
-    Send: async (request, context) => flowOut(await send(services, request, context)),
-    PostTransaction: async (request, context) => flowOut(await followUp(services, 'post', request, context)),
-    VoidTransaction: async (request, context) => flowOut(await followUp(services, 'void', request, context)),
-    ReverseTransaction: async (request, context) => flowOut(await followUp(services, 'reverse', request, context)),
+    Send: async (request, context) => flowToWire(await send(services, request, context)),
+    PostTransaction: async (request, context) => flowToWire(await followUp(services, 'post', request, context)),
+    VoidTransaction: async (request, context) => flowToWire(await followUp(services, 'void', request, context)),
+    ReverseTransaction: async (request, context) => flowToWire(await followUp(services, 'reverse', request, context)),
     async GetTransaction(request, { access, budget }) {
       const { value, position } = await readAt(ledger, decodeConsistency(request.consistency), budget, (reader) =>
         readableTransaction(reader, access, request.id),
       );
       const { id, offset, timestamp, totals = null } = value;
       const transfers = value.transfers.map((leg) => ({
-        transfer: transferOut(leg.transfer),
+        transfer: transferToWire(leg.transfer),
         totals: leg.totals ?? null,
       }));
       const labels = labelList(value.labels);
@@ -34,15 +34,15 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
     },
     async LabelTransfer(request, context) {
       const { value, position } = await labelTransfer(services, request, context);
-      return { transfer: transferOut(value), position };
+      return { transfer: transferToWire(value), position };
     },
   };
 }
 
-export function flowOut({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {
+export function flowToWire({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {
   const transfers = legs.map((leg) => {
     const [debit_account, credit_account] = partiesOf(leg);
     return { id: formatId(leg.command.id), debit_account, credit_account, result: transferResult(leg.outcome) };
   });
-  return { id, result: itemResult(outcome), transfers, balances: balances.map(balanceOut), position };
+  return { id, result: itemResult(outcome), transfers, balances: balances.map(balanceToWire), position };
 }

@@ -24,7 +24,7 @@ import { checkTransferQuery, pointOf, type TransferListRequest } from '../../ser
 import { transferViewOf } from '../../service/history/history-views';
 import { type AccountState } from '../../service/ledger/reads';
 import { type GrpcApi } from './grpc-api';
-import { decodeConsistency, HOLD_STATUSES, transferOut } from './ledger-codec';
+import { decodeConsistency, HOLD_STATUSES, transferToWire } from './ledger-codec';
 
 export async function getPastBalance(
   api: GrpcApi,
@@ -34,7 +34,7 @@ export async function getPastBalance(
 ): Promise<GetBalanceResponse<Int64>> {
   const query = { name: request.account, field: 'account', at: parsePoint(at) };
   const past = await readPastBalance(api.node.ledger, query, decodeConsistency(request.consistency), context);
-  return { balance: pastBalanceOut(past.account, past.balance), position: past.position };
+  return { balance: pastBalanceToWire(past.account, past.balance), position: past.position };
 }
 
 export async function listTransfers(
@@ -55,23 +55,23 @@ export async function listTransfers(
   const bounds = account && opening && closing && { account, opening, closing };
   return {
     transfers: transfers.map((past): ListedTransfer<Int64> => {
-      const transfer = transferOut(transferViewOf(past, node.ledger.reader));
+      const transfer = transferToWire(transferViewOf(past, node.ledger.reader));
       const { entry, held = '', changedHold } = past;
       return {
         transfer,
-        entry: entry ? entryOut(entry) : null,
+        entry: entry ? entryToWire(entry) : null,
         amount_held: held,
         changed_hold: changedHold ? encodePastHold(changedHold) : null,
       };
     }),
     next_page_token: nextPageToken,
     position,
-    opening: bounds ? pastBalanceOut(bounds.account, bounds.opening) : null,
-    closing: bounds ? pastBalanceOut(bounds.account, bounds.closing) : null,
+    opening: bounds ? pastBalanceToWire(bounds.account, bounds.opening) : null,
+    closing: bounds ? pastBalanceToWire(bounds.account, bounds.closing) : null,
   };
 }
 
-function pastBalanceOut({ account }: AccountState, balance: PastBalance): Balance<Int64> {
+function pastBalanceToWire({ account }: AccountState, balance: PastBalance): Balance<Int64> {
   return {
     account: account.name,
     handle: 0,
@@ -97,7 +97,7 @@ function encodePastHold({ number, amount, status, expiresAt = 0, resolvedBy = ''
   };
 }
 
-function entryOut(entry: NonNullable<Parameters<typeof transferViewOf>[0]['entry']>): StatementEntry {
+function entryToWire(entry: NonNullable<Parameters<typeof transferViewOf>[0]['entry']>): StatementEntry {
   return {
     side: entry.side === 'debit' ? Side.DEBIT : Side.CREDIT,
     change: entry.change,

@@ -13,7 +13,7 @@ import { invalid } from '../../service/errors';
 import { recordFeed } from '../../service/follow/record-feed';
 import { serveStream } from './calls/subscription-stream';
 import { requireDecoded, type GrpcApi } from './grpc-api';
-import { offsetOf, recordOut } from './record-codec';
+import { offsetOf, recordToWire } from './record-codec';
 import { drained, StreamEnded } from './calls/stream-writer';
 
 /** A partition that is being read. */
@@ -206,7 +206,7 @@ class ConsumerCall {
       if (!record) continue;
       feed.nextOffset = record.offset + 1;
       this.markSent(partition, record.offset + 1);
-      await this.write({ partition, record: recordOut(record) });
+      await this.write({ partition, record: recordToWire(record) });
     }
   }
 

@@ -79,7 +79,7 @@ function amountMoved(outcome: OutcomeRow | ItemError): string {
   return formatMinor(outcome.amountMoved, outcome.scale);
 }
 
-export function accountOut({ account }: AccountState): Account<Int64> {
+export function accountToWire({ account }: AccountState): Account<Int64> {
   const { scale } = account.ledger;
   return {
     name: account.name,
@@ -96,7 +96,7 @@ export function accountOut({ account }: AccountState): Account<Int64> {
   };
 }
 
-export function balanceOut({ account, balance }: AccountState): Balance<Int64> {
+export function balanceToWire({ account, balance }: AccountState): Balance<Int64> {
   const text = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
   return {
     account: account.name,
@@ -135,7 +135,7 @@ export const HOLD_STATUSES: Record<HoldView['status'], number> = {
   expired: HoldStatus.EXPIRED,
 };
 
-export function transferOut(view: TransferView): TransferMessage<Int64> {
+export function transferToWire(view: TransferView): TransferMessage<Int64> {
   const { kind, ledger, hold, refersTo = '' } = view;
   return {
     id: view.id,
@@ -157,14 +157,14 @@ export function transferOut(view: TransferView): TransferMessage<Int64> {
     timeout_ms: view.timeoutMs,
     ...attributesByName(({ key }) => view[key] ?? 0),
     group: view.group ?? '',
-    hold: hold === undefined ? null : holdOut(hold, ledger),
+    hold: hold === undefined ? null : holdToWire(hold, ledger),
     reversed_by: [...view.reversedBy],
     subject: view.subject,
     labels: labelList(view.labels),
   };
 }
 
-function holdOut(hold: HoldView, ledger: LedgerView | undefined): TransferMessage<Int64>['hold'] {
+function holdToWire(hold: HoldView, ledger: LedgerView | undefined): TransferMessage<Int64>['hold'] {
   return {
     number: hold.number,
     amount: formatMinor(hold.amount, ledger?.scale ?? 0),

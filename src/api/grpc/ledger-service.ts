@@ -18,17 +18,17 @@ import { SendGroup } from './groups/send-group';
 import { TransferGroup } from './groups/transfer-group';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import { dryRunOut } from './dry-run-codec';
+import { dryRunToWire } from './dry-run-codec';
 import { dryRunStream } from './dry-run-stream';
 import {
-  accountOut,
-  balanceOut,
+  accountToWire,
+  balanceToWire,
   decodeConsistency,
   transactionResult,
   itemResult,
   noBalance,
   openAccountResult,
-  transferOut,
+  transferToWire,
   transferResult,
 } from './ledger-codec';
 import { getPastBalance, listTransfers } from './history-calls';
@@ -92,7 +92,7 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
     },
 
     async DryRun(request, context) {
-      return dryRunOut(await dryRun(ledger, limits, request, decodeConsistency(request.consistency), context));
+      return dryRunToWire(await dryRun(ledger, limits, request, decodeConsistency(request.consistency), context));
     },
   };
 }
@@ -118,7 +118,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
       const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
         readableAccount(reader, context.access, request.name, 'name'),
       );
-      return { account: accountOut(value), balance: balanceOut(value), position };
+      return { account: accountToWire(value), balance: balanceToWire(value), position };
     },
 
     async GetBalance(request, context) {
@@ -127,7 +127,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
       const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
         readableAccount(reader, context.access, request.account, 'account'),
       );
-      return { balance: balanceOut(value), position };
+      return { balance: balanceToWire(value), position };
     },
 
     async GetBalances(request, context) {
@@ -144,7 +144,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         (reader) =>
           names.map((name) => {
             const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
-            return state === undefined ? noBalance(name) : balanceOut(state);
+            return state === undefined ? noBalance(name) : balanceToWire(state);
           }),
       );
       return { balances: value, position };
@@ -166,8 +166,8 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         (reader) => accountPage(reader, context.access, page, from, size),
       );
       const accounts = value.accounts.map((state) => ({
-        account: accountOut(state),
-        balance: balanceOut(state),
+        account: accountToWire(state),
+        balance: balanceToWire(state),
         position: null,
       }));
       return { accounts, next_page_token: value.nextToken, position };
@@ -181,7 +181,7 @@ function transferReadHandlers(api: GrpcApi): UnaryHandlers {
     async GetTransfer(request, context) {
       const id = checkedId(request.id, 'id');
       const { value, position } = await readTransfer(ledger, id, decodeConsistency(request.consistency), context);
-      return { transfer: transferOut(value), position };
+      return { transfer: transferToWire(value), position };
     },
 
     ListTransfers: (request, context) => listTransfers(api, request, context),

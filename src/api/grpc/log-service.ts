@@ -12,7 +12,7 @@ import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { joinConsumer } from './join-consumer';
 import { ProduceGroup } from './groups/produce-group';
 import { produceStream } from './produce-stream';
-import { offsetOf, recordOut } from './record-codec';
+import { offsetOf, recordToWire } from './record-codec';
 import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
@@ -55,7 +55,7 @@ async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: 
   }
   const record = page.records[0];
   if (record === undefined) throw offsetOutOfRange(offset, page);
-  return { record: recordOut(record) };
+  return { record: recordToWire(record) };
 }
 
 function getServers(api: GrpcApi): GetServersResponse {

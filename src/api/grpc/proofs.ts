@@ -11,18 +11,18 @@ export function proofCalls({ node: { ledger } }: GrpcApi): UnaryHandlers {
     async GetProof(request, context) {
       const proof = await proofOf(ledger, request.id, decodeConsistency(request.consistency), context);
       const { id, batch, record, outcomes, path, head } = proof;
-      return { id, batch, record, outcomes, path: [...path], head: headOut(head) };
+      return { id, batch, record, outcomes, path: [...path], head: headToWire(head) };
     },
-    GetHead: async ({ partition }) => headOut(await headOf(ledger, partition)),
+    GetHead: async ({ partition }) => headToWire(await headOf(ledger, partition)),
     GetCheckpoint: async ({ partition }) => ({ checkpoint: await checkpointOf(ledger, partition) }),
     async GetConsistencyProof({ partition, from_size, to_size, consistency }, { budget }) {
       const sizes = { partition, from: Number(from_size), to: Number(to_size), fromField: 'from_size' };
       const { path, newer } = await consistencyProofOf(ledger, sizes, decodeConsistency(consistency), budget);
-      return { path: [...path], head: newer ? headOut(newer) : null };
+      return { path: [...path], head: newer ? headToWire(newer) : null };
     },
   };
 }
 
-function headOut({ clusterId, nodeId, nextOffset, publicKey, ...rest }: SignedHead): HeadMessage<Int64> {
+function headToWire({ clusterId, nodeId, nextOffset, publicKey, ...rest }: SignedHead): HeadMessage<Int64> {
   return { ...rest, cluster_id: clusterId, node_id: nodeId, next_offset: nextOffset, public_key: publicKey };
 }

@@ -66,7 +66,7 @@ function producerOf({
   throw invalid('sequence', 'PRODUCER_INVALID', 'A sequence number must be below 2^53.');
 }
 
-export function recordOut(view: LogRecordView): RecordOut {
+export function recordToWire(view: LogRecordView): RecordOut {
   const { value, offset, term, type, timestamp, subject = '', key } = view;
   return { value, offset, term, type, timestamp, subject, ...(key && { key }) };
 }

@@ -22,26 +22,26 @@ import { offsetOf } from './record-codec';
 export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
   const { node, partitions } = api;
   return api.unaryMethods({
-    CreateStream: async (request, context) => ({ stream: streamOut(await createStream(node, request, context)) }),
-    ListStreams: async (_request, context) => ({ streams: (await listStreams(node, context)).map(streamOut) }),
+    CreateStream: async (request, context) => ({ stream: streamToWire(await createStream(node, request, context)) }),
+    ListStreams: async (_request, context) => ({ streams: (await listStreams(node, context)).map(streamToWire) }),
     DescribeStream: async ({ name }, context) =>
       describeStreamResponse(await describeStream(node, partitions, name, context)),
     DeleteStream: ({ name }, context) => deleteStream(node, name, context).then(() => ({})),
     async ResetConsumer({ consumer, stream, partition, to, offset }, context) {
       const reset = { consumer, stream, partition, to, offset: offset === undefined ? undefined : offsetOf(offset) };
-      return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionOut) };
+      return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionToWire) };
     },
     DeleteConsumer: (request, context) => deleteConsumer(node, request, context).then(() => ({})),
   } satisfies UnaryHandlers);
 }
 
-function streamOut({ name, partitions, createdAt }: CatalogStream): Stream<Int64> {
+function streamToWire({ name, partitions, createdAt }: CatalogStream): Stream<Int64> {
   return { name, partitions: partitions.length, created_at: createdAt };
 }
 
 function describeStreamResponse({ stream, partitions, positions }: StreamView): DescribeStreamResponse<Int64> {
   return {
-    stream: streamOut(stream),
+    stream: streamToWire(stream),
     partitions: partitions.map(({ partition, group, leader, members, firstOffset, nextOffset }) => ({
       partition,
       group,
@@ -50,10 +50,10 @@ function describeStreamResponse({ stream, partitions, positions }: StreamView): 
       first_offset: firstOffset,
       next_offset: nextOffset,
     })),
-    positions: positions.map(positionOut),
+    positions: positions.map(positionToWire),
   };
 }
 
-function positionOut({ consumer, partition, nextOffset, lag }: ConsumerPosition): PositionMessage<Int64> {
+function positionToWire({ consumer, partition, nextOffset, lag }: ConsumerPosition): PositionMessage<Int64> {
   return { consumer, partition, next_offset: nextOffset, lag };
 }

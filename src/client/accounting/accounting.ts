@@ -11,7 +11,7 @@ import { type UnaryMethod } from '../connection';
 import { type SeenPosition } from '../seen-position';
 import { checked, type ObjectShape } from '../shape';
 import { type CallOptions, type ReadOptions, type Timed } from '../types';
-import { consistencyOut, type ConsistencyOut, pointOut, positionOf } from '../wire-views';
+import { consistencyToWire, type ConsistencyOut, pointToWire, positionOf } from '../wire-views';
 import * as shapes from './accounting-arguments';
 import {
   type BalanceProofOptions,
@@ -114,7 +114,7 @@ export class Accounting {
       ledger: checked(args.name, ledger, 'ledger'),
       pattern: checked(args.name, pattern, 'pattern'),
       consistency: this.consistency(timed),
-      ...(timed.at && { at: pointOut(timed.at) }),
+      ...(timed.at && { at: pointToWire(timed.at) }),
     };
     const totals = await this.call('read', timed, ACCOUNTING_SERVICE.GetTotals, request);
     const { accounts, debits_posted: debitsPosted, credits_posted: creditsPosted, posted } = totals;
@@ -279,7 +279,7 @@ export class Accounting {
   }
 
   private consistency({ consistency }: ReadOptions): ConsistencyOut {
-    return consistencyOut(consistency, this.host.seen.token);
+    return consistencyToWire(consistency, this.host.seen.token);
   }
 
   /**

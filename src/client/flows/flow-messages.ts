@@ -9,26 +9,26 @@ import {
   type TransactionTotals,
   type TransactionView,
 } from './flow-types';
-import { conditionsOut, labelsIn, labelsOut } from './label-messages';
+import { conditionsToWire, labelsFromWire, labelsToWire } from './label-messages';
 
 const NO_METADATA = Buffer.alloc(0);
 
-function flowOut(id: string, input: FlowInput): wire.SendRequestOut & wire.FollowUpRequestOut {
+function flowToWire(id: string, input: FlowInput): wire.SendRequestOut & wire.FollowUpRequestOut {
   return {
     id,
     code: input.code ?? 0,
     user_data: String(input.userData ?? 0),
     metadata: input.metadata ? Buffer.from(input.metadata) : NO_METADATA,
     effective_time: String(input.effectiveTime ?? 0),
-    labels: labelsOut(input.labels),
-    conditions: conditionsOut(input.if),
+    labels: labelsToWire(input.labels),
+    conditions: conditionsToWire(input.if),
     dry_run: input.dryRun ?? false,
   };
 }
 
-export function sendOut(id: string, input: SendInput): wire.SendRequestOut {
+export function sendToWire(id: string, input: SendInput): wire.SendRequestOut {
   const { amount, pending = false, timeoutMs = 0, ledger = '' } = input;
-  return Object.assign(flowOut(id, input), {
+  return Object.assign(flowToWire(id, input), {
     amount,
     from: [...input.from],
     to: [...input.to],
@@ -38,9 +38,9 @@ export function sendOut(id: string, input: SendInput): wire.SendRequestOut {
   });
 }
 
-export function followUpOut(id: string, transaction: string, input: FollowUpInput): wire.FollowUpRequestOut {
+export function followUpToWire(id: string, transaction: string, input: FollowUpInput): wire.FollowUpRequestOut {
   const { amount, keepRest = false } = input;
-  return { ...flowOut(id, input), transaction, keep_rest: keepRest, ...(amount !== undefined && { amount }) };
+  return { ...flowToWire(id, input), transaction, keep_rest: keepRest, ...(amount !== undefined && { amount }) };
 }
 
 export function flowOutcome(response: wire.TransactionResponse): FlowOutcome {
@@ -63,7 +63,7 @@ export function transactionView(response: wire.GetTransactionResponse): Transact
   return {
     id: response.id,
     result: response.result,
-    labels: labelsIn(response.labels),
+    labels: labelsFromWire(response.labels),
     offset: Number(response.offset),
     timestamp: Number(response.timestamp),
     ...(response.totals ?? NO_TOTALS),

@@ -2,20 +2,20 @@
 import type * as wire from '../../proto/ledger-v1';
 import { type Condition, type LabelChange, type Labels } from '../types';
 
-export function labelsOut(labels: LabelChange | undefined): wire.Label[] {
+export function labelsToWire(labels: LabelChange | undefined): wire.Label[] {
   if (!labels) return [];
   return Object.entries(labels).flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
 }
 
-export function labelChangeOut(change: LabelChange = {}): { labels: wire.Label[]; delete_labels: string[] } {
-  return { labels: labelsOut(change), delete_labels: Object.keys(change).filter((key) => change[key] === null) };
+export function labelChangeToWire(change: LabelChange = {}): { labels: wire.Label[]; delete_labels: string[] } {
+  return { labels: labelsToWire(change), delete_labels: Object.keys(change).filter((key) => change[key] === null) };
 }
 
-export function labelsIn(labels: readonly wire.Label[]): Labels {
+export function labelsFromWire(labels: readonly wire.Label[]): Labels {
   return Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 }
 
-export function conditionsOut(conditions: readonly Condition[] | undefined): wire.Condition[] {
+export function conditionsToWire(conditions: readonly Condition[] | undefined): wire.Condition[] {
   return (conditions ?? []).map(({ account, version, availableGte, postedGte, postedLte }) => ({
     account,
     ...(version !== undefined && { version: String(version) }),

@@ -2,7 +2,7 @@
 import { clientDefinition } from '../../proto/load';
 import { resumableStream, type ResumeOptions } from './resumable-stream';
 import { type SeenPosition } from '../seen-position';
-import { balanceView, consistencyOut, positionOf } from '../wire-views';
+import { balanceView, consistencyToWire, positionOf } from '../wire-views';
 import { type BalanceChanges, type BalanceView, type WatchOptions } from '../types';
 
 const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
@@ -20,7 +20,7 @@ export function balanceStream(
   const lastYielded = new Map<string, string>();
   let latestToken: string | undefined;
   return resumableStream(resumeOptions, async function* (open) {
-    const consistency = consistencyOut(
+    const consistency = consistencyToWire(
       latestToken === undefined ? options.consistency : { atLeast: latestToken },
       seen.token,
     );

@@ -20,7 +20,7 @@ export async function* recordStream(
 ): AsyncGenerator<RecordView, void, undefined> {
   let next = from;
   if (next >= deadline) return;
-  const request = { ...log, max_records: RECORDS_PER_RESPONSE, ...(filter && { filter: filterOut(filter) }) };
+  const request = { ...log, max_records: RECORDS_PER_RESPONSE, ...(filter && { filter: filterToWire(filter) }) };
   for await (const response of resumableStream(resumeOptions, (open) =>
     open(LOG_SERVICE.ConsumeStream, { ...request, offset: next }),
   )) {
@@ -44,7 +44,7 @@ export async function* recordStream(
   }
 }
 
-export function filterOut(filter: RecordFilter): NonNullable<ConsumeRequestOut['filter']> {
+export function filterToWire(filter: RecordFilter): NonNullable<ConsumeRequestOut['filter']> {
   const { types = [], commands = [], ledgers = [], accounts = [], handles = [], results = [] } = filter;
   return {
     types: [...types],

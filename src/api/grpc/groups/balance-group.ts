@@ -4,7 +4,7 @@ import { type Ledger } from '../../../partitions/ledger';
 import { readableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
 import { FailedCall, type GroupHandler, mapCalls } from './call-group';
-import { balanceOut, decodeConsistency } from '../ledger-codec';
+import { balanceToWire, decodeConsistency } from '../ledger-codec';
 
 export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, GetBalanceResponseOut> {
   return {
@@ -18,7 +18,7 @@ export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, Ge
     async handle(requests, { access, budget }) {
       const consistency = decodeConsistency(requests[0]?.consistency ?? null);
       const { value, position } = await readAt(ledger, consistency, budget, (reader) =>
-        mapCalls(requests, ({ account }) => balanceOut(readableAccount(reader, access, account, 'account'))),
+        mapCalls(requests, ({ account }) => balanceToWire(readableAccount(reader, access, account, 'account'))),
       );
       return value.map((balance) => (balance instanceof FailedCall ? balance : { balance, position }));
     },

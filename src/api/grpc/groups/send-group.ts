@@ -11,7 +11,7 @@ import { PlainSend, PlainSendReader } from '../../../service/flows/plain-send';
 import { splitRecords, splitResult } from '../../../service/flows/run-flow';
 import { knownSend } from '../../../service/flows/send';
 import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
-import { flowOut } from '../flow-calls';
+import { flowToWire } from '../flow-calls';
 import { type GrpcApi } from '../grpc-api';
 import { type GroupHandler, isSmallWrite } from './call-group';
 import { encodeSendResponse } from './send-response';
@@ -57,7 +57,7 @@ export class SendGroup implements GroupHandler<GroupedSend, TransactionResponseO
       const ownOutcomes = outcomes.slice(end, (end += send.count));
       const position = { token, offset: baseOffset + end - 1 };
       if (send instanceof PlainSend) return encodeSendResponse(send, ownOutcomes, position);
-      return flowOut(splitResult(send.split, send.commands, { outcomes: ownOutcomes, balances: [], position }));
+      return flowToWire(splitResult(send.split, send.commands, { outcomes: ownOutcomes, balances: [], position }));
     });
   }
 

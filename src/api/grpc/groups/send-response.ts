@@ -15,7 +15,7 @@ import { itemResult, transferResult } from '../ledger-codec';
 const idText = new Uint8Array(UUID_TEXT_LENGTH);
 
 /**
- * Encodes the response to a send, as a faster equivalent of encoding the result of `flowOut`. Both ways produce the
+ * Encodes the response to a send, as a faster equivalent of encoding the result of `flowToWire`. Both ways produce the
  * same bytes.
  * @param outcomes one for each record of the send
  */
