@@ -1,4 +1,4 @@
-/** Writes records to the new partitions that reproduce the effect of the transfers in the old ledger. */
+/** Reproduces the effect of the old ledger's transfers by writing records to the new partitions. */
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
@@ -25,7 +25,10 @@ export interface DecidedTransfer {
   readonly send?: readonly SplitCommand[] | undefined;
 }
 
-/** Handles from this value upwards exist in no partition. Distinct unknown accounts get distinct handles above it. */
+/**
+ * No partition has an account handle at or above this value. Each unknown account gets a different handle from this
+ * range.
+ */
 const UNUSED_HANDLE = 2 ** 47;
 
 export class TransferPlacer {
@@ -35,7 +38,7 @@ export class TransferPlacer {
   constructor(
     private readonly ledger: NewLedger,
     private readonly oldReader: LedgerReader,
-    /** Whether the order of the transfers may differ from that in which they were decided. */
+    /** Whether the transfers may be replayed in a different order than they were decided in. */
     private readonly isReordered: boolean,
   ) {}
 
@@ -60,14 +63,15 @@ export class TransferPlacer {
     }
     const allSucceeded = transfers.every(({ outcome }) => outcome.result === ResultCode.OK);
     if (allSucceeded && first.command.group && this.executeTransaction(transfers)) return;
-    // Any other transaction is split into separate transfers. A client that retries it is told that they already exist.
+    // Any other transaction is split into separate transfers. If a client retries the transaction, it is told that the
+    // transfers already exist.
     for (const { command, ...rest } of transfers) {
       const transfer = { ...rest, command: { ...command, group: undefined } };
       if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
       else if (burnsId(transfer.outcome.result)) this.placeRefused(transfer, first.command.group !== undefined);
     }
-    // Use up the id of a refused send's first leg. A retry may compute different legs than the one that failed, but it
-    // always has a first leg.
+    // Use up the id of the first leg of a refused send. A retry may compute different legs than the refused send did,
+    // but every send has a first leg.
     if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
       this.spendId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
     }
@@ -126,7 +130,7 @@ export class TransferPlacer {
     this.spendId(id, request.order.sources[0]?.account ?? '', subject);
   }
 
-  /** Uses up an id with a transfer that is refused. */
+  /** Uses up an id by writing a transfer that the ledger refuses. */
   private spendId(id: TransferId, payer: string, subject: string): void {
     const parties = { debit: { name: payer }, credit: { handle: UNUSED_HANDLE } };
     const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
@@ -135,8 +139,9 @@ export class TransferPlacer {
   }
 
   /**
-   * Whether the transfers would get their original results in this partition. A refusal may not recur if the order has
-   * changed, or if it concerns a transfer that is now in another partition, so such cases are checked with a dry run.
+   * Whether the transfers would get their original results in this partition. A refused transfer might get another
+   * result if the order has changed, or if the refusal concerns a transfer that is now in another partition. Such cases
+   * are checked with a dry run.
    */
   private hasSameResultsIn(partition: NewPartition, transfers: readonly DecidedTransfer[]): boolean {
     if (transfers.every(({ outcome }) => outcome.result === ResultCode.OK)) return true;
@@ -178,7 +183,7 @@ export class TransferPlacer {
     add(payer, decisionOf(payer, start, ResultCode.OK));
   }
 
-  /** Places a cross-partition transfer whose steps depend on the state: a hold, a change of one, or a reversal. */
+  /** Places a cross-partition transfer whose steps depend on the state: a hold, a change to a hold, or a reversal. */
   private execute(transfer: DecidedTransfer): void {
     const [outcome] = this.ledger.execute([this.commandOf(transfer)], transfer.subject) as [Outcome];
     if ('result' in outcome) return assertSameOutcome(transfer, outcome);
@@ -200,8 +205,8 @@ export class TransferPlacer {
   }
 
   /**
-   * Whether the command refers to a transfer that is stored as a cross-partition transfer. That includes a transfer
-   * within one partition if its transaction spans several.
+   * Whether the command refers to a transfer that is stored as a cross-partition transfer. A transfer within one
+   * partition is also stored that way if its transaction spans several partitions.
    */
   private refersToCrossTransfer({ command }: DecidedTransfer): boolean {
     if (command.kind !== 'refer') return false;
@@ -223,7 +228,8 @@ export class TransferPlacer {
       if (newOutcome.result === ResultCode.TRANSFER_UNDER_WAY || newOutcome.result === outcome.result) return;
       if (outcome.result === ResultCode.OK || !burnsId(newOutcome.result))
         throw outcomeMismatchError(formatId(transfer.id), outcome, newOutcome);
-      // The payer's partition now checks first, so a problem with the payer takes precedence over the old reason.
+      // The payer's partition now checks the transfer first, so a problem with the payer replaces the original reason
+      // for the refusal.
       this.changedRefusals++;
     });
   }
@@ -234,7 +240,8 @@ export class TransferPlacer {
     const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
     // If the payer was an unknown handle, that account may have been opened since, and could be in any partition.
     const hasPayer = this.nameOf(command.debit, outcome.debitHandle) !== undefined;
-    // An unknown payee is also unknown to the payer's partition, which therefore gives the same result.
+    // An unknown payee is also unknown to the payer's partition, so that partition refuses the transfer with the
+    // original result.
     const isPayeeUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const isLocal = hasPayer && !wasInTransaction && (isPayeeUnknown || payer === payee);
     if (isLocal && this.hasSameResultsIn(payer, [transfer])) return this.placeInPartition(payer, transfer);
@@ -263,8 +270,9 @@ export class TransferPlacer {
   }
 
   /**
-   * Places a refused transfer that was part of a transaction. If the transaction opened the payer's account, that was
-   * rolled back with it, so the transfer is now refused for the unknown payer instead.
+   * Places a refused transfer that was part of a transaction. If the transaction opened the payer's account, the
+   * account was rolled back with the transaction. In that case the transfer is now refused because the payer is
+   * unknown.
    */
   private placeRefusedTransactionMember(payer: NewPartition, transfer: DecidedTransfer): void {
     const { command, outcome, subject } = transfer;
@@ -294,9 +302,10 @@ export class TransferPlacer {
   }
 
   /**
-   * Replaces account handles with names, because handles change. An account that the command omits, to inherit it from
-   * the transfer that it refers to, stays omitted. The conditions of a successful transfer are dropped, because they
-   * were met at the time, and repartitioning changes the balance versions.
+   * Returns the command with account names instead of handles, because repartitioning changes the handles. A command
+   * may omit an account in order to inherit it from an earlier transfer, and such an account stays omitted. The
+   * conditions of a successful transfer are dropped, because they were met at the time, and repartitioning changes the
+   * balance versions.
    */
   private commandOf({ command, outcome }: DecidedTransfer): AnyTransfer {
     const withNames = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
@@ -334,8 +343,8 @@ function decisionOf(payer: NewPartition, start: number, result: ResultCode): Buf
 }
 
 function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {
-  // A post in a multi-payer transaction is replayed before the record that has its amount. The comparison of the
-  // balances covers it.
+  // A post in a multi-payer transaction is replayed before the record that has the post's amount. That amount is
+  // checked later, when the balances are compared.
   const hasAmount = outcome.result === ResultCode.OK && outcome.amount > 0n;
   if (newOutcome.result === outcome.result && (!hasAmount || newOutcome.amountMoved === outcome.amountMoved)) return;
   throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);

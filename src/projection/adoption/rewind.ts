@@ -1,5 +1,5 @@
 /**
- * Removes everything that the projection has written after a log entry. This is the inverse of
+ * Removes everything that the projection has written for the entries after a given log entry. This is the inverse of
  * rows/write-change-set.ts.
  */
 import { type BatchHeader, payloadOf, readHeader } from '../../log/batch';
@@ -54,9 +54,9 @@ function keepTransfersSql(offset: number, oldClusterId: string): string {
 }
 
 /**
- * An SQL condition for whether the row `t` changed the balances of its accounts. For a cross-partition hold or
- * increase, an earlier step has already put the amount on hold. Accepting it then changes nothing, whereas refusing it
- * releases the amount.
+ * An SQL condition that is true if the row `t` changed the balances of its accounts. For a cross-partition hold or
+ * increase, an earlier step has already put the amount on hold. Accepting the transfer then changes nothing, whereas
+ * refusing the transfer releases the amount.
  */
 const CHANGES_BALANCES_SQL = `(CASE
   WHEN t.result = 'ok'
@@ -142,7 +142,7 @@ function labelsSql(offset: number): string {
 
 /**
  * Returns SQL that deletes the rows after the offset. Table parts that begin after the offset are dropped, because new
- * rows could otherwise fall into a gap before them.
+ * rows could otherwise fall into a gap before those parts.
  */
 function deleteSql(offset: number, time: string): string {
   return `

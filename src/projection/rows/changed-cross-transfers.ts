@@ -7,7 +7,7 @@ import type { UpdateRow } from './update-rows';
 
 /**
  * The status of one side of a cross-partition transfer. Until the transfer is decided, the payer's side is `trying` and
- * the payee's side is `held`. A payee's side that is `refused` ends immediately.
+ * the payee's side is `held`. If the payee's side is `refused`, that side ends immediately.
  */
 export type CrossTransferStatus = 'trying' | 'held' | 'refused' | 'posted' | 'cancelled';
 

@@ -28,8 +28,9 @@ type CommandOf<Kind extends CrossTransferCommand['kind']> = Extract<CrossTransfe
 
 /**
  * Writes the rows for cross-partition transfers (src/partitions describes the protocol). In the payer's partition, the
- * transfer's row comes from the record that decides it. In the payee's partition, it comes from the record that settles
- * it. The other steps get rows of kind `crossing`, because they change pending amounts.
+ * transfer's row comes from the record that decides the transfer. In the payee's partition, the row comes from the
+ * record that settles the transfer. The other steps get rows of kind `crossing`, because those steps change pending
+ * amounts.
  */
 export class CrossTransferRows {
   constructor(private readonly dependencies: CrossTransferRowsDependencies) {}
@@ -53,7 +54,8 @@ export class CrossTransferRows {
   }
 
   /**
-   * Handles the first step. A problem on the payer's side refuses the transfer immediately, as for a local transfer.
+   * Handles the first step. If there is a problem on the payer's side, the transfer is refused immediately, just like a
+   * local transfer.
    */
   private start(
     command: CommandOf<'start_crossing'>,
@@ -161,7 +163,7 @@ export class CrossTransferRows {
     return steps;
   }
 
-  /** Handles the step that ends a hold in the payee's partition after it has ended in the payer's partition. */
+  /** Handles the step that ends a hold in the payee's partition after the hold has ended in the payer's partition. */
   private resolve(
     command: CommandOf<'resolve_crossing'>,
     outcome: OutcomeRow,
@@ -182,8 +184,8 @@ export class CrossTransferRows {
   }
 
   /**
-   * Adds an in-transit account on first use. No outcome flag says that the account was opened, but the record that
-   * opens it is always the first whose outcome refers to it.
+   * Adds an in-transit account on first use. No outcome flag says that the account was opened. However, the account is
+   * always opened by the first record whose outcome refers to the account.
    */
   private ensureInTransitAccount(
     handle: number,
@@ -204,7 +206,8 @@ export class CrossTransferRows {
   }
 
   /**
-   * Attributes the record to the subject that requested the transfer, since a node wrote it on that subject's behalf.
+   * Attributes the record to the subject that requested the transfer, since a node wrote the record on that subject's
+   * behalf.
    */
   private addCaller(
     { subject }: Pick<CachedCrossTransfer, 'subject'>,
@@ -221,7 +224,10 @@ export class CrossTransferRows {
   }
 }
 
-/** Returns the amount that a pending transfer keeps on hold. The outcome omits it, because this step moves nothing. */
+/**
+ * Returns the amount that a pending transfer keeps on hold. The outcome omits this amount, because this step moves
+ * nothing.
+ */
 function retainedAmount(
   { amount }: CachedCrossTransfer,
   { effect, hold, result }: OutcomeRow,
@@ -229,7 +235,10 @@ function retainedAmount(
   return result === ResultCode.OK && effect === 'none' && hold !== 0 ? { amountKeptOnHold: amount } : {};
 }
 
-/** Returns the requested amount in minor units, or 0 if it is inherited from the transfer that this one refers to. */
+/**
+ * Returns the requested amount in minor units. Returns 0 if the transfer inherits its amount from the transfer that it
+ * refers to.
+ */
 function requestedAmount({ amount }: CrossTransferRequest, scale: number): bigint {
   if (amount === undefined) return 0n;
   const parsed = 'minor' in amount ? amount : minorFromText(amount.text, scale, 'half_up');

@@ -18,8 +18,8 @@ export interface TransferTableRows extends TableRows {
 export const TRANSFERS_TABLE = 'ledger.transfers';
 
 /**
- * The columns written for a typical transfer; all others keep their defaults. If there is user data, its column goes
- * between this list and the next.
+ * The columns written for a typical transfer; all other columns keep their defaults. If a transfer has user data, the
+ * user data column goes between this list and the next list.
  */
 const PLAIN_TRANSFER_COLUMNS = [
   'partition',
@@ -173,7 +173,8 @@ class NewTransfers {
   /** Successful plain transfers between accounts that have nothing on hold. */
   readonly plain = new PlainTransferRows(false);
   /**
-   * Like `plain`, but with user data. Postgres checks `numeric(20, 0)` slowly, so zeros use the column default instead.
+   * Like `plain`, but with user data. Postgres checks `numeric(20, 0)` slowly, so rows whose user data is zero omit the
+   * column and get its default value.
    */
   readonly plainWithUserData = new PlainTransferRows(true);
 
@@ -209,8 +210,8 @@ export class NewRows {
   readonly crossings = rowsOf('crossings');
 
   /**
-   * @param boundary the first offset without a part of `ledger.transfers`; transfers from there on are collected
-   * separately
+   * @param boundary the first offset that no part of `ledger.transfers` covers. Transfers at or after this offset are
+   *   collected separately
    */
   constructor(readonly boundary: number) {}
 

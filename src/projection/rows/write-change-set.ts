@@ -6,8 +6,8 @@ import { type TransferPart } from './transfer-parts';
 import { assertCount, updateRows } from './update-rows';
 
 /**
- * Writes everything except balances, which are updated once for several change sets.
- * @param loadingPart the table part that this transaction is bulk-loading, if any; it isn't attached yet
+ * Writes everything except balances. Balances are updated separately, once for several change sets.
+ * @param loadingPart the table part that this transaction is bulk-loading, if any. That part isn't attached yet
  */
 export async function writeChangeSet(
   transaction: Transaction,
@@ -83,7 +83,7 @@ const END_CROSS_TRANSFERS_SQL = `UPDATE ledger.crossings c
             AS d (side, payer, start, status, result, micros, ended, hidden)
       WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`;
 
-/** Adds to the existing totals, and inserts missing ones. */
+/** Adds to the existing totals, and inserts the totals that are missing. */
 const DATED_TOTALS_SQL = `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
      SELECT account, by_effective, level, timestamptz 'epoch' + micros * interval '1 microsecond', debits, credits
        FROM unnest($1::text::bigint[], $2::text::boolean[], $3::text::smallint[], $4::text::bigint[], $5::text::numeric[],
@@ -92,8 +92,9 @@ const DATED_TOTALS_SQL = `INSERT INTO ledger.dated_totals AS t (account, by_effe
         SET debits = t.debits + excluded.debits, credits = t.credits + excluded.credits`;
 
 /**
- * Sets `spends_id` on the first of these refused transfers for each id, unless an earlier row has spent the id. The
- * offsets are joined rather than tested in a condition, where Postgres would parse the array again for each row.
+ * For each id among these refused transfers, sets `spends_id` on the first transfer with that id, unless an earlier row
+ * has spent the id. The statement joins the offsets instead of testing them in a condition, because in a condition
+ * Postgres would parse the array again for each row.
  */
 export async function spendIds(transaction: Transaction, offsets: readonly number[], group: number): Promise<void> {
   await transaction.query(

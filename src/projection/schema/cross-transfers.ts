@@ -1,13 +1,14 @@
 /**
- * Schema migration 11: cross-partition transfers, each of which the views show as one transfer, and waiting for a
- * consistency token that covers several partitions.
+ * Schema migration 11: adds cross-partition transfers. The views show each of them as one transfer. The migration also
+ * adds support for waiting for a consistency token that covers several partitions.
  */
 import { HISTORY_WITH_SUBJECT, STATEMENT_WITH_SUBJECT } from './callers';
 import { waitForOffsetSql } from './transfer-kind-views';
 
 /**
- * Returns SQL for the name of an account of `row` that is in another partition, or null for a local account. A hold's
- * expiry has no account names, so they are taken from the transfer that created the hold.
+ * Returns SQL for the name of the debit or credit account of `row` if that account is in another partition. The value
+ * is null for a local account. The row for a hold's expiry has no account names, so the names are taken from the
+ * transfer that created the hold.
  */
 export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): string {
   return `(CASE WHEN right(${row}.kind, 6) <> 'expiry' THEN ${row}.unknown_${side} ELSE (
@@ -39,8 +40,8 @@ export const STATEMENT_VIEW_SQL = STATEMENT_WITH_SUBJECT.replace(
   .replace(`WHERE e.result = 'ok'`, `WHERE e.result = 'ok' AND e.kind <> 'crossing'`);
 
 /**
- * Returns SQL that rejects a partition that the ledger does not have. Every partition but the first is recognized by
- * its schema; see union-schema.ts.
+ * Returns SQL that rejects a partition number if the ledger has no such partition. Any partition other than the first
+ * exists if its schema exists; see union-schema.ts.
  */
 function requirePartitionSql(partition: string): string {
   return `IF ${partition} IS NULL OR ${partition} < 0 OR ${partition} > 0 AND to_regnamespace(format('ledger_%s', ${partition})) IS NULL THEN

@@ -1,6 +1,6 @@
 /**
- * The projection's schema, as numbered migrations. When a projector opens a database, it applies those that are
- * missing. A released migration is never changed: every change needs a new one.
+ * The projection's schema, as numbered migrations. When a projector opens a database, it applies the migrations that
+ * are missing. A released migration is never changed, so every change needs a new migration.
  */
 import { type Database } from '../database';
 import { CALLERS_MIGRATION } from './callers';
@@ -131,15 +131,16 @@ COMMENT ON TABLE ledger.malformed_records IS 'Ledger records that could not be d
 `;
 
 /**
- * An index by effective time. Like the two per-account indexes, it covers only transfers with an explicit effective
- * time, so that other transfers cost nothing.
+ * An index by effective time. Like the two per-account indexes, this index covers only transfers with an explicit
+ * effective time, so that other transfers cost nothing.
  */
 const EFFECTIVE_INDEX_MIGRATION = `
 CREATE INDEX transfers_effective ON ledger.transfers (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 `;
 
 /**
- * Makes 0 the default of `user_data`, so that this most common value need not be sent for each row; see table-rows.ts.
+ * Makes 0 the default of `user_data`. This is the most common value, and it then need not be sent for each row; see
+ * table-rows.ts.
  */
 const USER_DATA_DEFAULT_MIGRATION = `
 ALTER TABLE ledger.transfers ALTER COLUMN user_data SET DEFAULT 0;
@@ -154,7 +155,10 @@ CREATE TABLE ledger.charts (
 COMMENT ON TABLE ledger.charts IS 'Each chart of accounts as a ledger.v1.SetChart. The projector needs the limits of new accounts from it.';
 `;
 
-/** Matches every CREATE TABLE except that of the partitioned table, which stores no rows and cannot be UNLOGGED. */
+/**
+ * Matches every CREATE TABLE except the statement for the partitioned table. That table stores no rows and cannot be
+ * UNLOGGED.
+ */
 const CREATE_TABLE_PATTERN = /CREATE TABLE(?! ledger\.transfers \(LIKE)/g;
 
 export function schemaSteps(persistence: Database['persistence']): readonly SchemaStep[] {
