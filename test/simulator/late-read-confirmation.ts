@@ -11,6 +11,7 @@ const PROPOSALS = 3;
 const MAX_WAIT_MS = 500;
 /** If a round of reads gets no response, the next round starts after this delay. */
 const ROUND_MS = 150;
+const RESTART_JITTER_MS = 60;
 const READERS = 3;
 
 /** The role of each node in this scene. */
@@ -55,7 +56,7 @@ export class LateReadConfirmation extends Scene {
     network.slowLink(first.name, reader.name, slow);
     const asked = time.now;
     this.read(reader);
-    await this.pause((5 + this.random.below(2 * ROUND_MS)) * MILLISECOND);
+    await this.pause((ROUND_MS + this.random.below(2 * ROUND_MS)) * MILLISECOND);
     trace.add(reader.name, 'has asked, and is ended before the answers arrive');
     reader.kill();
     network.mend();
@@ -71,7 +72,9 @@ export class LateReadConfirmation extends Scene {
     await this.until(() => next() !== undefined);
     if (!(await this.resultOf(this.client.propose(next()!, PROPOSALS, MAX_WAIT_MS)))) return;
     trace.add(next()!.name, 'has committed more');
-    const again = asked + slow - this.random.below(2 * ROUND_MS * MILLISECOND);
+    // Both processes start rounds at the same pace, so their numbers can match only if the new process starts when the
+    // first confirmation arrives.
+    const again = asked + slow + (this.random.below(2 * RESTART_JITTER_MS) - RESTART_JITTER_MS) * MILLISECOND;
     await this.pause(Math.max(0, again - time.now));
     if (reader.life) return;
     reader.boot();
