@@ -126,8 +126,8 @@ class SegmentRepair {
       Math.max(this.size, SEGMENT_HEADER_BYTES + requiredBytes + FLUSH_MARK_BYTES),
     );
     await keepCopy(this.files, this.source, damage.position, this.size);
-    // These entries are lost, but the last mark shows that they may have been acknowledged. Record the loss, so that
-    // this node takes it into account when it votes.
+    // The entries after `last` are lost, but the last flush mark shows that they may have been acknowledged. Record the
+    // loss, so that this node takes it into account when it votes.
     if (this.flushMarkBounds.possible > last) await recordLoss(this.files, this.flushMarkBounds.possible);
     await this.files.replace({ ...planned, path: damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);

@@ -367,7 +367,7 @@ export class LedgerRoutes {
     const named = hasNames ? transfer : { ...transfer, debit: { name: debit }, credit: { name: credit } };
     const command = { kind: 'start_crossing', transfer: named, from, to } as const;
 
-    // If the payer does not exist, only the payee's account shows which ledger the refusal belongs to.
+    // A transfer from a missing payer is refused. If it names no ledger, the refusal is stored under the payee's ledger.
     const lacksLedger = transfer.ledger === '' && this.hasNewRules(from) && !this.accountOf(transfer.debit);
     if (lacksLedger) return { payeeRefusal, payeeLedger: this.accountOf(transfer.credit)?.ledger.number, ...command };
     return payeeRefusal === undefined ? command : { payeeRefusal, ...command };

@@ -85,9 +85,9 @@ function missingAccountingCommands(partitionZero: LedgerReader, partition: Ledge
 }
 
 /**
- * Creates the ledgers of partition 0 in another partition. Ledgers are never deleted and are always copied in the order
- * of partition 0. So each ledger gets the same number in all partitions, no matter which node copies the ledger or how
- * often.
+ * Copies missing ledgers from partition 0 to another partition. Ledgers are never deleted and are always copied in the
+ * order in which partition 0 created them. So each ledger gets the same number in all partitions, no matter which node
+ * copies the ledger or how often.
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 async function createLedgers(
