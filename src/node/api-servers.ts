@@ -31,7 +31,7 @@ export class ApiServers {
    * cannot be used.
    * @returns a function that stops watching the policy files
    */
-  async unrestrictedAdmission(certificates: NodeCertificates): Promise<() => void> {
+  async startAdmission(certificates: NodeCertificates): Promise<() => void> {
     const opened = await openNodeAdmission(this.config, certificates, this.node.state, this.events);
     this.admission = opened.admission;
     return () => opened.stop();
@@ -67,7 +67,7 @@ export class ApiServers {
   }
 
   private opened(): Admission {
-    if (!this.admission) throw new Error('An API server was created before unrestrictedAdmission() was called.');
+    if (!this.admission) throw new Error('An API server was created before startAdmission() was called.');
     return this.admission;
   }
 

@@ -179,7 +179,7 @@ export class LedgerNode {
     const { config, events, spans } = this;
     if (spans) this.lifecycle.started('traces', () => spans.stop());
     const certificates = await this.unlessStopping(this.openCertificates());
-    const stopAdmission = await this.unlessStopping(this.apiServers.unrestrictedAdmission(certificates));
+    const stopAdmission = await this.unlessStopping(this.apiServers.startAdmission(certificates));
     this.lifecycle.started('admission', stopAdmission);
     const archive = config.archive && (await Archive.open(config.archive, this.parts.environment ?? {}));
     const data = await this.unlessStopping(this.openData());
