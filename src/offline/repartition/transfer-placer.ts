@@ -1,4 +1,5 @@
 /** Reproduces the effect of the old ledger's transfers by writing records to the new partitions. */
+import { isDeepStrictEqual } from 'node:util';
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
@@ -13,7 +14,8 @@ import { routeSplit } from '../../partitions/split-routes';
 import { StartupError } from '../../platform/startup-error';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
-import { type SplitCommand } from '../../ledger/commands/split-command';
+import { type SplitCommand, type SplitRequest } from '../../ledger/commands/split-command';
+import { legTransfer } from '../../ledger/splits/split';
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
 
@@ -88,7 +90,7 @@ export class TransferPlacer {
     if (!('partition' in routed)) return false;
     const { request } = routed;
     const [partition, records] = [this.ledger.at(routed.partition), [{ ...head, request }, ...others]];
-    if (this.isReordered && !this.hasSameLegsIn(partition, records, legs)) return false;
+    if (this.isReordered && !this.hasSameLegsIn(partition, request, records, legs)) return false;
     const subject = legs[0]?.subject ?? '';
     const check = (outcome: Outcome, i: number): void => {
       const leg = legs[i];
@@ -107,6 +109,7 @@ export class TransferPlacer {
   /** The legs of a send depend on the balances of its sources, and so on the order of the transfers. */
   private hasSameLegsIn(
     partition: NewPartition,
+    request: SplitRequest,
     records: readonly SplitCommand[],
     legs: readonly DecidedTransfer[],
   ): boolean {
@@ -114,9 +117,11 @@ export class TransferPlacer {
     return (
       outcomes.length === legs.length &&
       outcomes.every(({ leg, result }, i) => {
-        const { amount } = (legs[i] as DecidedTransfer).command;
+        const { id, amount, debit, credit } = (legs[i] as DecidedTransfer).command;
+        const replayed = leg && legTransfer(request, leg, { id, index: i, size: legs.length });
         const isAccepted = result === ResultCode.OK || result === ResultCode.TRANSFER_UNDER_WAY;
-        return isAccepted && amount !== undefined && 'minor' in amount && amount.minor === leg?.amount;
+        const hasSameAccounts = isDeepStrictEqual([replayed?.debit, replayed?.credit], [debit, credit]);
+        return isAccepted && hasSameAccounts && amount !== undefined && 'minor' in amount && amount.minor === leg?.amount;
       })
     );
   }
