@@ -1,3 +1,4 @@
+import { decodeConditions } from '../commands/conditions';
 import { ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
@@ -120,6 +121,22 @@ export class WaitingRules {
     const maximum = limits.maximum(accounts.limitsOf(handle)) ?? 0n;
     const balance = accounts.creditsPosted(handle) + accounts.creditsPending(handle) - accounts.debitsPosted(handle);
     return reaches(this.amountsInFlight(handle, transaction), balance + amount - maximum);
+  }
+
+  /**
+   * Whether the transfer has a version condition that may or may not hold, depending on how the transfers in flight end.
+   * Each of them has added at most one to the version of its account, which is taken back if the transfer is refused.
+   */
+  hasVersionInDoubt(fields: TransferFields): boolean {
+    const { accounts } = this.tables;
+    if (!this.isActive) return false;
+    return (decodeConditions(fields.conditions) ?? []).some(({ account, test, value }) => {
+      const handle = test === 'version' ? accounts.findText(account) : 0;
+      if (handle === 0 || !accounts.hasHolds(handle)) return false;
+      const inFlight = [...this.amountsInFlight(handle, fields.transactionId)].length;
+      const distance = accounts.version(handle) - Number(value);
+      return inFlight > 0 && distance >= 0 && distance <= inFlight;
+    });
   }
 
   private couldDebit(handle: number, amount: bigint, transaction: string): boolean {
