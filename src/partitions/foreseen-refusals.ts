@@ -3,6 +3,7 @@
  * account before all other checks are done, and an account cannot be removed. So such a write is first tried in a dry
  * run. If that refuses it, only the refusal is written.
  */
+import { NodeError } from '../errors/node-error';
 import { type AccountRef, type StartCrossTransferCommand } from '../ledger/commands/commands';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
@@ -17,6 +18,8 @@ import { type AnyTransfer, refusalRecords } from './transaction-routes';
 
 /** The number of transfers in one dry run. It admits the largest transaction. */
 const MAX_TRANSFERS = 1_000;
+/** How long a dry run waits for the partitions. This is enough for an election. */
+const MAX_WAIT_MS = 3_000;
 
 /** The results that the real attempt has to find out, because they are temporary or come with further details. */
 const NOT_FORESEEN: ReadonlySet<ResultCode> = new Set([
@@ -27,7 +30,16 @@ const NOT_FORESEEN: ReadonlySet<ResultCode> = new Set([
   ResultCode.CONDITION_FAILED,
 ]);
 
+/** Checks the rounds of one call. */
 export class ForeseenRefusals {
+  /**
+   * The number of units in the next dry run. A dry run is only useful up to the first change between accepted and refused
+   * units, so this follows the number of units that the previous one could use.
+   */
+  private maxUnits = MAX_TRANSFERS;
+  /** Set once a dry run has failed. The later rounds of the call then don't wait for another one. */
+  private isUnavailable = false;
+
   constructor(
     private readonly partitions: PartitionSet,
     private readonly ledger: Pick<Ledger, 'read' | 'dryRun'>,
@@ -35,23 +47,44 @@ export class ForeseenRefusals {
 
   /** Returns the first units of the round, at least one. Those that will be refused have the routes of their refusal. */
   async check(round: readonly RoutedUnit[], deadlineMs: number): Promise<readonly RoutedUnit[]> {
-    const first = round.findIndex(opensEarly);
+    const first = this.isUnavailable ? -1 : round.findIndex(opensEarly);
     if (first !== 0) return first < 0 ? round : round.slice(0, first);
-    const units = this.portionOf(round);
+    const units = this.portionOf(round.slice(0, this.maxUnits));
     if (units.length === 0) return round.slice(0, 1);
+    const refusals = await this.refusalsOf(units, Math.min(MAX_WAIT_MS, deadlineMs / 2));
+    if (refusals === undefined) return round;
+    // A refusal is certain only if it follows from the state alone, so any other unit before it has to end first.
+    const isRefused = refusals[0] !== undefined;
+    const change = refusals.findIndex((refusal) => (refusal !== undefined) !== isRefused);
+    const end = change < 0 ? units.length : change;
+    this.maxUnits = 2 * end;
+    return units.slice(0, end).map((unit, i) => refusals[i] ?? unit);
+  }
+
+  /**
+   * Returns the refusal of each unit that has one. A dry run needs every partition, including those that the write does
+   * not need. If one is unavailable, this returns undefined, so that the write goes ahead without the check.
+   */
+  private async refusalsOf(
+    units: readonly RoutedUnit[],
+    deadlineMs: number,
+  ): Promise<readonly (RoutedUnit | undefined)[] | undefined> {
     const commands = units.flatMap((unit) => unit.commands);
-    const { value } = await this.ledger.read({ level: 'LINEARIZABLE' }, deadlineMs, () => {
+    const dryRun = (): (RoutedUnit | undefined)[] => {
       const outcomes = this.ledger.dryRun(commands, (all) => all);
       let next = 0;
       return units.map((unit) => {
         const own = outcomes.slice(next, (next += unit.commands.length));
         return opensEarly(unit) ? this.refusalOf(unit, own) : undefined;
       });
-    });
-    // A refusal is certain only if it follows from the state alone, so any other unit before it has to end first.
-    const isRefused = value[0] !== undefined;
-    const end = value.findIndex((refusal) => (refusal !== undefined) !== isRefused);
-    return units.slice(0, end < 0 ? units.length : end).map((unit, i) => value[i] ?? unit);
+    };
+    try {
+      return (await this.ledger.read({ level: 'LINEARIZABLE' }, deadlineMs, dryRun)).value;
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+      this.isUnavailable = true;
+      return undefined;
+    }
   }
 
   /** Returns the first units that fit into one dry run. */

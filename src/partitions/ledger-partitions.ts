@@ -40,7 +40,6 @@ export class PartitionedLedger implements Ledger {
   readonly beginDryRun: Ledger['beginDryRun'];
   private readonly partitions: PartitionSet;
   private readonly claims: IdClaims;
-  private readonly refusals: ForeseenRefusals;
 
   constructor(options: PartitionedLedgerOptions) {
     this.history = options.history;
@@ -48,7 +47,6 @@ export class PartitionedLedger implements Ledger {
     this.beginDryRun = options.beginDryRun;
     this.partitions = new PartitionSet(options.source, options.time ?? systemCrossTransferClock);
     this.claims = new IdClaims(this.partitions);
-    this.refusals = new ForeseenRefusals(this.partitions, this);
   }
 
   get partitionCount(): number {
@@ -104,15 +102,19 @@ export class PartitionedLedger implements Ledger {
   }
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
-    return new LedgerWrite(this.partitions, this.claims, this.refusals, options).submit(commands);
+    return this.newWrite(options).submit(commands);
   }
 
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults> {
-    return new LedgerWrite(this.partitions, this.claims, this.refusals, options).submitRecords(records, count);
+    return this.newWrite(options).submitRecords(records, count);
   }
 
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult> {
-    return new LedgerWrite(this.partitions, this.claims, this.refusals, options).submitRows(rows);
+    return this.newWrite(options).submitRows(rows);
+  }
+
+  private newWrite(options: WriteOptions): LedgerWrite {
+    return new LedgerWrite(this.partitions, this.claims, new ForeseenRefusals(this.partitions, this), options);
   }
 
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {

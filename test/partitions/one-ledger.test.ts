@@ -1,4 +1,5 @@
 /** Several partitions keep the guarantees of one. Each test delays a step so that the critical order is certain. */
+import { NodeError } from '../../src/errors/node-error';
 import { setImmediate } from 'node:timers/promises';
 import { partitionOfKey, uuidForPartition } from '../../src/client';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
@@ -520,6 +521,48 @@ function sendOf(from: string, to: string, amount: string): SplitRequest {
   const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), labels: undefined, conditions: [] };
   return { id: normaliseId('send')!, order, amount, effectiveTime: undefined, ...rest };
 }
+
+test('a version condition waits for a transfer in flight, which may leave the version as it was', async () => {
+  await partitions.submit(update('b', { max: '100' }));
+  const version = await read(['a'], (reader) => reader.balance(reader.account('a')!.handle)!.version);
+  const decide = partitions.holdBack(0, 'decide_crossing');
+  const refused = partitions.results(pay('too much', 'a', 'b'));
+  await decide.arrived;
+  const conditions = [{ account: 'a', test: 'version', value: String(version), number: 1 }] as const;
+  const attempt = partitions.holdBack(0, 'transfer');
+  const conditional = partitions.results({ ...pay(uuidForPartition(0), 'a', 'e'), conditions } as Command);
+  await attempt.arrived;
+  attempt.release();
+  await balances('a');
+  decide.release();
+  expect((await Promise.all([refused, conditional])).flat()).toEqual(['exceeds_max_balance', 'ok']);
+});
+
+describe('a write that opens its payer', () => {
+  beforeEach(() => partitions.submit(createLedger('GBP', { autoOpen: true, min: -100n })));
+
+  test('goes ahead while a partition that it does not need is unavailable', async () => {
+    await partitions.submit(openAccount('i', { ledger: 'GBP' }));
+    const needed = ['i', 'j'].map((name) => partitionOfKey(name, 4));
+    const other = [0, 1, 2, 3].find((partition) => !needed.includes(partition))!;
+    jest
+      .spyOn(partitions.groups[other]!, 'barrier')
+      .mockRejectedValue(new NodeError('NO_LEADER', 'There is no leader.'));
+    expect(await partitions.results(pay(uuidForPartition(needed[1]!), 'j', 'i', '1', 'GBP'))).toEqual(['ok']);
+  });
+
+  test('is tried only a few times in a call whose transfers are accepted and refused in turn', async () => {
+    await partitions.submit(openAccount('shop', { ledger: 'GBP' }));
+    const dryRun = jest.spyOn(partitions.ledger, 'dryRun');
+    const names = Array.from({ length: 80 }, (_, i) => `new-${i}`);
+    const payers = names.filter((name) => partitionOfKey(name, 4) !== partitionOfKey('shop', 4));
+    const results = await partitions.results(
+      ...payers.map((name, i) => pay(name, name, 'shop', `${1 + (i % 2)}`, 'GBP')),
+    );
+    expect(results).toEqual(payers.map((_, i) => (i % 2 === 0 ? 'ok' : 'insufficient_funds')));
+    expect(dryRun.mock.calls.flatMap(([commands]) => commands).length).toBeLessThan(4 * payers.length);
+  });
+});
 
 describe('a claim', () => {
   /** A `claim_id` record as the log stores it: partition 0 gives the text id "x" to partition 2. */

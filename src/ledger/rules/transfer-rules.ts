@@ -174,7 +174,9 @@ export class TransferRules {
     if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
       return ResultCode.LABELS_TOO_LARGE;
     if (fields.conditions.length === 0) return result;
-    return waiting.hasVersionInDoubt(fields) ? waiting.postpone(fields, debit, credit) : this.conditions.check(fields, plan, result);
+    return waiting.hasVersionInDoubt(fields)
+      ? waiting.postpone(fields, debit, credit)
+      : this.conditions.check(fields, plan, result);
   }
 
   /** Adds the current labels of the referenced transfer to the plan. Returns false if there would be too many. */

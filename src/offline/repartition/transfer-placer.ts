@@ -121,7 +121,9 @@ export class TransferPlacer {
         const replayed = leg && legTransfer(request, leg, { id, index: i, size: legs.length });
         const isAccepted = result === ResultCode.OK || result === ResultCode.TRANSFER_UNDER_WAY;
         const hasSameAccounts = isDeepStrictEqual([replayed?.debit, replayed?.credit], [debit, credit]);
-        return isAccepted && hasSameAccounts && amount !== undefined && 'minor' in amount && amount.minor === leg?.amount;
+        return (
+          isAccepted && hasSameAccounts && amount !== undefined && 'minor' in amount && amount.minor === leg?.amount
+        );
       })
     );
   }
