@@ -1,6 +1,6 @@
 import { ClusterProcess } from '../src/bench/cluster-process';
 import { runSuite } from '../src/bench/load/suite';
-import { countersIn } from '../src/bench/metrics-text';
+import { parseCounters } from '../src/bench/metrics-text';
 import { sayResult } from './progress';
 import { type ClusterRun, count } from './report';
 
@@ -33,7 +33,7 @@ export async function runCluster(options: ClusterRunOptions): Promise<ClusterRun
       onResult: (name, { perSecond }) => sayResult(`${name}: ${count(perSecond)}/s`),
       readCounters: async () => {
         const all = await Promise.all(cluster.nodes.map((node) => node.metrics()));
-        return countersIn(all[cluster.nodes.indexOf(leader)]!, all);
+        return parseCounters(all[cluster.nodes.indexOf(leader)]!, all);
       },
     });
     return { nodes, steps };

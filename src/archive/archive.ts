@@ -63,10 +63,10 @@ export class Archive {
 
   /** Yields the names in a folder that are greater than `after`, in ascending order. */
   async *names(folder: string, after = ''): AsyncGenerator<string, void, undefined> {
-    for (let last: string | undefined = after; last !== undefined;) {
-      const page: readonly string[] = await this.store.list(folder, last);
+    for (let lastListedName: string | undefined = after; lastListedName !== undefined;) {
+      const page: readonly string[] = await this.store.list(folder, lastListedName);
       yield* page;
-      last = page.length < LIST_PAGE_SIZE ? undefined : page.at(-1);
+      lastListedName = page.length < LIST_PAGE_SIZE ? undefined : page.at(-1);
     }
   }
 
@@ -133,13 +133,13 @@ export class Archive {
     const associatedData = associatedDataOf(bytes.subarray(0, PREFACE_BYTES), key);
     const sealed = bytes.subarray(PREFACE_BYTES);
     if (this.keyring) {
-      const decrypted = this.keyring.decrypt(
+      const plaintext = this.keyring.decrypt(
         sealed.subarray(0, NONCE_BYTES),
         associatedData,
         sealed.subarray(NONCE_BYTES),
       );
-      if (!decrypted) throw this.error(key, 'is truncated or altered, or was encrypted with another key');
-      return decrypted;
+      if (!plaintext) throw this.error(key, 'is truncated or altered, or was encrypted with another key');
+      return plaintext;
     }
     const content = sealed.subarray(0, -CHECKSUM_BYTES);
     if (!checksumOf([associatedData, content]).equals(sealed.subarray(-CHECKSUM_BYTES))) {

@@ -18,18 +18,18 @@ const MAX_CACHED_OBJECTS = 4;
 
 /** The log objects that were read last. All groups of a node share one cache. */
 export class LogObjectCache {
-  private readonly recent: { readonly folder: string; readonly object: LogObject }[] = [];
+  private readonly recentObjects: { readonly folder: string; readonly object: LogObject }[] = [];
 
   find({ folder }: ArchivedLog, contains: (first: BatchHeader, last: BatchHeader) => boolean): LogObject | undefined {
-    return this.recent.find(({ folder: cached, object: { entries } }) => {
-      return cached === folder && contains(entries[0].header, (entries.at(-1) ?? entries[0]).header);
+    return this.recentObjects.find(({ folder: cachedObject, object: { entries } }) => {
+      return cachedObject === folder && contains(entries[0].header, (entries.at(-1) ?? entries[0]).header);
     })?.object;
   }
 
   async load(log: ArchivedLog, name: LogObjectName): Promise<LogObject> {
     const object = await log.load(name);
-    this.recent.unshift({ folder: log.folder, object });
-    this.recent.splice(MAX_CACHED_OBJECTS);
+    this.recentObjects.unshift({ folder: log.folder, object });
+    this.recentObjects.splice(MAX_CACHED_OBJECTS);
     return object;
   }
 }
@@ -60,14 +60,14 @@ export class ArchivedHistory {
     const { entries } =
       this.cache.find(log, (first, last) => first.index <= fromIndex && fromIndex <= last.index) ??
       (await this.cache.load(log, await log.objectWith(fromIndex)));
-    const found: FetchedBatch[] = [];
+    const foundBatches: FetchedBatch[] = [];
     let bytes = 0;
     for (const entry of entries.slice(fromIndex - entries[0].header.index)) {
-      if (entry.header.index > lastIndex || (bytes >= maxBytes && found.length > 0)) break;
-      found.push(await withOutcomes(entry));
+      if (entry.header.index > lastIndex || (bytes >= maxBytes && foundBatches.length > 0)) break;
+      foundBatches.push(await withOutcomes(entry));
       bytes += entry.batch.length;
     }
-    return found;
+    return foundBatches;
   }
 
   /**
@@ -78,14 +78,17 @@ export class ArchivedHistory {
     const span = await this.findSpan((first) => first.offset <= offset);
     if (!span) return undefined;
     const endsAfterOffset = ({ baseOffset, count }: BatchHeader): boolean => baseOffset + count > offset;
-    const cached = this.cache.find(span.log, (first, last) => first.baseOffset <= offset && endsAfterOffset(last));
-    const { entries } = cached ?? (await this.loadOffset(span, offset));
+    const cachedObject = this.cache.find(
+      span.log,
+      (first, last) => first.baseOffset <= offset && endsAfterOffset(last),
+    );
+    const { entries } = cachedObject ?? (await this.loadObjectAtOffset(span, offset));
     const header = entries.find((entry) => endsAfterOffset(entry.header))?.header;
     if (!header || header.baseOffset > offset) throw span.log.missing(entries[0].header.index - 1, undefined);
     return header.index;
   }
 
-  private async loadOffset({ log }: Span, offset: number): Promise<LogObject> {
+  private async loadObjectAtOffset({ log }: Span, offset: number): Promise<LogObject> {
     const lastIndex = (await log.head())?.last.index ?? 0;
     const name = await log.firstObject(lastIndex, ({ nextOffset }) => nextOffset > offset);
     if (!name) throw log.archive.error(log.folder, `does not have the record at offset ${offset}`);
@@ -94,10 +97,10 @@ export class ArchivedHistory {
 
   private async findSpan(beginsEarlyEnough: (first: Head['first']) => boolean): Promise<Span | undefined> {
     for (let at = 0; ; at++) {
-      const newer = this.spans[at - 1];
-      const span = this.spans[at] ?? (newer ? await this.spanBefore(newer.first) : await this.newestSpan());
+      const newerSpan = this.spans[at - 1];
+      const span = this.spans[at] ?? (newerSpan ? await this.spanBefore(newerSpan.first) : await this.newestSpan());
       if (!span) {
-        if (newer) this.firstOffset = newer.first.offset;
+        if (newerSpan) this.firstOffset = newerSpan.first.offset;
         return undefined;
       }
       this.spans[at] = span;
@@ -112,8 +115,8 @@ export class ArchivedHistory {
    */
   private async newestSpan(): Promise<Span> {
     const { index, nextOffset, time, hash } = this.localStart();
-    const local = { index: index + 1, offset: nextOffset, time, previousHash: hash.toString('hex') };
-    return { log: this.ownLog, first: (await this.ownLog.head())?.first ?? local, lastIndex: Infinity };
+    const localLogStart = { index: index + 1, offset: nextOffset, time, previousHash: hash.toString('hex') };
+    return { log: this.ownLog, first: (await this.ownLog.head())?.first ?? localLogStart, lastIndex: Infinity };
   }
 
   /** Finds the cluster whose archived log contains the entry just before `next`. */

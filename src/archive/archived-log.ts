@@ -98,17 +98,17 @@ export class ArchivedLog {
     lastIndex: number,
     satisfies: (name: LogObjectName) => boolean,
   ): Promise<LogObjectName | undefined> {
-    let found: LogObjectName | undefined;
+    let foundName: LogObjectName | undefined;
     for (let [low, high, from] = [0, lastIndex, 0]; low <= high; from = Math.floor((low + high) / 2)) {
       const names = await this.archive.store.list(this.logFolder, paddedIndex(from));
       const page = names.flatMap((name) => parseLogObjectName(name) ?? []);
       const at = page.findIndex(satisfies);
-      found = page[at] ?? found;
+      foundName = page[at] ?? foundName;
       if (at > 0) break;
       if (at === 0 || names.length < LIST_PAGE_SIZE) high = from - 1;
       else low = (page.at(-1)?.lastIndex ?? from) + 1;
     }
-    return found;
+    return foundName;
   }
 
   /**
@@ -141,9 +141,9 @@ export class ArchivedLog {
   async *entries(before: LogBoundary, lastIndex: number): AsyncGenerator<ArchivedEntry, void, undefined> {
     let end = before;
     if (end.index >= lastIndex) return;
-    for await (const listed of this.objects(end.index + 1)) {
-      while (end.index < Math.min(listed.lastIndex, lastIndex)) {
-        const name = listed.firstIndex <= end.index + 1 ? listed : await this.objectWith(end.index + 1);
+    for await (const listedName of this.objects(end.index + 1)) {
+      while (end.index < Math.min(listedName.lastIndex, lastIndex)) {
+        const name = listedName.firstIndex <= end.index + 1 ? listedName : await this.objectWith(end.index + 1);
         const { entries } = await this.load(name);
         for (const entry of entries.slice(end.index + 1 - name.firstIndex, lastIndex + 1 - name.firstIndex)) {
           const problem = continuityViolation(end, entry.header, this.group);

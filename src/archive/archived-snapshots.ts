@@ -20,7 +20,7 @@ const MANIFEST_SCHEMA = z.object({
 export type SnapshotManifest = z.output<typeof MANIFEST_SCHEMA>;
 
 /** Reads `length` bytes of a file into the given buffer, and returns them. */
-export type ReadPart = (position: number, length: number, into: Buffer) => Promise<Buffer>;
+export type PartReader = (position: number, length: number, into: Buffer) => Promise<Buffer>;
 
 const PART_BYTES = 4 << 20;
 
@@ -50,15 +50,15 @@ export class ArchivedSnapshots {
 
   /**
    * Returns a warning if a restore up to `lastIndex` could have started from a newer snapshot whose manifest is lost.
-   * @param found the index of the newest snapshot up to `lastIndex` that has a manifest
+   * @param foundIndex the index of the newest snapshot up to `lastIndex` that has a manifest
    * @param newest the index of the newest snapshot, according to the head
    */
-  async describeLostSnapshot(found: number, lastIndex: number, newest: number): Promise<string | undefined> {
-    let expected = newest;
+  async describeLostSnapshot(foundIndex: number, lastIndex: number, newest: number): Promise<string | undefined> {
+    let expectedIndex = newest;
     try {
       for await (const index of this.indexes()) {
         if (index <= lastIndex) continue;
-        expected = (await this.manifest(index)).previous;
+        expectedIndex = (await this.manifest(index)).previous;
         break;
       }
     } catch (error) {
@@ -67,7 +67,7 @@ export class ArchivedSnapshots {
       if (error instanceof ArchiveError) return error.message;
       throw error;
     }
-    return expected > found && expected <= lastIndex ? this.missing(expected).message : undefined;
+    return expectedIndex > foundIndex && expectedIndex <= lastIndex ? this.missing(expectedIndex).message : undefined;
   }
 
   missing(index: number): ArchiveError {
@@ -96,7 +96,7 @@ export class ArchivedSnapshots {
   }
 
   /** Stores a file in parts, and yields the size of each part after it was stored. */
-  async *writeFile({ name, bytes }: Attachment, read: ReadPart): AsyncGenerator<number, void, undefined> {
+  async *writeFile({ name, bytes }: Attachment, read: PartReader): AsyncGenerator<number, void, undefined> {
     const buffer = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes));
     for (let at = 0; at < bytes; at += PART_BYTES) {
       yield await this.log.archive.write(this.partKey(name, at), [

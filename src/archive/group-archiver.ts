@@ -30,7 +30,7 @@ export class GroupArchiver {
   private uploadedAt = -Infinity;
   private checkedAt = -Infinity;
   /** The log's byte counter at the last upload. */
-  private bytesAtUpload = 0;
+  private logBytesAtLastUpload = 0;
 
   constructor(
     readonly group: GroupRuntime,
@@ -85,7 +85,7 @@ export class GroupArchiver {
     // archived log is complete.
     const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
-    const hasFullObject = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
+    const hasFullObject = log.stats().bytes - this.logBytesAtLastUpload >= LOG_OBJECT_BYTES;
     // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives these
     // entries, and the members that do have the entries could leave the group.
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
@@ -110,9 +110,9 @@ export class GroupArchiver {
     // After this barrier, this node has applied every entry that the head covers, and every write acknowledged before
     // `time`.
     await replica.linearizable(BARRIER_TIMEOUT_MS);
-    await this.uploadApplied(head, time);
+    await this.uploadAppliedEntries(head, time);
     this.uploadedAt = this.upToDateAt = startedAt;
-    this.bytesAtUpload = bytes;
+    this.logBytesAtLastUpload = bytes;
   }
 
   /**
@@ -122,10 +122,10 @@ export class GroupArchiver {
   async flush(): Promise<void> {
     const head = await this.log.head();
     if (head && head.last.index >= this.group.replica.appliedIndex) this.archivedIndex = head.last.index;
-    else await this.uploadApplied(head, 0);
+    else await this.uploadAppliedEntries(head, 0);
   }
 
-  private async uploadApplied(head: Head | undefined, completeUntil: number): Promise<void> {
+  private async uploadAppliedEntries(head: Head | undefined, completeUntil: number): Promise<void> {
     for await (const index of this.uploader.uploadLog(head, this.group.replica.appliedIndex, completeUntil)) {
       this.archivedIndex = index;
     }

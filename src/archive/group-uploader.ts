@@ -5,7 +5,7 @@ import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { dependentEntry } from '../partitions/consistent-cut';
 import { type Attachment, type AttachmentStore, type SnapshotStore } from '../raft/snapshot';
 import { type ArchivedLog, type Head } from './archived-log';
-import { ArchivedSnapshots, type ReadPart } from './archived-snapshots';
+import { ArchivedSnapshots, type PartReader } from './archived-snapshots';
 import { encodeEntry, encodeLogObjectStart } from './log-object';
 
 /** The log and snapshots of a local group, as the uploader reads them. */
@@ -32,7 +32,7 @@ export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'parti
  * blocks the event loop for a few milliseconds.
  */
 export const LOG_OBJECT_BYTES = 4 << 20;
-const READ_BYTES = 512 << 10;
+const READ_CHUNK_BYTES = 512 << 10;
 
 /**
  * Uploads the log and the snapshots of one group. Each upload begins at the head in the archive, so a new leader needs
@@ -144,7 +144,7 @@ export class GroupUploader {
     let { first, last, needed = [] } = head ?? {};
     let bytes = 0;
     for (let next = firstIndex; next <= lastIndex && bytes < LOG_OBJECT_BYTES;) {
-      const read = await this.source.read(next, READ_BYTES);
+      const read = await this.source.read(next, READ_CHUNK_BYTES);
       if (read.length === 0) throw new Error(`Entry ${next} is not applied on this node.`);
       for (const entry of read.slice(0, lastIndex + 1 - next)) {
         const header = readHeader(entry.batch);
@@ -168,7 +168,7 @@ export class GroupUploader {
     return { clusterName, nodeName, partitions, first, last, needed, completeUntil, snapshotIndex, streams };
   }
 
-  private async uploadFile(file: Attachment, read: ReadPart): Promise<void> {
+  private async uploadFile(file: Attachment, read: PartReader): Promise<void> {
     for await (const bytes of this.snapshots.writeFile(file, read)) {
       this.uploader.onStored(bytes);
       this.uploader.signal.throwIfAborted();

@@ -57,17 +57,17 @@ export function parseLogObjectName(name: string): LogObjectName | undefined {
 
 export function encodeLogObjectStart(earlierDependencies: readonly SeenOffset[]): Buffer[] {
   const json = Buffer.from(JSON.stringify(earlierDependencies));
-  const padded = Buffer.concat([json, Buffer.alloc(-json.length & 3, ' ')]);
-  return [encodeUint32s(padded.length), padded];
+  const paddedJson = Buffer.concat([json, Buffer.alloc(-json.length & 3, ' ')]);
+  return [encodeUint32s(paddedJson.length), paddedJson];
 }
 
 export function encodeEntry({ batch, runs }: StoredEntry): Buffer[] {
   const { baseOffset } = readHeader(batch);
   // The rows are copied, because a view would keep all the outcomes of the batch in memory.
-  const encoded = runs.map(({ offset, rows }) =>
+  const encodedRuns = runs.map(({ offset, rows }) =>
     Buffer.concat([encodeUint32s(offset - baseOffset, rows.length / OUTCOME_ROW_BYTES), rows]),
   );
-  return [batch, encodeUint32s(runs.length), ...encoded];
+  return [batch, encodeUint32s(runs.length), ...encodedRuns];
 }
 
 /** Verifies each batch, the hash chain, and that the content matches the name. Throws if anything is wrong. */
@@ -101,11 +101,11 @@ export function decodeLogObject(content: Buffer, name: LogObjectName, group: num
 /** Returns the entry with an outcome row for each of its records. */
 export async function withOutcomes({ header, batch, runs }: ArchivedEntry): Promise<FetchedBatch> {
   const { baseOffset, count } = header;
-  const stored = Buffer.alloc(count * OUTCOME_ROW_BYTES);
-  for (const [record, rows] of runs) rows.copy(stored, record * OUTCOME_ROW_BYTES);
+  const storedOutcomes = Buffer.alloc(count * OUTCOME_ROW_BYTES);
+  for (const [record, rows] of runs) rows.copy(storedOutcomes, record * OUTCOME_ROW_BYTES);
   const read = (offset: number, rows: number): Promise<Buffer> => {
     const from = (offset - baseOffset) * OUTCOME_ROW_BYTES;
-    return Promise.resolve(stored.subarray(from, from + rows * OUTCOME_ROW_BYTES));
+    return Promise.resolve(storedOutcomes.subarray(from, from + rows * OUTCOME_ROW_BYTES));
   };
   return { batch, outcomes: await readExpandedRows(baseOffset, count, [batch], read) };
 }

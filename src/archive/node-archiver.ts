@@ -48,7 +48,7 @@ const MAX_RETRY_DELAY_MS = 5_000;
  * Maximum number of concurrent jobs of each kind, since each job holds a few objects in memory. The limits are
  * separate, so that large snapshots never delay the log.
  */
-const MAX_RUNNING: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
+const MAX_RUNNING_JOBS: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
 /**
  * Time allowed for the last uploads while the node stops. The timeout applies twice: before and after the handover of
  * leadership.
@@ -61,7 +61,7 @@ export class NodeArchiver {
   private readonly groups = new Map<number, ArchivedGroup>();
   private readonly running: Record<ArchiveJob, number> = { log: 0, snapshot: 0, head: 0 };
   private readonly cache = new LogObjectCache();
-  private readonly stopped = new AbortController();
+  private readonly stopController = new AbortController();
   private stopTicking: (() => void) | undefined;
   private groupsLedAtStop: readonly ArchivedGroup[] = [];
   private storedBytes = 0;
@@ -76,7 +76,7 @@ export class NodeArchiver {
   }
 
   private archiveOf(group: number, localStart: () => LogBoundary): GroupArchive {
-    const archived = new ArchivedHistory(this.logOf(group), localStart, this.cache);
+    const archivedHistory = new ArchivedHistory(this.logOf(group), localStart, this.cache);
     const logAndRethrow = (error: unknown): never => {
       const reason = errorText(error);
       if (reason !== this.lastReadFailure)
@@ -86,10 +86,10 @@ export class NodeArchiver {
     };
     const history: GroupHistory = {
       get firstOffset() {
-        return archived.firstOffset;
+        return archivedHistory.firstOffset;
       },
-      batches: (fromIndex, maxBytes) => archived.batches(fromIndex, maxBytes).catch(logAndRethrow),
-      indexOfOffset: (offset) => archived.indexOfOffset(offset).catch(logAndRethrow),
+      batches: (fromIndex, maxBytes) => archivedHistory.batches(fromIndex, maxBytes).catch(logAndRethrow),
+      indexOfOffset: (offset) => archivedHistory.indexOfOffset(offset).catch(logAndRethrow),
     };
     return { archivedIndex: () => this.groups.get(group)?.archiver.archivedIndex ?? 0, history };
   }
@@ -123,7 +123,7 @@ export class NodeArchiver {
     this.stopTicking?.();
     const laggingGroups = (): ArchivedGroup[] => this.groupsLedAtStop.filter(({ archiver }) => archiver.isBehind);
     await this.finishUploads(laggingGroups(), (archiver) => archiver.flush());
-    this.stopped.abort();
+    this.stopController.abort();
     this.options.archive.close();
     if (laggingGroups().length > 0) {
       this.options.events.warn({}, 'the newest entries are not archived yet; the next leader uploads them');
@@ -136,20 +136,20 @@ export class NodeArchiver {
     upload: (archiver: GroupArchiver) => Promise<void>,
   ): Promise<void> {
     const runWorker = async (): Promise<void> => {
-      for (let next = groups.pop(); next && !this.stopped.signal.aborted; next = groups.pop()) {
+      for (let next = groups.pop(); next && !this.stopController.signal.aborted; next = groups.pop()) {
         const { archiver, jobs } = next;
         const running = (jobs.log.running ?? Promise.resolve()).then(() => upload(archiver));
         jobs.log.running = running.catch((error: unknown) => this.recordFailure(archiver, jobs.log, error));
         await jobs.log.running;
       }
     };
-    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING.log }, runWorker)), STOP_TIMEOUT_MS);
+    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING_JOBS.log }, runWorker)), STOP_TIMEOUT_MS);
   }
 
   private tick(): void {
-    const open = new Set(this.options.groups());
-    for (const [id, { archiver }] of this.groups) if (!open.has(archiver.group)) this.groups.delete(id);
-    for (const group of open) if (!this.groups.has(group.id)) this.groups.set(group.id, this.track(group));
+    const openGroups = new Set(this.options.groups());
+    for (const [id, { archiver }] of this.groups) if (!openGroups.has(archiver.group)) this.groups.delete(id);
+    for (const group of openGroups) if (!this.groups.has(group.id)) this.groups.set(group.id, this.track(group));
     this.startDueJobs();
   }
 
@@ -161,7 +161,7 @@ export class NodeArchiver {
       for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot]) job.failure = undefined;
       for (const kind of dueJobs) {
         const job = jobs[kind];
-        if (job.running || job.retryAt > this.options.now() || this.running[kind] >= MAX_RUNNING[kind]) continue;
+        if (job.running || job.retryAt > this.options.now() || this.running[kind] >= MAX_RUNNING_JOBS[kind]) continue;
         this.groups.delete(archiver.group.id);
         this.groups.set(archiver.group.id, group);
         job.running = this.run(archiver, kind, job);
@@ -170,7 +170,7 @@ export class NodeArchiver {
   }
 
   private async run(archiver: GroupArchiver, kind: ArchiveJob, job: JobState): Promise<void> {
-    const wasAtLimit = (this.running[kind] += 1) === MAX_RUNNING[kind];
+    const wasAtLimit = (this.running[kind] += 1) === MAX_RUNNING_JOBS[kind];
     try {
       await archiver.run(kind);
       if (job.failure !== undefined) this.options.events.info({ group: archiver.group.id }, 'archiving works again');
@@ -187,7 +187,7 @@ export class NodeArchiver {
 
   private recordFailure({ group }: GroupArchiver, job: JobState, error: unknown): void {
     const { events, intervalMs, now } = this.options;
-    if (this.stopped.signal.aborted) return;
+    if (this.stopController.signal.aborted) return;
     const reason = errorText(error);
     if (job.failure === undefined) events.warn({ group: group.id, why: reason }, 'archiving failed; trying again');
     job.failure = reason;
@@ -197,7 +197,7 @@ export class NodeArchiver {
 
   private track(group: GroupRuntime): ArchivedGroup {
     const onStored = (bytes: number): void => void (this.storedBytes += bytes);
-    const uploader = { ...this.options.owner, onStored, signal: this.stopped.signal };
+    const uploader = { ...this.options.owner, onStored, signal: this.stopController.signal };
     const idleJobState = (): JobState => ({ running: undefined, failure: undefined, retryAt: 0 });
     const archiver = new GroupArchiver(group, this.logOf(group.id), { ...this.options, uploader });
     return { archiver, jobs: { log: idleJobState(), snapshot: idleJobState(), head: idleJobState() } };

@@ -51,7 +51,7 @@ async function timeOfOffset(partitions: readonly ArchivedGroup[], partition: num
 }
 
 /** Returns where the group's log ends if only the entries before the time `limit` are kept. */
-export async function endBefore(group: ArchivedGroup, limit: number): Promise<PartitionEnd> {
+export async function findEndBeforeTime(group: ArchivedGroup, limit: number): Promise<PartitionEnd> {
   const { index, nextOffset, time } = group.head.last;
   if (time < limit) return { lastIndex: index, nextOffset };
   const header = await firstEntry(
@@ -68,10 +68,10 @@ export async function endBefore(group: ArchivedGroup, limit: number): Promise<Pa
  */
 async function firstEntry(
   { log, head }: ArchivedGroup,
-  isInOrBefore: (name: LogObjectName) => boolean,
+  isTargetInOrBeforeObject: (name: LogObjectName) => boolean,
   satisfies: (header: BatchHeader) => boolean,
 ): Promise<BatchHeader> {
-  let name = await log.firstObject(head.last.index, isInOrBefore);
+  let name = await log.firstObject(head.last.index, isTargetInOrBeforeObject);
   name ??= await log.objectWith(head.last.index, head.last.index);
   for (;;) {
     const { entries } = await log.load(name);
@@ -80,7 +80,7 @@ async function firstEntry(
     if (header.index > name.firstIndex || header.index <= head.first.index) return header;
     // Check the previous entry too, because a missing object could otherwise shift the result.
     const previousObject: LogObjectName = await log.objectWith(header.index - 1);
-    if (previousObject.lastIndex >= header.index || isInOrBefore(previousObject)) name = previousObject;
+    if (previousObject.lastIndex >= header.index || isTargetInOrBeforeObject(previousObject)) name = previousObject;
     else return header;
   }
 }
@@ -88,10 +88,10 @@ async function firstEntry(
 /** Shortens the restored logs until no kept entry depends on an entry that is left out of another partition's log. */
 export async function consistentEnds(
   partitions: readonly ArchivedGroup[],
-  latest: readonly PartitionEnd[],
+  latestEnds: readonly PartitionEnd[],
 ): Promise<readonly PartitionEnd[]> {
-  if (partitions.length === 1) return latest;
-  for (let ends = latest; ;) {
+  if (partitions.length === 1) return latestEnds;
+  for (let ends = latestEnds; ;) {
     const logs: PartitionLog[] = [];
     for (const [partition, group] of partitions.entries()) logs.push(await lastDependents(group, partition, ends));
     const cut = consistentCut(logs);

@@ -12,7 +12,14 @@ import { ArchiveError } from './archive-error';
 import { ArchivedLog, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
-import { type ArchivedGroup, consistentEnds, endBefore, timeLimit, timeText, type RestoreLimit } from './restore-point';
+import {
+  type ArchivedGroup,
+  consistentEnds,
+  findEndBeforeTime,
+  timeLimit,
+  timeText,
+  type RestoreLimit,
+} from './restore-point';
 
 /** The snapshot and the range of the log that are restored for one group. */
 export interface GroupPlan extends ArchivedGroup {
@@ -66,14 +73,14 @@ export async function planRestore(
   until: RestoreLimit | undefined,
   acceptedLoss: readonly number[] = [],
 ): Promise<RestorePlan> {
-  const open = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
-  const first = await open(0);
+  const openGroup = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
+  const first = await openGroup(0);
   const partitions = [first];
-  while (partitions.length < first.head.partitions) partitions.push(await open(partitions.length));
+  while (partitions.length < first.head.partitions) partitions.push(await openGroup(partitions.length));
   const limit = await timeLimit(partitions, until);
-  const latest: PartitionEnd[] = [];
-  for (const partition of partitions) latest.push(await endBefore(partition, limit));
-  const ends = await consistentEnds(partitions, latest);
+  const latestEnds: PartitionEnd[] = [];
+  for (const partition of partitions) latestEnds.push(await findEndBeforeTime(partition, limit));
+  const ends = await consistentEnds(partitions, latestEnds);
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
   const streamGroups = new Set(streamGroupsOf(first.head, limit));
@@ -86,7 +93,7 @@ export async function planRestore(
     // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether such a
     // stream existed at the restore point, so `assertNoStreamIsLost` is called again after the replay.
     if (head && (streamGroups.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
-      plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
+      plan.push(await planGroup({ log, head }, await findEndBeforeTime({ log, head }, limit)));
     }
   }
   assertNoStreamIsLost(first.log, lostGroups, acceptedLoss);

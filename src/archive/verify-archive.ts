@@ -84,24 +84,24 @@ class GroupVerifier {
   }
 
   private async verifySnapshots(): Promise<void> {
-    const checked = new Set<string>();
-    const listed = new Set([0]);
-    const expected = new Set([this.head?.snapshotIndex ?? 0]);
+    const checkedFileNames = new Set<string>();
+    const listedIndexes = new Set([0]);
+    const expectedIndexes = new Set([this.head?.snapshotIndex ?? 0]);
     for await (const index of this.snapshots.indexes()) {
-      listed.add(index);
+      listedIndexes.add(index);
       await this.check(async () => {
         const { last, file, attachments, previous } = await this.snapshots.manifest(index);
-        expected.add(previous);
+        expectedIndexes.add(previous);
         this.snapshotEnds.set(index, last);
-        for (const next of [file, ...attachments].filter(({ name }) => !checked.has(name))) {
-          checked.add(next.name);
+        for (const next of [file, ...attachments].filter(({ name }) => !checkedFileNames.has(name))) {
+          checkedFileNames.add(next.name);
           await this.check(async () => {
             for await (const part of this.snapshots.readFile(next)) void part;
           });
         }
       });
     }
-    for (const index of expected) if (!listed.has(index)) this.report(this.snapshots.missing(index));
+    for (const index of expectedIndexes) if (!listedIndexes.has(index)) this.report(this.snapshots.missing(index));
   }
 
   /**
@@ -137,11 +137,11 @@ class GroupVerifier {
 
   private findContradiction(header: BatchHeader): string | undefined {
     const { end, head } = this;
-    const differs = (other: LogBoundary | undefined): boolean =>
+    const differsFromBoundary = (other: LogBoundary | undefined): boolean =>
       other?.index === header.index && !other.hash.equals(header.hash);
-    if (differs(end)) return 'differs from that in another object';
-    if (differs(head?.last)) return 'differs from that in the head';
-    if (differs(this.snapshotEnds.get(header.index))) return 'differs from that in the snapshot';
+    if (differsFromBoundary(end)) return 'differs from that in another object';
+    if (differsFromBoundary(head?.last)) return 'differs from that in the head';
+    if (differsFromBoundary(this.snapshotEnds.get(header.index))) return 'differs from that in the snapshot';
     const problem = end?.index === header.index - 1 ? continuityViolation(end, header, this.log.group) : undefined;
     return problem && `does not continue the log: ${problem}`;
   }

@@ -65,10 +65,10 @@ export class ClusterProcess {
       // retry.
       nodes[0]!.start();
       await nodes[0]!.untilReady(cluster.startTimeoutMs);
-      const started = nodes.slice(0, nodes.length - (options.spares ?? 0));
-      for (const node of started.slice(1)) node.start();
-      await Promise.all(started.map((node) => node.untilReady(cluster.startTimeoutMs)));
-      await cluster.untilVoters(Math.min(started.length, nodes.length - (options.nonVoters ?? 0), MAX_VOTERS));
+      const nodesToStart = nodes.slice(0, nodes.length - (options.spares ?? 0));
+      for (const node of nodesToStart.slice(1)) node.start();
+      await Promise.all(nodesToStart.map((node) => node.untilReady(cluster.startTimeoutMs)));
+      await cluster.untilVoters(Math.min(nodesToStart.length, nodes.length - (options.nonVoters ?? 0), MAX_VOTERS));
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -106,9 +106,9 @@ export class ClusterProcess {
   /** Resolves to the index of the leader, as soon as the cluster reports a leader that is running. */
   async leader(): Promise<number> {
     let leader = -1;
-    await this.anyRunning().until('a leader that is running', this.startTimeoutMs, async () => {
+    await this.anyRunningNode().until('a leader that is running', this.startTimeoutMs, async () => {
       const members = await this.members();
-      leader = members.findIndex((member) => member.is_leader && this.byName(member.name)?.isRunning === true);
+      leader = members.findIndex((member) => member.is_leader && this.nodeByName(member.name)?.isRunning === true);
       if (leader >= 0) leader = this.nodes.findIndex((node) => node.name === members[leader]!.name);
       return leader >= 0;
     });
@@ -117,7 +117,7 @@ export class ClusterProcess {
 
   /** Resolves when the cluster has this many voters and one of them is the leader. */
   async untilVoters(count: number): Promise<void> {
-    await this.anyRunning().until(`${count} voters`, this.startTimeoutMs, async () => {
+    await this.anyRunningNode().until(`${count} voters`, this.startTimeoutMs, async () => {
       const members = await this.members();
       const voters = members.filter((member) => member.suffrage === 'voter');
       return voters.length === count && voters.some((member) => member.is_leader);
@@ -133,13 +133,13 @@ export class ClusterProcess {
     return [];
   }
 
-  private anyRunning(): NodeProcess {
+  private anyRunningNode(): NodeProcess {
     const node = this.nodes.find((candidate) => candidate.isRunning);
     if (!node) throw new Error('No node of this cluster is running.');
     return node;
   }
 
-  private byName(name: string): NodeProcess | undefined {
+  private nodeByName(name: string): NodeProcess | undefined {
     return this.nodes.find((node) => node.name === name);
   }
 
@@ -184,10 +184,12 @@ async function createNodes(
     const flags = [...(url === 'embedded' ? [] : ['--database-url', url]), ...(options.flags ?? [])];
     if (i >= options.nodes - (options.nonVoters ?? 0)) flags.push('--non-voter');
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
-    const others = addresses.filter((candidate) => candidate !== nodeAddresses).map((candidate) => candidate.gossip);
-    const joinAddressFlags = ['--start-join-addrs', others.join(',')];
-    const first = i === 0 ? ['--bootstrap'] : ['--start-join-addrs', addresses[0]!.gossip];
-    const joinFlags = { first, again: others.length > 0 ? joinAddressFlags : [] };
+    const otherGossipAddresses = addresses
+      .filter((candidate) => candidate !== nodeAddresses)
+      .map((candidate) => candidate.gossip);
+    const joinAddressFlags = ['--start-join-addrs', otherGossipAddresses.join(',')];
+    const firstStartFlags = i === 0 ? ['--bootstrap'] : ['--start-join-addrs', addresses[0]!.gossip];
+    const joinFlags = { first: firstStartFlags, again: otherGossipAddresses.length > 0 ? joinAddressFlags : [] };
     return new NodeProcess(`node-${i + 1}`, nodeAddresses, folder, flags, joinFlags, credentials);
   });
 }

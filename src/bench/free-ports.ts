@@ -22,7 +22,7 @@ const WORKER_SLICES = 16;
  * Ports that were already handed out. A port is never handed out twice, because its server may be stopped only
  * temporarily.
  */
-const allocated = new Set<number>();
+const allocatedPorts = new Set<number>();
 
 /**
  * Finds ports of 127.0.0.1 that are free for both TCP and UDP. Each port is kept open until enough have been found, so
@@ -34,7 +34,7 @@ export async function freePorts(count: number): Promise<number[]> {
     throw new RangeError(`The number of ports must be from 0 to ${MAX_PORTS}, not ${count}.`);
   }
   const [lowest, end] = portRangeOf(Number(process.env['JEST_WORKER_ID'] ?? 0));
-  if (allocated.size > (end - lowest) / 4) allocated.clear();
+  if (allocatedPorts.size > (end - lowest) / 4) allocatedPorts.clear();
   const boundSockets: (Server | Socket)[] = [];
   const ports: number[] = [];
   try {
@@ -42,7 +42,7 @@ export async function freePorts(count: number): Promise<number[]> {
       if (attempt > count + MAX_PORTS)
         throw new Error(`Could not find ${count} ports of 127.0.0.1 that are free for both TCP and UDP.`);
       const port = randomInt(lowest, end);
-      if (allocated.has(port)) continue;
+      if (allocatedPorts.has(port)) continue;
       const server = await unlessInUse(createServer().listen(port, '127.0.0.1'));
       if (server === undefined) continue;
       boundSockets.push(server);
@@ -50,7 +50,7 @@ export async function freePorts(count: number): Promise<number[]> {
       if (socket === undefined) continue;
       boundSockets.push(socket);
       ports.push(port);
-      allocated.add(port);
+      allocatedPorts.add(port);
     }
   } finally {
     await Promise.all(boundSockets.map((handle) => new Promise<void>((resolve) => handle.close(() => resolve()))));

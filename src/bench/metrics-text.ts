@@ -13,7 +13,7 @@ export interface Counters {
  * @param leader the text of the leader's /metrics
  * @param all the texts of /metrics of all nodes, including the leader
  */
-export function countersIn(leader: string, all: readonly string[]): Counters {
+export function parseCounters(leader: string, all: readonly string[]): Counters {
   return {
     fsyncs: sumOf(leader, 'ledger_log_fsyncs_total'),
     batches: sumOf(leader, 'ledger_log_batches_total'),

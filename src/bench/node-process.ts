@@ -29,9 +29,9 @@ export interface ExitStatus {
 }
 
 /** The running nodes, which are killed when this process exits. */
-const running = new Set<ChildProcess>();
+const runningChildren = new Set<ChildProcess>();
 process.once('exit', () => {
-  for (const child of running) child.kill('SIGKILL');
+  for (const child of runningChildren) child.kill('SIGKILL');
 });
 
 /**
@@ -40,8 +40,8 @@ process.once('exit', () => {
  */
 export class NodeProcess {
   private child: ChildProcess | undefined;
-  private ended: Promise<ExitStatus> = Promise.resolve({ code: null, signal: null });
-  private startedBefore = false;
+  private exitPromise: Promise<ExitStatus> = Promise.resolve({ code: null, signal: null });
+  private wasStartedBefore = false;
   readonly dataDir: string;
   private readonly logFile: string;
 
@@ -78,13 +78,13 @@ export class NodeProcess {
       stdio: ['ignore', output, output],
     });
     closeSync(output);
-    this.startedBefore = true;
+    this.wasStartedBefore = true;
     this.child = child;
-    running.add(child);
-    this.ended = new Promise((resolve, reject) => {
+    runningChildren.add(child);
+    this.exitPromise = new Promise((resolve, reject) => {
       child.once('error', reject);
       child.once('exit', (code, signal) => {
-        running.delete(child);
+        runningChildren.delete(child);
         this.child = undefined;
         resolve({ code, signal });
       });
@@ -104,7 +104,7 @@ export class NodeProcess {
       gossip,
       '--http-addr',
       http,
-      ...(this.startedBefore ? this.joinFlags.again : this.joinFlags.first),
+      ...(this.wasStartedBefore ? this.joinFlags.again : this.joinFlags.first),
       ...this.flags,
     ];
   }
@@ -122,7 +122,7 @@ export class NodeProcess {
     const deadline = performance.now() + timeoutMs;
     while (!(await condition())) {
       if (!this.child) {
-        const { code, signal } = await this.ended;
+        const { code, signal } = await this.exitPromise;
         throw new Error(
           this.withLogTail(`${this.name} ended (status ${code}, signal ${signal}) while waiting for ${description}.`),
         );
@@ -152,7 +152,7 @@ export class NodeProcess {
 
   /** Stops the node with SIGTERM. If the node does not exit in time, kills it and rejects. */
   async stop(): Promise<ExitStatus> {
-    if (!this.child) return this.ended;
+    if (!this.child) return this.exitPromise;
     const child = this.child;
     let timedOut = false;
     const timer = setTimeout(() => {
@@ -160,7 +160,7 @@ export class NodeProcess {
       child.kill('SIGKILL');
     }, STOP_TIMEOUT_MS);
     child.kill('SIGTERM');
-    const status = await this.ended;
+    const status = await this.exitPromise;
     clearTimeout(timer);
     if (timedOut)
       throw new Error(this.withLogTail(`${this.name} did not stop within ${STOP_TIMEOUT_MS} ms of SIGTERM; killed.`));
@@ -170,7 +170,7 @@ export class NodeProcess {
   /** Sends SIGKILL, like a crash of the process. Data in the kernel's cache survives. */
   async kill9(): Promise<void> {
     this.child?.kill('SIGKILL');
-    await this.ended;
+    await this.exitPromise;
   }
 
   /** Sends SIGSTOP: the process keeps its sockets open but does not answer until `resume`. */

@@ -7,7 +7,7 @@ import { OptionError } from '../node/config/units';
 import { codeText, errorText } from '../platform/error-text';
 import { REDACTED, redactSecrets } from '../platform/redact';
 import { StartupError } from '../platform/startup-error';
-import { Refused, UsageError } from './ledger/terminal';
+import { CommandRefusedError, UsageError } from './ledger/terminal';
 
 export const ExitCode = { DONE: 0, REFUSED: 1, USAGE: 2, NO_CLUSTER: 3 } as const;
 
@@ -52,7 +52,8 @@ function describe(error: unknown): Failure {
   if (error instanceof UsageError || error instanceof OptionError)
     return { line: error.message, exitCode: ExitCode.USAGE };
   if (error instanceof StartupError) return { line: error.message, exitCode: error.exitCode };
-  if (error instanceof Refused) return { line: `${error.reason}: ${error.message}`, exitCode: ExitCode.REFUSED };
+  if (error instanceof CommandRefusedError)
+    return { line: `${error.reason}: ${error.message}`, exitCode: ExitCode.REFUSED };
   if (error instanceof LedgerError) return failureOfCall(error);
   return { line: isBug(error) ? bugMessage(error) : errorText(error), exitCode: ExitCode.REFUSED };
 }

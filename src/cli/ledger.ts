@@ -2,12 +2,12 @@
 import { runLedger } from './ledger/program';
 import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
 
-const interrupted = new AbortController();
+const interruptController = new AbortController();
 let exitOnClosedStdout = true;
 
 // The first Ctrl-C stops streams and benchmarks, which then print their results so far. A second Ctrl-C ends the
 // process.
-process.once('SIGINT', () => interrupted.abort());
+process.once('SIGINT', () => interruptController.abort());
 
 reportUncaughtErrors('ledger');
 retryPartialStdoutWrites();
@@ -29,7 +29,7 @@ async function main(): Promise<void> {
     // isTTY is undefined on a pipe. Convert it, because picocolors does its own colour detection unless it gets a
     // boolean.
     colors: Boolean(stdout.isTTY) && environment['NO_COLOR'] === undefined,
-    signal: interrupted.signal,
+    signal: interruptController.signal,
     continueIfStdoutCloses: () => {
       exitOnClosedStdout = false;
     },

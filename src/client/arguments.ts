@@ -295,7 +295,7 @@ const milliseconds = plain<number>(
   'a number of milliseconds',
   (value) => typeof value === 'number' && !Number.isNaN(value),
 );
-const positive = plain<number>(
+const positiveNumber = plain<number>(
   'a whole number above zero',
   (value) => Number.isSafeInteger(value) && (value as number) > 0,
 );
@@ -312,7 +312,7 @@ const callback = plain<(nextOffset: number) => void>('a function', (value) => ty
 const consistencyName = oneOf('linearizable', 'at-least', 'stale');
 const consistencyObject = objectOf<{ readonly atLeast?: string; readonly maxStalenessMs?: number }>(
   'a consistency',
-  { atLeast: text, maxStalenessMs: positive },
+  { atLeast: text, maxStalenessMs: positiveNumber },
   { oneOf: ['atLeast', 'maxStalenessMs'] },
 );
 const consistency: Shape<ReadConsistency> = (value) =>
@@ -457,9 +457,9 @@ export const clientOptions = objectOf<ClientOptions>(
     timeoutMs: duration,
     attemptTimeoutMs: duration,
     refreshIntervalMs: duration,
-    transferBatchesInFlight: positive,
-    rowBatchesInFlight: positive,
-    maxQueuedTransfers: positive,
+    transferBatchesInFlight: positiveNumber,
+    rowBatchesInFlight: positiveNumber,
+    maxQueuedTransfers: positiveNumber,
   },
   OPTION_FIELD_HINTS,
 );

@@ -40,7 +40,7 @@ const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
  */
 const MAX_BATCHED_IN_FLIGHT = 2048;
 /** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
-export const MAX_WAITING = 1_000_000;
+export const MAX_WAITING_CALLS = 1_000_000;
 
 export type Target = 'leader' | 'follower';
 
@@ -97,15 +97,15 @@ export class Caller {
   private closed = false;
   private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
   /** The server that receives the reads of this event loop iteration, and the number of reads assigned to it. */
-  private reading: { readonly server: ServerConnection; count: number } | undefined;
-  private readonly reads: CallWindow;
-  private readonly writes: CallWindow;
+  private currentReadServer: { readonly server: ServerConnection; count: number } | undefined;
+  private readonly readWindow: CallWindow;
+  private readonly writeWindow: CallWindow;
 
   constructor(private readonly options: CallerOptions) {
     const { now, timers } = options;
-    const limits = { maxInFlight: MAX_BATCHED_IN_FLIGHT, maxWaiting: MAX_WAITING, now, timers };
-    this.reads = new CallWindow(limits);
-    this.writes = new CallWindow(limits);
+    const limits = { maxInFlight: MAX_BATCHED_IN_FLIGHT, maxWaiting: MAX_WAITING_CALLS, now, timers };
+    this.readWindow = new CallWindow(limits);
+    this.writeWindow = new CallWindow(limits);
   }
 
   /** Resolves to the first successful response, or rejects with a LedgerError. */
@@ -129,12 +129,12 @@ export class Caller {
   batched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
     const { directory, now } = this.options;
     const deadline = now() + plan.timeoutMs;
-    const window = plan.kind === 'read' ? this.reads : this.writes;
+    const window = plan.kind === 'read' ? this.readWindow : this.writeWindow;
     const canUseFastPath = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
-    if (!canUseFastPath || !window.tryEnter()) return this.batchedLater(window, deadline, plan, method, request);
+    if (!canUseFastPath || !window.tryEnter()) return this.waitThenCallBatched(window, deadline, plan, method, request);
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
     const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead();
-    if (!connection.isReady) return this.batchedInWindow(window, deadline, plan, method, request);
+    if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
     const attemptDeadline = deadline - plan.timeoutMs + this.attemptMs(plan, plan.timeoutMs);
     return this.batcherOf(connection)
       .call(method, request, attemptDeadline)
@@ -144,7 +144,7 @@ export class Caller {
           directory.answered(connection);
           return response;
         },
-        (error: unknown) => this.batchedInWindow(window, deadline, plan, method, request, { connection, error }),
+        (error: unknown) => this.callBatchedInWindow(window, deadline, plan, method, request, { connection, error }),
       );
   }
 
@@ -185,7 +185,7 @@ export class Caller {
     return outcome;
   }
 
-  private async batchedLater<Response>(
+  private async waitThenCallBatched<Response>(
     window: CallWindow,
     deadline: number,
     plan: CallPlan,
@@ -196,11 +196,11 @@ export class Caller {
       this.throwIfEnded(plan);
       await window.enter(deadline, plan);
     }
-    return this.batchedInWindow(window, deadline, plan, method, request);
+    return this.callBatchedInWindow(window, deadline, plan, method, request);
   }
 
   /** Makes attempts until the call ends, and then releases its slot in the window. */
-  private async batchedInWindow<Response>(
+  private async callBatchedInWindow<Response>(
     window: CallWindow,
     deadline: number,
     plan: CallPlan,
@@ -259,26 +259,26 @@ export class Caller {
     let errorToReport: LedgerError | undefined;
     // `excluded` holds the addresses of the servers that cannot answer this call. `isCatchingUp` says whether any
     // server is catching up and will soon be able to answer.
-    const excluded = new Set<string>();
+    const excludedAddresses = new Set<string>();
     let isCatchingUp = false;
     for (let tries = 0; ; tries++) {
-      let failed = tries === 0 ? first : undefined;
-      if (failed === undefined) {
+      let failedAttempt = tries === 0 ? first : undefined;
+      if (failedAttempt === undefined) {
         const remainingMs = deadline - now();
         this.throwIfEnded(plan);
         // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
         // early.
         if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
-        const server = this.serverFor(plan, tries, excluded);
+        const server = this.serverFor(plan, tries, excludedAddresses);
         try {
           const answer = await unlessAborted(this.tryOnce(plan, server, remainingMs, attempt), signal);
           directory.answered(server);
           return answer;
         } catch (error) {
-          failed = { connection: server, error };
+          failedAttempt = { connection: server, error };
         }
       }
-      const { connection, error: lastError } = failed;
+      const { connection, error: lastError } = failedAttempt;
       if (!(lastError instanceof LedgerError)) throw lastError;
       // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
       if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
@@ -287,11 +287,11 @@ export class Caller {
       if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
       isCatchingUp ||= lastError.reason === CATCHING_UP_REASON;
       if (SERVER_SPECIFIC_REASONS.has(lastError.reason)) {
-        const isNewlyExcluded = !excluded.has(connection.address);
-        excluded.add(connection.address);
-        const allTried = !isNewlyExcluded || excluded.size >= directory.connections().length;
+        const isNewlyExcluded = !excludedAddresses.has(connection.address);
+        excludedAddresses.add(connection.address);
+        const haveTriedAllServers = !isNewlyExcluded || excludedAddresses.size >= directory.connections().length;
         // Every server has been tried, and none can answer.
-        if (allTried && !isCatchingUp) throw lastError;
+        if (haveTriedAllServers && !isCatchingUp) throw lastError;
         if (isNewlyExcluded) continue;
       }
       await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline - now()), signal);
@@ -300,8 +300,8 @@ export class Caller {
 
   close(): void {
     this.closed = true;
-    this.reads.close();
-    this.writes.close();
+    this.readWindow.close();
+    this.writeWindow.close();
     for (const server of this.options.directory.connections()) this.batchers.get(server)?.finish();
   }
 
@@ -323,9 +323,9 @@ export class Caller {
     return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs);
   }
 
-  private serverFor({ target }: CallPlan, tries: number, excluded: ReadonlySet<string>): ServerConnection {
+  private serverFor({ target }: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {
     if (target === 'leader') return this.options.directory.forWrite();
-    return tries === 0 ? this.forRead() : this.forRetriedRead(excluded);
+    return tries === 0 ? this.forRead() : this.serverForRetriedRead(excludedAddresses);
   }
 
   /**
@@ -333,25 +333,25 @@ export class Caller {
    * Fewer batches are cheaper, because each batch needs a message to the server and a confirmation by the leader.
    */
   private forRead(): ServerConnection {
-    if (this.reading === undefined) this.options.timers.soon(() => (this.reading = undefined));
-    if (this.reading === undefined || this.reading.count === MAX_BATCH_CALLS) {
-      this.reading = { server: this.options.directory.forRead(), count: 0 };
+    if (this.currentReadServer === undefined) this.options.timers.soon(() => (this.currentReadServer = undefined));
+    if (this.currentReadServer === undefined || this.currentReadServer.count === MAX_BATCH_CALLS) {
+      this.currentReadServer = { server: this.options.directory.forRead(), count: 0 };
     }
-    this.reading.count += 1;
-    return this.reading.server;
+    this.currentReadServer.count += 1;
+    return this.currentReadServer.server;
   }
 
   /** Chooses a server for retrying a read. Prefers followers, and avoids the servers in `excluded`. */
-  private forRetriedRead(excluded: ReadonlySet<string>): ServerConnection {
+  private serverForRetriedRead(excludedAddresses: ReadonlySet<string>): ServerConnection {
     const { directory } = this.options;
     const first = directory.forRead();
-    if (!excluded.has(first.address)) return first;
+    if (!excludedAddresses.has(first.address)) return first;
     for (let serversLeft = directory.connections().length; serversLeft > 1; serversLeft--) {
       const next = directory.forRead();
-      if (!excluded.has(next.address)) return next;
+      if (!excludedAddresses.has(next.address)) return next;
     }
     const leader = directory.leader();
-    return leader && !excluded.has(leader.address) ? leader : first;
+    return leader && !excludedAddresses.has(leader.address) ? leader : first;
   }
 
   private async prepareRetry(

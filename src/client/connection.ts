@@ -14,7 +14,7 @@ import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from 
 
 const STATUS_METHOD = clientDefinition('cluster.v1.Cluster').Status;
 /** Key of the response metadata that names the leader. */
-const LEADER_KEY = 'ledger-leader';
+const LEADER_METADATA_KEY = 'ledger-leader';
 /** Time allowed for connecting and learning which cluster the server belongs to. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
@@ -138,7 +138,7 @@ export class Connection {
 
   private readyClient(): Client {
     this.assertOpen();
-    if (this.link?.isUp !== true) throw this.notConnected('the connection was lost.');
+    if (this.link?.isUp !== true) throw this.notConnectedError('the connection was lost.');
     this.events.admit(this.address, this.link.clusterId);
     return this.link.client;
   }
@@ -156,26 +156,27 @@ export class Connection {
       this.link = new Link(this.address, this.credentials);
     }
     const { link } = this;
-    const connected = link.handshake.then(() => link);
+    const linkAfterHandshake = link.handshake.then(() => link);
     // The handshake has its own deadline, so only a shorter timeout needs a timer.
-    if (timeoutMs >= HANDSHAKE_TIMEOUT_MS || (await waitAtMost(connected, timeoutMs))) return connected;
-    throw this.notConnected(`no connection within ${Math.ceil(timeoutMs)} ms.`);
+    if (timeoutMs >= HANDSHAKE_TIMEOUT_MS || (await waitAtMost(linkAfterHandshake, timeoutMs)))
+      return linkAfterHandshake;
+    throw this.notConnectedError(`no connection within ${Math.ceil(timeoutMs)} ms.`);
   }
 
   /**
    * Throws if the connection is closed, which happens if the server left the cluster after it was chosen for a call.
    */
   private assertOpen(): void {
-    if (this.closed) throw this.notConnected('this server is no longer in the cluster.');
+    if (this.closed) throw this.notConnectedError('this server is no longer in the cluster.');
   }
 
-  private notConnected(detail: string): LedgerError {
+  private notConnectedError(detail: string): LedgerError {
     const { address } = this;
     return new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, `${address}: ${detail}`, { address });
   }
 
   private noteLeader(metadata: Metadata): void {
-    const [name] = metadata.get(LEADER_KEY);
+    const [name] = metadata.get(LEADER_METADATA_KEY);
     if (typeof name === 'string') this.events.leaderNamed(name);
   }
 }

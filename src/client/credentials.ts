@@ -53,7 +53,7 @@ export class ClientCredentials {
 
   /** Returns the gRPC credentials and channel options for a new connection. */
   channel(address: string): ChannelSecurity {
-    const interceptors = this.token === undefined ? {} : { interceptors: [this.sendToken] };
+    const interceptors = this.token === undefined ? {} : { interceptors: [this.tokenInterceptor] };
     if (this.tls === undefined) return { credentials: credentials.createInsecure(), options: interceptors };
     const { ca, cert, key } = this.reloadTls(this.tls);
     const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
@@ -78,7 +78,7 @@ export class ClientCredentials {
     return this.tls;
   }
 
-  private readonly sendToken: Interceptor = (options, nextCall) =>
+  private readonly tokenInterceptor: Interceptor = (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
       start: (metadata, listener, next) => {
         metadata.set('authorization', `Bearer ${this.currentToken()}`);

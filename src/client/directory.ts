@@ -67,7 +67,7 @@ export class Directory {
   placement: Placement = SINGLE_PARTITION;
   private readonly entries = new Map<string, Entry>();
   private readonly stopRefreshing: () => void;
-  private refreshing: Promise<void> | undefined;
+  private pendingRefresh: Promise<void> | undefined;
   private roundRobinCounter = 0;
   private closed = false;
   private leaderAddress: string | undefined;
@@ -201,10 +201,10 @@ export class Directory {
   /** Asks the servers for the current members. Concurrent calls share one refresh. */
   refresh(): Promise<void> {
     if (this.closed) return Promise.reject(closedError());
-    this.refreshing ??= this.fetchServers().finally(() => {
-      this.refreshing = undefined;
+    this.pendingRefresh ??= this.fetchServers().finally(() => {
+      this.pendingRefresh = undefined;
     });
-    return this.refreshing;
+    return this.pendingRefresh;
   }
 
   close(): void {
@@ -246,12 +246,12 @@ export class Directory {
    * Picks a healthy server in round-robin order. The first choice is a server that satisfies `preferred`, then a listed
    * member, then any other server. If no server is healthy, picks the server whose avoidance period ends first.
    */
-  private pick(preferred: (entry: Entry) => boolean): ServerConnection {
-    const healthy: Entry[] = [];
-    for (const entry of this.entries.values()) if (this.isHealthy(entry)) healthy.push(entry);
-    const tiers = [preferred, (entry: Entry) => entry.listed !== undefined, () => true];
+  private pick(isPreferred: (entry: Entry) => boolean): ServerConnection {
+    const healthyEntries: Entry[] = [];
+    for (const entry of this.entries.values()) if (this.isHealthy(entry)) healthyEntries.push(entry);
+    const tiers = [isPreferred, (entry: Entry) => entry.listed !== undefined, () => true];
     for (const tier of tiers) {
-      const candidates = healthy.filter(tier);
+      const candidates = healthyEntries.filter(tier);
       if (candidates.length > 0) return candidates[this.roundRobinCounter++ % candidates.length]!.connection;
     }
     const soonestAvailable = [...this.entries.values()].sort((a, b) => a.avoidUntil - b.avoidUntil)[0];
@@ -343,12 +343,12 @@ async function bestServerList(
         throw new Error('The response lists no usable server.');
       }),
     );
-  const accepted = firstMatching(isAcceptable);
+  const firstAcceptableList = firstMatching(isAcceptable);
   const firstNonEmpty = firstMatching((servers) => servers.length > 0);
   // Avoid an unhandled rejection, because `firstNonEmpty` may reject long before it is awaited.
   firstNonEmpty.catch(() => undefined);
   try {
-    return await accepted;
+    return await firstAcceptableList;
   } catch {
     // No reachable leader was named, so an election is probably in progress. The server list is still useful.
     return firstNonEmpty.catch((error: unknown) => {

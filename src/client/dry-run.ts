@@ -73,10 +73,10 @@ export class DryRunStream {
    * console.log(transfers[0].result);
    */
   async send(items: DryRunInput): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
-    const prepared = dryRunRequest(checked(dryRunInput, items, 'items'));
-    const sent = this.previousPart.then(() => this.sendNow(prepared));
-    this.previousPart = sent.catch(() => undefined);
-    return sent;
+    const preparedDryRun = dryRunRequest(checked(dryRunInput, items, 'items'));
+    const pendingOutcomes = this.previousPart.then(() => this.sendNow(preparedDryRun));
+    this.previousPart = pendingOutcomes.catch(() => undefined);
+    return pendingOutcomes;
   }
 
   private async sendNow({ request, ids }: PreparedDryRun): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
@@ -126,14 +126,14 @@ export class DryRunStream {
    */
   private open(request: DryRunRequestOut): Promise<DryRunResponse> {
     const { consistency, timeoutMs } = this.options;
-    const first = { ...request, consistency: consistencyToWire(consistency, this.seen.token) };
+    const firstRequest = { ...request, consistency: consistencyToWire(consistency, this.seen.token) };
     return this.caller.call(
       { target: 'follower', kind: 'read', timeoutMs, signal: this.signal },
       async (server, time) => {
         await server.untilReady(time);
         const call = new DryRunCall(server, this.signal);
         try {
-          const response = await call.exchange(first);
+          const response = await call.exchange(firstRequest);
           this.call = call;
           return response;
         } catch (error) {

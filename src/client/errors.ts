@@ -195,10 +195,13 @@ export function isAuthError({ code }: LedgerError): boolean {
  * Returns the OUTCOME_UNKNOWN error for a write that may have been applied by one of the attempts. `last` is the error
  * of the final attempt.
  */
-export function unknownOutcome(last: LedgerError): LedgerError {
-  if (last.outcomeUnknown) return last;
-  const message = `It is not known whether this was done. The last error was ${last.reason}: ${last.message}`;
-  return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, { cause: last, address: last.address });
+export function unknownOutcome(lastError: LedgerError): LedgerError {
+  if (lastError.outcomeUnknown) return lastError;
+  const message = `It is not known whether this was done. The last error was ${lastError.reason}: ${lastError.message}`;
+  return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, {
+    cause: lastError,
+    address: lastError.address,
+  });
 }
 
 /** Tells the caller how to retry a write without applying it twice. */
@@ -225,12 +228,19 @@ export function transferListError(results: readonly PromiseSettledResult<Transfe
   const outcomes = results.map((item) => (item.status === 'fulfilled' ? item.value : (item.reason as LedgerError)));
   const failures = outcomes.filter((item) => item instanceof LedgerError);
   const unknownOutcomes = failures.filter((item) => item.outcomeUnknown);
-  const first = unknownOutcomes[0] ?? failures[0]!;
-  const { address, code, details, reason, retryAfterMs } = first;
-  const options = { address, details, retryAfterMs, outcomes, cause: first, ids: outcomes.map(({ id }) => id ?? '') };
+  const firstFailure = unknownOutcomes[0] ?? failures[0]!;
+  const { address, code, details, reason, retryAfterMs } = firstFailure;
+  const options = {
+    address,
+    details,
+    retryAfterMs,
+    outcomes,
+    cause: firstFailure,
+    ids: outcomes.map(({ id }) => id ?? ''),
+  };
   const successCount = outcomes.length - failures.length;
   if (successCount + unknownOutcomes.length === 0) {
-    const message = `None of the ${outcomes.length} transfers was done. ${first.message}`;
+    const message = `None of the ${outcomes.length} transfers was done. ${firstFailure.message}`;
     return new LedgerError(code, reason, message, options);
   }
   const message =
@@ -238,25 +248,30 @@ export function transferListError(results: readonly PromiseSettledResult<Transfe
     `${unknownOutcomes.length} may have been done, and ` +
     `${failures.length - unknownOutcomes.length} were not done; ` +
     `\`outcomes\` has each of them. Send the list again with the same ` +
-    `ids: nothing is done twice. The first without an answer: ${first.message}`;
+    `ids: nothing is done twice. The first without an answer: ${firstFailure.message}`;
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
 }
 
 /** Builds the error for a call that timed out. `last` is the error of its final attempt. */
-export function timeoutError(timeoutMs: number, isOutcomeUnknown: boolean, last: LedgerError | undefined): LedgerError {
-  const lastAttemptText = last === undefined ? '' : ` The last attempt failed with ${last.reason}: ${last.message}`;
-  const options = { cause: last, address: last?.address, details: last?.details };
+export function timeoutError(
+  timeoutMs: number,
+  isOutcomeUnknown: boolean,
+  lastError: LedgerError | undefined,
+): LedgerError {
+  const lastAttemptText =
+    lastError === undefined ? '' : ` The last attempt failed with ${lastError.reason}: ${lastError.message}`;
+  const options = { cause: lastError, address: lastError?.address, details: lastError?.details };
   if (isOutcomeUnknown) {
     const message = `No answer within ${timeoutMs} ms; it is not known whether this was done.${lastAttemptText}`;
     return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
   }
-  if (last === undefined) {
+  if (lastError === undefined) {
     return new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, `No answer within ${timeoutMs} ms.`);
   }
   // With SEAL_IN_PROGRESS the period has already been closed, so "nothing was done" would be wrong.
-  const effectText = last.reason === 'SEAL_IN_PROGRESS' ? '' : '; nothing was done';
+  const effectText = lastError.reason === 'SEAL_IN_PROGRESS' ? '' : '; nothing was done';
   const message = `Gave up after ${timeoutMs} ms${effectText}.${lastAttemptText}`;
-  return new LedgerError(last.code, last.reason, message, options);
+  return new LedgerError(lastError.code, lastError.reason, message, options);
 }
 
 export function abortedError(signal: AbortSignal): LedgerError {

@@ -20,7 +20,7 @@ import {
   accountUpdateToWire,
   accountView,
   balanceView,
-  type ConsistencyOut,
+  type OutgoingConsistency,
   consistencyToWire,
   itemOutcome,
   ledgerToWire,
@@ -63,7 +63,7 @@ import { flowOutcome, followUpToWire, sendToWire, transactionView } from './flow
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
 import { labelChangeToWire, labelsToWire } from './flows/label-messages';
 
-const LEDGER = clientDefinition('ledger.v1.Ledger');
+const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
 
 export type FollowUpMethod = `${'Post' | 'Void' | 'Reverse'}Transaction`;
 
@@ -74,19 +74,23 @@ export class LedgerCalls {
   ) {}
 
   async createLedgers(ledgers: readonly LedgerInput[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const response = await this.write(options, LEDGER.CreateLedgers, { ledgers: ledgers.map(ledgerToWire) });
+    const response = await this.write(options, LEDGER_SERVICE.CreateLedgers, { ledgers: ledgers.map(ledgerToWire) });
     this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
 
   async openAccounts(accounts: readonly AccountInput[], options: Timed<CallOptions>): Promise<OpenAccountOutcome[]> {
-    const response = await this.write(options, LEDGER.OpenAccounts, { accounts: accounts.map(accountSpecToWire) });
+    const response = await this.write(options, LEDGER_SERVICE.OpenAccounts, {
+      accounts: accounts.map(accountSpecToWire),
+    });
     this.recordPosition(response.position);
     return response.results.map(openAccountOutcome);
   }
 
   async updateAccounts(changes: readonly AccountChange[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const response = await this.write(options, LEDGER.UpdateAccounts, { accounts: changes.map(accountUpdateToWire) });
+    const response = await this.write(options, LEDGER_SERVICE.UpdateAccounts, {
+      accounts: changes.map(accountUpdateToWire),
+    });
     this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
@@ -112,7 +116,7 @@ export class LedgerCalls {
   }
 
   send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
-    const request = LEDGER.Send.requestSerialize(sendToWire(id, input));
+    const request = LEDGER_SERVICE.Send.requestSerialize(sendToWire(id, input));
     if (input.dryRun === true) return this.dryRunSend(request, options);
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, SEND_METHOD, request).then(({ outcome, offset }) => {
@@ -124,7 +128,7 @@ export class LedgerCalls {
 
   private dryRunSend(request: Buffer, options: Timed<CallOptions>): Promise<FlowOutcome> {
     return this.caller.untilDecided(options, (limits) =>
-      this.batchedWrite(limits, LEDGER.Send, request).then((response) => {
+      this.batchedWrite(limits, LEDGER_SERVICE.Send, request).then((response) => {
         this.recordPosition(response.position);
         return flowOutcome(response);
       }),
@@ -140,7 +144,7 @@ export class LedgerCalls {
   ): Promise<FlowOutcome> {
     const request = followUpToWire(id, transaction, input);
     return this.caller.untilDecided(options, async (limits) => {
-      const response = await this.write(limits, LEDGER[method], request);
+      const response = await this.write(limits, LEDGER_SERVICE[method], request);
       this.recordPosition(response.position);
       return flowOutcome(response);
     });
@@ -148,7 +152,7 @@ export class LedgerCalls {
 
   async getTransaction(id: string, options: Timed<ReadOptions>): Promise<TransactionView> {
     const request = { id, consistency: this.consistency(options) };
-    const response = await this.read(options, LEDGER.GetTransaction, request);
+    const response = await this.read(options, LEDGER_SERVICE.GetTransaction, request);
     this.recordPosition(response.position);
     return transactionView(response);
   }
@@ -159,14 +163,14 @@ export class LedgerCalls {
     options: Timed<CallOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, ...labelChangeToWire(change) };
-    const response = await this.write(options, LEDGER.LabelTransfer, request);
+    const response = await this.write(options, LEDGER_SERVICE.LabelTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 
   async dryRun(items: DryRunInput, options: Timed<ReadOptions>): Promise<DryRunOutcome> {
     const { request: baseRequest, ids } = dryRunRequest(items);
     const request = { ...baseRequest, consistency: this.consistency(options) };
-    const response = await this.read(options, LEDGER.DryRun, request);
+    const response = await this.read(options, LEDGER_SERVICE.DryRun, request);
     const balances = response.balances.map(balanceView);
     return { ...dryRunOutcomes(response, ids), balances, position: this.recordPosition(response.position) };
   }
@@ -176,7 +180,7 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<{ readonly account: AccountView; readonly balance: BalanceView; readonly position: ReadPosition }> {
     const request = { name, consistency: this.consistency(options) };
-    const response = await this.batchedRead(options, LEDGER.GetAccount, request);
+    const response = await this.batchedRead(options, LEDGER_SERVICE.GetAccount, request);
     const { account, balance, position } = response;
     return { account: accountView(account), balance: balanceView(balance), position: this.recordPosition(position) };
   }
@@ -187,7 +191,7 @@ export class LedgerCalls {
   ): Promise<BalanceView & { readonly position: ReadPosition }> {
     const at = options.at ? pointToWire(options.at) : null;
     const request = { account: name, consistency: this.consistency(options), at };
-    const response = await this.batchedRead(options, LEDGER.GetBalance, request);
+    const response = await this.batchedRead(options, LEDGER_SERVICE.GetBalance, request);
     // Use `Object.assign`, because V8 is many times slower when a property follows an object spread.
     return Object.assign(balanceView(response.balance), { position: this.recordPosition(response.position) });
   }
@@ -197,13 +201,13 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<{ readonly balances: readonly BalanceView[]; readonly position: ReadPosition }> {
     const request = { accounts: [...names], consistency: this.consistency(options) };
-    const response = await this.batchedRead(options, LEDGER.GetBalances, request);
+    const response = await this.batchedRead(options, LEDGER_SERVICE.GetBalances, request);
     return { balances: response.balances.map(balanceView), position: this.recordPosition(response.position) };
   }
 
   async accountHandles(names: readonly string[], options: Timed<ReadOptions>): Promise<AccountHandle[]> {
     const request = { accounts: [...names], consistency: this.consistency(options) };
-    const response = await this.batchedRead(options, LEDGER.GetBalances, request);
+    const response = await this.batchedRead(options, LEDGER_SERVICE.GetBalances, request);
     this.recordPosition(response.position);
     return response.balances.flatMap((balance, i) => accountHandle(balance, names[i] ?? ''));
   }
@@ -213,13 +217,13 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, consistency: this.consistency(options) };
-    const response = await this.batchedRead(options, LEDGER.GetTransfer, request);
+    const response = await this.batchedRead(options, LEDGER_SERVICE.GetTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 
   async listTransfers(options: Timed<ListTransfersOptions>): Promise<TransferPage> {
     const request = { ...listRequest(options), consistency: this.consistency(options) };
-    const response = await this.read(options, LEDGER.ListTransfers, request);
+    const response = await this.read(options, LEDGER_SERVICE.ListTransfers, request);
     this.recordPosition(response.position);
     return transferPage(response);
   }
@@ -235,7 +239,7 @@ export class LedgerCalls {
       labels: labelsToWire(options.labels),
       consistency,
     };
-    const response = await this.read(options, LEDGER.ListAccounts, request);
+    const response = await this.read(options, LEDGER_SERVICE.ListAccounts, request);
     return {
       accounts: response.accounts.map(({ account, balance }) => ({
         account: accountView(account),
@@ -248,7 +252,7 @@ export class LedgerCalls {
 
   async sagas(options: Timed<SagaOptions>): Promise<readonly Saga[]> {
     const request = { partition: options.partition ?? 0, id: options.id ?? '', consistency: this.consistency(options) };
-    const { sagas, position } = await this.read(options, LEDGER.ListSagas, request);
+    const { sagas, position } = await this.read(options, LEDGER_SERVICE.ListSagas, request);
     this.recordPosition(position);
     return sagas.map(({ start, started_at, out_of_order, debit_account, credit_account, ...rest }) => ({
       ...rest,
@@ -267,7 +271,7 @@ export class LedgerCalls {
    */
   async proof(id: string, options: Timed<ReadOptions>): Promise<TransferProof> {
     const request = { id, consistency: this.consistency(options) };
-    const response = await this.read(options, LEDGER.GetProof, request);
+    const response = await this.read(options, LEDGER_SERVICE.GetProof, request);
     const { batch, record, outcomes, path } = response;
     return { id: response.id, batch, record, outcomes, path, head: toSignedHead(response.head) };
   }
@@ -279,7 +283,7 @@ export class LedgerCalls {
   async consistencyHashes(from: number, to: number, options: Timed<PathOptions>): Promise<Continuation> {
     const { partition = 0 } = options;
     const request = { from_size: from, to_size: to, consistency: this.consistency(options), partition };
-    const response = await this.read(options, LEDGER.GetConsistencyProof, request);
+    const response = await this.read(options, LEDGER_SERVICE.GetConsistencyProof, request);
     return { path: response.path, ...(to === 0 && { newer: toSignedHead(response.head) }) };
   }
 
@@ -325,7 +329,7 @@ export class LedgerCalls {
     return this.caller.batched({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, method, request);
   }
 
-  private consistency(options: ReadOptions): ConsistencyOut {
+  private consistency(options: ReadOptions): OutgoingConsistency {
     return consistencyToWire(options.consistency, this.seen.token);
   }
 
@@ -341,12 +345,12 @@ export class LedgerCalls {
  * the head is a statement by that particular node.
  */
 export async function signedHead(server: ServerConnection, partition: number, timeoutMs: number): Promise<SignedHead> {
-  return toSignedHead(await server.unary(LEDGER.GetHead, { partition }, timeoutMs));
+  return toSignedHead(await server.unary(LEDGER_SERVICE.GetHead, { partition }, timeoutMs));
 }
 
 /** Like `signedHead`, but in the signed note format of a checkpoint. */
 export async function checkpoint(server: ServerConnection, partition: number, timeoutMs: number): Promise<string> {
-  return (await server.unary(LEDGER.GetCheckpoint, { partition }, timeoutMs)).checkpoint;
+  return (await server.unary(LEDGER_SERVICE.GetCheckpoint, { partition }, timeoutMs)).checkpoint;
 }
 
 function toSignedHead(head: WireHead | null): SignedHead {

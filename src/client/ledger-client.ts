@@ -9,7 +9,7 @@ import { type TransferProof } from '../proof/transfer-proof';
 import * as args from './arguments';
 import { balanceStream } from './streams/balance-stream';
 import { BatchPipe } from './batching/batch-pipe';
-import { type Attempt, Caller, type CallLimits, MAX_WAITING } from './caller';
+import { type Attempt, Caller, type CallLimits, MAX_WAITING_CALLS } from './caller';
 import {
   accessKeyView,
   type AccessKeyView,
@@ -167,11 +167,17 @@ export class LedgerClient {
     this.accounting = new Accounting({
       caller: this.caller,
       seen: this.seen,
-      timed: (shape, given) => this.timed(shape, given),
+      timed: (shape, givenFields) => this.timed(shape, givenFields),
     });
-    const shared = { now, timers, nextSequence, maxWaiting: MAX_WAITING, onPosition: this.seen.observe };
+    const sharedSenderOptions = {
+      now,
+      timers,
+      nextSequence,
+      maxWaiting: MAX_WAITING_CALLS,
+      onPosition: this.seen.observe,
+    };
     this.partitionBatchers = new PartitionBatchers({
-      ...shared,
+      ...sharedSenderOptions,
       directory,
       random,
       maxInFlight: options.transferBatchesInFlight ?? 4,
@@ -185,7 +191,7 @@ export class LedgerClient {
       onCapacity: () => this.rowSender.admitWaiting(),
       maxInFlight: options.rowBatchesInFlight ?? 8,
     });
-    this.rowSender = new RowSender({ ...shared, pipe: this.rowPipe });
+    this.rowSender = new RowSender({ ...sharedSenderOptions, pipe: this.rowPipe });
   }
 
   /**
@@ -213,8 +219,8 @@ export class LedgerClient {
         await client.directory.refresh();
         return client;
       } catch (error) {
-        const isFinal = error instanceof LedgerError && retryStrategyOf(error) === 'none';
-        if (isFinal || environment.now() >= deadline) {
+        const isPermanentError = error instanceof LedgerError && retryStrategyOf(error) === 'none';
+        if (isPermanentError || environment.now() >= deadline) {
           await client.close();
           throw error;
         }
@@ -260,11 +266,11 @@ export class LedgerClient {
   async transfers(transfers: readonly TransferInput[], options: CallOptions = {}): Promise<TransferOutcome[]> {
     checked(args.transfers, transfers, 'transfers');
     const limits = this.timed(args.callOptions, options);
-    const sent = this.partitionBatchers.submitInOrder(transfers, limits);
+    const pendingOutcomes = this.partitionBatchers.submitInOrder(transfers, limits);
     try {
-      return await Promise.all(sent);
+      return await Promise.all(pendingOutcomes);
     } catch {
-      throw transferListError(await Promise.allSettled(sent));
+      throw transferListError(await Promise.allSettled(pendingOutcomes));
     }
   }
 
@@ -490,8 +496,11 @@ export class LedgerClient {
    * const { baseOffset, refused } = await client.submitRows(rows);
    */
   async submitRows(rows: Uint8Array, options: CallOptions = {}): Promise<RowsOutcome> {
-    const submitted = this.rowSender.submit(checked(args.rows, rows, 'rows'), this.timed(args.callOptions, options));
-    return adviseOnFailure(submitted, { advice: 'Submit the same rows again: their ids prevent duplicates.' });
+    const pendingOutcome = this.rowSender.submit(
+      checked(args.rows, rows, 'rows'),
+      this.timed(args.callOptions, options),
+    );
+    return adviseOnFailure(pendingOutcome, { advice: 'Submit the same rows again: their ids prevent duplicates.' });
   }
 
   /**
@@ -669,8 +678,8 @@ export class LedgerClient {
    * for await (const offset of client.produceStream(['first', 'second'])) console.log(offset);
    */
   async *produceStream(values: Values<KeyedValue>): AsyncGenerator<number, void, undefined> {
-    const places = produceStream(this.directory.forWrite(), values, this.defaultLimits.timeoutMs, '');
-    for await (const { offset } of places) yield offset;
+    const recordPlaces = produceStream(this.directory.forWrite(), values, this.defaultLimits.timeoutMs, '');
+    for await (const { offset } of recordPlaces) yield offset;
   }
 
   /**
@@ -1162,8 +1171,8 @@ export class LedgerClient {
   /** Validates the options and adds the default timeout. */
   private timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions | undefined): Timed<T> {
     if (options === undefined) return this.defaultLimits as Timed<T>;
-    const given = fieldsOf(shape, checked(shape, options as T, 'options'));
-    return Object.assign(given, { timeoutMs: given.timeoutMs ?? this.defaultLimits.timeoutMs });
+    const givenFields = fieldsOf(shape, checked(shape, options as T, 'options'));
+    return Object.assign(givenFields, { timeoutMs: givenFields.timeoutMs ?? this.defaultLimits.timeoutMs });
   }
 
   /** Returns a signal that is aborted by either the caller's signal or `close`. */
@@ -1189,9 +1198,9 @@ export class LedgerClient {
 }
 
 function checkedAddresses(addresses: readonly string[]): readonly string[] {
-  const invalid = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
-  if (invalid !== undefined)
-    throw invalidArgument(`An address is host:port, such as localhost:8300, not "${invalid}".`);
+  const invalidAddress = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
+  if (invalidAddress !== undefined)
+    throw invalidArgument(`An address is host:port, such as localhost:8300, not "${invalidAddress}".`);
   if (addresses.length < 1 || addresses.length > MAX_ADDRESSES) {
     throw invalidArgument(`A client takes 1 to ${MAX_ADDRESSES} addresses, not ${addresses.length}.`);
   }
@@ -1228,19 +1237,19 @@ function adviseOnFailure<T>(call: Promise<T>, advice: RetryAdvice | (() => Retry
  * fields to a different value. That check is skipped if `transfer` is an object that the client returned earlier.
  */
 function withFixedFields(method: string, transfer: TransferInput, fixed: Partial<TransferInput>): TransferInput {
-  const given = fieldsOf(args.transfer, checked(args.transfer, transfer, 'transfer'));
-  if (isReturnedTransfer(transfer)) return { ...given, ...fixed };
-  if (given.amount === '' && method !== 'void') {
+  const givenFields = fieldsOf(args.transfer, checked(args.transfer, transfer, 'transfer'));
+  if (isReturnedTransfer(transfer)) return { ...givenFields, ...fixed };
+  if (givenFields.amount === '' && method !== 'void') {
     const message = 'transfer.amount must be a decimal, not an empty text. Leave it out to mean the whole amount.';
     throw invalidArgument(message, { field: 'transfer.amount' });
   }
   for (const name of Object.keys(fixed) as (keyof TransferInput)[]) {
-    if (given[name] === undefined || given[name] === '' || given[name] === fixed[name]) continue;
+    if (givenFields[name] === undefined || givenFields[name] === '' || givenFields[name] === fixed[name]) continue;
     const field = `transfer.${name}`;
     throw invalidArgument(
-      `${field} is ${JSON.stringify(given[name])}, and ${method}() makes it ${JSON.stringify(fixed[name])}.`,
+      `${field} is ${JSON.stringify(givenFields[name])}, and ${method}() makes it ${JSON.stringify(fixed[name])}.`,
       { field },
     );
   }
-  return { ...given, ...fixed };
+  return { ...givenFields, ...fixed };
 }

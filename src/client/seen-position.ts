@@ -4,7 +4,7 @@ import { mergedToken } from '../partitions/merged-token';
  * The length of a consistency token that has a single position, and the length of the token's prefix. The prefix
  * identifies the partition.
  */
-const SINGLE_POSITION_LENGTH = 27;
+const SINGLE_POSITION_TOKEN_LENGTH = 27;
 const PARTITION_PREFIX_LENGTH = 5;
 
 /**
@@ -19,17 +19,18 @@ export class SeenPosition {
 
   readonly observe = (token: string, offset: number): void => {
     if (token === '') return;
-    const merged = this.token === '' || isSamePartition(token, this.token) ? undefined : mergedToken(this.token, token);
-    if (merged === undefined && offset < this.offset) return;
-    this.token = merged ?? token;
+    const combinedToken =
+      this.token === '' || isSamePartition(token, this.token) ? undefined : mergedToken(this.token, token);
+    if (combinedToken === undefined && offset < this.offset) return;
+    this.token = combinedToken ?? token;
     this.offset = offset;
   };
 }
 
 function isSamePartition(firstToken: string, secondToken: string): boolean {
   return (
-    firstToken.length === SINGLE_POSITION_LENGTH &&
-    secondToken.length === SINGLE_POSITION_LENGTH &&
+    firstToken.length === SINGLE_POSITION_TOKEN_LENGTH &&
+    secondToken.length === SINGLE_POSITION_TOKEN_LENGTH &&
     firstToken.startsWith(secondToken.slice(0, PARTITION_PREFIX_LENGTH))
   );
 }

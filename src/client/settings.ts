@@ -35,46 +35,47 @@ export interface SettingsOptions {
  * const client = await LedgerClient.connect(clientSettings({ context: 'prod' }));
  */
 export function clientSettings(options: SettingsOptions = {}): ClientSettings {
-  return settingsWith({}, options);
+  return settingsWithOverrides({}, options);
 }
 
 /** Like `clientSettings`, for a CLI command. The command's flags, in `flags`, take precedence. */
-export function settingsWith(
+export function settingsWithOverrides(
   flags: Context,
   { context: name, environment = process.env }: SettingsOptions,
 ): ClientSettings {
-  const context = contextNamed(name ?? valueOf(environment, 'context'), environment);
+  const context = contextNamed(name ?? environmentValue(environment, 'context'), environment);
   const layers: readonly (readonly [sources: Readonly<Record<string, string>>, values: Context])[] = [
     [{ addr: '--addr' }, flags],
-    [ENVIRONMENT_VARIABLES, Object.fromEntries(CONTEXT_KEYS.map((key) => [key, valueOf(environment, key)]))],
+    [ENVIRONMENT_VARIABLES, Object.fromEntries(CONTEXT_KEYS.map((key) => [key, environmentValue(environment, key)]))],
     [{ addr: 'the context' }, context],
   ];
   const [sources, { addr }] = layers.find(([, values]) => values.addr !== undefined) ?? [{}, { addr: DEFAULT_ADDRESS }];
   const values = layers.map(([, layer]) => layer);
-  const withCertificate = values.find(({ certFile, keyFile }) => certFile !== undefined || keyFile !== undefined);
-  const withToken = values.find(
+  const layerWithCertificate = values.find(({ certFile, keyFile }) => certFile !== undefined || keyFile !== undefined);
+  const layerWithToken = values.find(
     ({ accessToken, accessTokenFile }) => accessToken !== undefined || accessTokenFile !== undefined,
   );
   const { caFile } = values.find((layer) => layer.caFile !== undefined) ?? {};
-  const { certFile, keyFile } = withCertificate ?? {};
-  const { accessToken, accessTokenFile } = withToken ?? {};
+  const { certFile, keyFile } = layerWithCertificate ?? {};
+  const { accessToken, accessTokenFile } = layerWithToken ?? {};
   const credentials = definedFields({ caFile, certFile, keyFile, accessToken, accessTokenFile });
   return { addresses: parseAddresses(sources['addr'] ?? '', addr ?? ''), ...credentials };
 }
 
 /** Returns the value of an environment variable. An empty variable counts as not set. */
-function valueOf(environment: Environment, name: keyof typeof ENVIRONMENT_VARIABLES): string | undefined {
+function environmentValue(environment: Environment, name: keyof typeof ENVIRONMENT_VARIABLES): string | undefined {
   return environment[ENVIRONMENT_VARIABLES[name]]?.trim() || undefined;
 }
 
 function contextNamed(name: string | undefined, environment: Environment): Context {
   if (name === undefined) return {};
   const contexts = readContexts(environment);
-  const found = contexts.get(name);
-  if (found) return found;
-  const existingText = contexts.size > 0 ? `There are ${[...contexts.keys()].join(', ')}.` : 'There is none yet.';
+  const namedContext = contexts.get(name);
+  if (namedContext) return namedContext;
+  const availableContextsText =
+    contexts.size > 0 ? `There are ${[...contexts.keys()].join(', ')}.` : 'There is none yet.';
   throw invalidArgument(
-    `No context is named "${name}" in ${contextsFile(environment)}. ${existingText} Make it with: ledger context add ${name} --addr …`,
+    `No context is named "${name}" in ${contextsFile(environment)}. ${availableContextsText} Make it with: ledger context add ${name} --addr …`,
   );
 }
 
@@ -90,7 +91,9 @@ export function parseAddresses(source: string, text: string): readonly string[] 
   if (addresses.length === 0) {
     throw invalidArgument(`${source}: it has no addresses; write host:port, such as ${DEFAULT_ADDRESS}`);
   }
-  const invalid = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
-  if (invalid === undefined) return addresses;
-  throw invalidArgument(`${source}: "${invalid}" is not an address; write host:port, such as ${DEFAULT_ADDRESS}`);
+  const invalidAddress = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
+  if (invalidAddress === undefined) return addresses;
+  throw invalidArgument(
+    `${source}: "${invalidAddress}" is not an address; write host:port, such as ${DEFAULT_ADDRESS}`,
+  );
 }

@@ -94,27 +94,27 @@ export function objectOf<T extends object>(
   { required = [], oneOf: alternatives = [], hints = {}, isReturned, isNullMissing = false }: FieldOptions<T> = {},
 ): ObjectShape<T> {
   const shapes = new Map<string, AnyShape>(Object.entries(fields));
-  const advise = (name: string): Advice | undefined => adviceFor(name, [...shapes.keys()], hints);
+  const adviceForField = (name: string): Advice | undefined => adviceFor(name, [...shapes.keys()], hints);
   // Cache the field order of the previous object. Most objects in a program have the same fields in the same order, so
   // this saves a map lookup per field.
-  const lastNames: string[] = [];
-  const lastShapes: AnyShape[] = [];
+  const cachedFieldNames: string[] = [];
+  const cachedFieldShapes: AnyShape[] = [];
 
   const validatePlainObject = (object: Readonly<Record<string, unknown>>): ValidationError | undefined => {
     let i = -1;
     for (const name in object) {
       i += 1;
-      let shape = lastNames[i] === name ? lastShapes[i] : undefined;
+      let shape = cachedFieldNames[i] === name ? cachedFieldShapes[i] : undefined;
       if (shape === undefined) {
         shape = shapes.get(name);
         if (shape === undefined) {
           // Skip undefined fields, fields that the client itself returned, and fields that a library added to
           // Object.prototype.
           if (object[name] === undefined || !Object.hasOwn(object, name) || isReturned?.(name, object)) continue;
-          return { path: `.${name}`, message: `is not a field of ${label}.${advise(name)?.message ?? ''}` };
+          return { path: `.${name}`, message: `is not a field of ${label}.${adviceForField(name)?.message ?? ''}` };
         }
-        lastNames[i] = name;
-        lastShapes[i] = shape;
+        cachedFieldNames[i] = name;
+        cachedFieldShapes[i] = shape;
       }
       const value = object[name];
       const error = value === undefined || (value === null && isNullMissing) ? undefined : shape(value);
@@ -132,7 +132,7 @@ export function objectOf<T extends object>(
     }
     for (const name of Object.keys(object)) {
       if (shapes.has(name) || object[name] === undefined || typeof object[name] === 'function') continue;
-      const advice = isReturned?.(name, object) ? undefined : advise(name);
+      const advice = isReturned?.(name, object) ? undefined : adviceForField(name);
       if (advice === undefined || (advice.field !== undefined && object[advice.field] !== undefined)) continue;
       return { path: `.${name}`, message: `is not a field of ${label}.${advice.message}` };
     }
@@ -145,8 +145,8 @@ export function objectOf<T extends object>(
     if (!isObject(value)) return notAnObjectError(label, value);
     const error = isPlainObject(value) ? validatePlainObject(value) : validateInstance(value);
     if (error) return error;
-    const missing = required.find((name) => value[name] === undefined || value[name] === null);
-    if (missing !== undefined) return { path: `.${missing}`, message: 'is missing.' };
+    const missingField = required.find((name) => value[name] === undefined || value[name] === null);
+    if (missingField !== undefined) return { path: `.${missingField}`, message: 'is missing.' };
     if (alternatives.length === 0 || alternatives.filter((name) => value[name] !== undefined).length === 1)
       return undefined;
     return { path: '', message: `must have exactly one of ${alternatives.join(' and ')}.` };
@@ -156,9 +156,9 @@ export function objectOf<T extends object>(
 
 /** Copies the shape's fields that are neither undefined nor null, including those provided by class accessors. */
 export function fieldsOf<T extends object>({ names }: ObjectShape<T>, object: T): T {
-  const found: Partial<T> = {};
-  for (const name of names) if (object[name] !== undefined && object[name] !== null) found[name] = object[name];
-  return found as T;
+  const presentFields: Partial<T> = {};
+  for (const name of names) if (object[name] !== undefined && object[name] !== null) presentFields[name] = object[name];
+  return presentFields as T;
 }
 
 function notAnObjectError(label: string, value: unknown): ValidationError {

@@ -10,8 +10,8 @@ const TIME_BYTES = 6;
 const RANDOM_BYTES = 10;
 
 /** A pool of random bytes, so that one system call serves hundreds of ids. */
-const pool = Buffer.alloc(POOL_BYTES);
-let used = POOL_BYTES;
+const randomPool = Buffer.alloc(POOL_BYTES);
+let usedPoolBytes = POOL_BYTES;
 const bytes = new Uint8Array(16);
 
 /**
@@ -31,12 +31,12 @@ export function uuidV7EndingIn(lastByte: number): string {
 
 /** The result is overwritten by the next call. */
 function newUuidBytes(nowMs: number): Uint8Array {
-  if (used + RANDOM_BYTES > POOL_BYTES) {
-    randomFillSync(pool);
-    used = 0;
+  if (usedPoolBytes + RANDOM_BYTES > POOL_BYTES) {
+    randomFillSync(randomPool);
+    usedPoolBytes = 0;
   }
   for (let i = TIME_BYTES - 1, rest = Math.trunc(nowMs); i >= 0; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
-  for (let i = 0; i < RANDOM_BYTES; i++) bytes[TIME_BYTES + i] = pool[used++]!;
+  for (let i = 0; i < RANDOM_BYTES; i++) bytes[TIME_BYTES + i] = randomPool[usedPoolBytes++]!;
   bytes[6] = 0x70 | (bytes[6]! & 0x0f);
   bytes[8] = 0x80 | (bytes[8]! & 0x3f);
   return bytes;

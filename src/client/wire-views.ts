@@ -28,13 +28,13 @@ import {
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
 
-export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
+export type OutgoingConsistency = Partial<wire.Consistency<Int64>>;
 
 /**
  * Converts a read's consistency option to its wire message.
  * @param newestToken consistency token of the newest state that this client has seen; empty until the first response
  */
-export function consistencyToWire(consistency: ReadConsistency | undefined, newestToken: string): ConsistencyOut {
+export function consistencyToWire(consistency: ReadConsistency | undefined, newestToken: string): OutgoingConsistency {
   if (consistency === undefined || consistency === 'linearizable') return { level: ConsistencyLevel.LINEARIZABLE };
   if (consistency === 'stale') return { level: ConsistencyLevel.STALE };
   if (consistency === 'at-least') {
@@ -251,7 +251,7 @@ export function listRequest(
 ): Omit<Partial<wire.ListTransfersRequest<Int64>>, 'consistency'> {
   const { account = '', side, ids = [], ledger = '', kinds = [], results = [], codes = [] } = options;
   const { minAmount = '', maxAmount = '', by, pageSize = 0, pageToken = '' } = options;
-  const number = (name: string, value: number | undefined): object =>
+  const optionalNumberField = (name: string, value: number | undefined): object =>
     value === undefined ? {} : { [name]: String(value) };
   return {
     account,
@@ -268,10 +268,10 @@ export function listRequest(
     page_size: pageSize,
     page_token: pageToken,
     newest_first: options.newestFirst ?? false,
-    ...number('from_offset', options.fromOffset),
-    ...number('to_offset', options.toOffset),
-    ...number('from_time', options.fromTime),
-    ...number('to_time', options.toTime),
+    ...optionalNumberField('from_offset', options.fromOffset),
+    ...optionalNumberField('to_offset', options.toOffset),
+    ...optionalNumberField('from_time', options.fromTime),
+    ...optionalNumberField('to_time', options.toTime),
   };
 }
 

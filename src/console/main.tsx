@@ -23,7 +23,7 @@ import './styles/components.css';
 import { DetailPage } from './transactions/detail-page';
 import { ProofPage } from './transactions/proof-page';
 import { TransactionsPage } from './transactions/transactions-page';
-import { keepFocusIn } from './ui/focus';
+import { keepFocusInside } from './ui/focus';
 import { Card, Page } from './ui/layout';
 import { Empty } from './ui/states';
 
@@ -70,7 +70,7 @@ function App() {
   const { segments } = useRoute();
   const main = useRef<HTMLElement>(null);
   const access = useLoaded<Access>(apiPath(['access']), ACCESS_REFRESH_MS);
-  useEffect(() => keepFocusIn(main.current!), []);
+  useEffect(() => keepFocusInside(main.current!), []);
   const path = link(segments);
   const shownPath = useRef(path);
   useLayoutEffect(() => {

@@ -42,10 +42,10 @@ const MEMBERS_AT_FULL_RATE = 32;
  */
 export class ClusterContact {
   private readonly seeds: readonly string[];
-  private attempts = 0;
+  private joinAttempts = 0;
   private nextJoinAt = -Infinity;
   private nextResyncAt: number;
-  private resyncs = 0;
+  private resyncCount = 0;
   private hasFoundCluster: boolean;
 
   constructor(private readonly options: ClusterContactOptions) {
@@ -63,7 +63,7 @@ export class ClusterContact {
   heardFromCluster(sender: string, clusterId: string): void {
     if (this.hasFoundCluster) return;
     this.hasFoundCluster = true;
-    this.options.log.info({ sender, clusterId, attempts: this.attempts }, 'a member of the cluster answered');
+    this.options.log.info({ sender, clusterId, attempts: this.joinAttempts }, 'a member of the cluster answered');
   }
 
   /**
@@ -77,11 +77,12 @@ export class ClusterContact {
 
   private join(now: number): void {
     const { retryMinMs, retryMaxMs, random, log } = this.options;
-    const delayMs = Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(this.attempts, 20)) * (0.75 + 0.5 * random.next());
-    const fields = { seeds: this.seeds, attempt: this.attempts + 1, retryInMs: Math.round(delayMs) };
-    if (this.attempts === 0) log.info(fields, 'asking for the cluster');
+    const delayMs =
+      Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(this.joinAttempts, 20)) * (0.75 + 0.5 * random.next());
+    const fields = { seeds: this.seeds, attempt: this.joinAttempts + 1, retryInMs: Math.round(delayMs) };
+    if (this.joinAttempts === 0) log.info(fields, 'asking for the cluster');
     else log.warn(fields, 'no member of a cluster has answered yet; asking again');
-    this.attempts += 1;
+    this.joinAttempts += 1;
     this.nextJoinAt = now + delayMs;
     this.options.pingJoinAddresses();
     this.options.sync(this.sample(this.seeds, SEEDS_PER_ATTEMPT));
@@ -89,15 +90,15 @@ export class ClusterContact {
 
   private resync(now: number): void {
     const { resyncMs, random, sync } = this.options;
-    const live = this.options.liveHosts();
-    const delayMs = resyncMs * Math.max(1, (live.length + 1) / MEMBERS_AT_FULL_RATE);
+    const aliveHosts = this.options.liveHosts();
+    const delayMs = resyncMs * Math.max(1, (aliveHosts.length + 1) / MEMBERS_AT_FULL_RATE);
     this.nextResyncAt = now + delayMs * (0.75 + 0.5 * random.next());
-    const unreachable = new Set([...this.options.failedHosts(), ...this.seeds]);
-    for (const host of live) unreachable.delete(host);
-    const includesLiveMember = this.resyncs++ % RESYNCS_PER_EXCHANGE === 0;
+    const unreachableHosts = new Set([...this.options.failedHosts(), ...this.seeds]);
+    for (const host of aliveHosts) unreachableHosts.delete(host);
+    const includesLiveMember = this.resyncCount++ % RESYNCS_PER_EXCHANGE === 0;
     const chosen = [
-      ...this.sample(live, includesLiveMember ? 1 : 0),
-      ...this.sample([...unreachable], UNREACHABLE_HOSTS_PER_RESYNC),
+      ...this.sample(aliveHosts, includesLiveMember ? 1 : 0),
+      ...this.sample([...unreachableHosts], UNREACHABLE_HOSTS_PER_RESYNC),
     ];
     if (chosen.length > 0) sync(chosen);
   }
@@ -112,11 +113,11 @@ export function pickAtRandom(hosts: readonly string[], count: number, random: Ra
   const pool = [...hosts];
   const chosen = Math.min(count, pool.length);
   for (let at = 0; at < chosen; at++) {
-    const other = at + Math.floor(random.next() * (pool.length - at));
-    const [a, b] = [pool[at], pool[other]];
+    const swapIndex = at + Math.floor(random.next() * (pool.length - at));
+    const [a, b] = [pool[at], pool[swapIndex]];
     if (a === undefined || b === undefined) throw new Error('The random source gave a number outside of [0, 1).');
     pool[at] = b;
-    pool[other] = a;
+    pool[swapIndex] = a;
   }
   return pool.slice(0, chosen);
 }

@@ -71,9 +71,9 @@ export class DatagramGuard {
     const { sender, clusterId, session, counter, authentic } = opened;
     const { self, ownSession, drops } = this.options;
     if (sender === self) {
-      const isOwn = session.id === ownSession();
-      if (isOwn) this.handleOwnPing(opened.message);
-      drops.count(isOwn ? 'own_datagram' : 'address_conflict', { from, sender });
+      const isOwnSession = session.id === ownSession();
+      if (isOwnSession) this.handleOwnPing(opened.message);
+      drops.count(isOwnSession ? 'own_datagram' : 'address_conflict', { from, sender });
       return false;
     }
     const identity = { clusterId: this.options.clusterId(), clusterName: this.options.clusterName };

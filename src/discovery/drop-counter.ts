@@ -49,7 +49,7 @@ interface LogState {
  */
 export class DropCounter {
   private readonly counts = new Map<DropReason, number>();
-  private readonly logs = new Map<DropReason, LogState>();
+  private readonly logStateByReason = new Map<DropReason, LogState>();
 
   constructor(
     private readonly log: EventLog,
@@ -63,8 +63,8 @@ export class DropCounter {
   count(reason: DropReason, fields: Readonly<Record<string, unknown>>, advice = LOG_MESSAGES[reason]): void {
     this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);
     if (advice === undefined) return;
-    const state = this.logs.get(reason) ?? { nextAt: -Infinity, suppressed: 0 };
-    this.logs.set(reason, state);
+    const state = this.logStateByReason.get(reason) ?? { nextAt: -Infinity, suppressed: 0 };
+    this.logStateByReason.set(reason, state);
     const now = this.clock.monotonicMs();
     if (now < state.nextAt) {
       state.suppressed += 1;

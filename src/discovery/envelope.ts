@@ -66,7 +66,7 @@ export interface OpenedEnvelope {
  * counter.
  */
 export class EnvelopeSealer {
-  private current: Session;
+  private currentSession: Session;
   private sessionBytes: Buffer;
   private counter = 0;
 
@@ -81,11 +81,11 @@ export class EnvelopeSealer {
     private readonly clusterName = '',
   ) {
     this.sessionBytes = randomBytes(SESSION_BYTES);
-    this.current = { id: this.sessionBytes.toString('hex'), startedAt: wallMs(clock) };
+    this.currentSession = { id: this.sessionBytes.toString('hex'), startedAt: wallMs(clock) };
   }
 
   get session(): Session {
-    return this.current;
+    return this.currentSession;
   }
 
   /** Maximum length of a message in bytes, so that its datagram has at most `MAX_DATAGRAM_BYTES`. */
@@ -109,7 +109,7 @@ export class EnvelopeSealer {
     this.counter += 1;
     const sender = Buffer.from(this.sender, 'ascii');
     const fixedPart = Buffer.alloc(SENDER_AT);
-    fixedPart.writeUIntLE(this.current.startedAt, 0, CLUSTER_ID_AT);
+    fixedPart.writeUIntLE(this.currentSession.startedAt, 0, CLUSTER_ID_AT);
     fixedPart.write(clusterId === '' ? JOINING_CLUSTER_ID : clusterId, CLUSTER_ID_AT, 'hex');
     fixedPart.writeUInt8(sender.length, SENDER_LENGTH_AT);
     const nameParts = name === '' ? [] : [Buffer.of(name.length), Buffer.from(name, 'ascii')];
@@ -121,10 +121,10 @@ export class EnvelopeSealer {
   }
 
   private beginSession(): void {
-    const previous = this.current;
+    const previousSession = this.currentSession;
     this.sessionBytes = randomBytes(SESSION_BYTES);
-    const startedAt = Math.max(wallMs(this.clock), previous.startedAt + 1);
-    this.current = { id: this.sessionBytes.toString('hex'), startedAt };
+    const startedAt = Math.max(wallMs(this.clock), previousSession.startedAt + 1);
+    this.currentSession = { id: this.sessionBytes.toString('hex'), startedAt };
     this.counter = 0;
   }
 }

@@ -38,7 +38,7 @@ const ANNOUNCE_FANOUT = 16;
  * `reapAfterMs`. Otherwise nodes would keep reintroducing the member to each other, and the member would never be
  * forgotten everywhere.
  */
-const REAP_MARGIN = 0.9;
+const REAP_TIME_FRACTION = 0.9;
 
 /**
  * Tracks which nodes are alive and which tags they advertise. Uses the npm package `swim`, with the changes listed in
@@ -68,19 +68,19 @@ export class Gossip extends EventEmitter<GossipEvents> {
    * The nodes that probed this node while this node had no cluster. Each of them has already been sent this node's
    * member record.
    */
-  private readonly introducedTo = new Set<string>();
+  private readonly introducedPeers = new Set<string>();
   private departure: Promise<void> | undefined;
 
   /** Binds, starts probing, and looks for the cluster in the background. Rejects if an option or the address is invalid. */
   static async start(options: GossipOptions): Promise<Gossip> {
-    const bind = checkedBindAddress(options);
+    const bindAddress = checkedBindAddress(options);
     const drops = new DropCounter(options.log, options.clock);
     const socket = await (options.openSocket ?? openUdpSocket)(
-      bind,
+      bindAddress,
       () => options.clock.monotonicMs(),
       (to, error) => drops.count('undeliverable', { to, error: messageOf(error) }),
     );
-    const self = options.advertiseAddr ?? formatAddress({ host: bind.host, port: socket.bound.port });
+    const self = options.advertiseAddr ?? formatAddress({ host: bindAddress.host, port: socket.bound.port });
     try {
       const gossip = new Gossip(options, self, socket, drops);
       await gossip.begin();
@@ -185,7 +185,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     for (const member of this.table.members()) {
       if (!mayGossip(tags.clusterId, member.tags.clusterId)) this.forget(member.gossipAddr);
     }
-    this.swim.announce(this.pickLive(ANNOUNCE_FANOUT));
+    this.swim.announce(this.pickLiveHosts(ANNOUNCE_FANOUT));
   }
 
   /** Leaves the cluster permanently. The other members list this node as `left`. */
@@ -204,15 +204,15 @@ export class Gossip extends EventEmitter<GossipEvents> {
   private async begin(): Promise<void> {
     this.socket.onDatagram((datagram, from) => this.receive(datagram, from));
     await this.swim.start();
-    this.round();
-    this.stopRounds = maintenanceTimers.every(this.roundMs, () => this.round());
+    this.runRound();
+    this.stopRounds = maintenanceTimers.every(this.roundMs, () => this.runRound());
   }
 
   private async depart(left: boolean): Promise<void> {
     this.stopRounds();
     const liveHosts = this.table.hosts('alive', 'suspect');
     this.swim.stop();
-    for (let sent = 0; sent < DEPARTURE_NOTICES && liveHosts.length > 0; sent++) {
+    for (let noticesSent = 0; noticesSent < DEPARTURE_NOTICES && liveHosts.length > 0; noticesSent++) {
       this.swim.announceDeparture(liveHosts, left);
       await pause(DEPARTURE_NOTICE_INTERVAL_MS);
     }
@@ -223,14 +223,14 @@ export class Gossip extends EventEmitter<GossipEvents> {
     return Math.max(10, this.intervals.probeMs / 2);
   }
 
-  private round(): void {
+  private runRound(): void {
     const now = this.options.clock.monotonicMs();
     const lateMs = now - this.lastRoundAt - this.roundMs;
     this.lastRoundAt = now;
     if (lateMs > 2 * this.roundMs) this.suspicions.postpone(lateMs);
     for (const { host, incarnation } of this.suspicions.takeExpired(now)) this.swim.declareFailed(host, incarnation);
     this.contact.round(now);
-    if (this.ownRecordChanged) this.swim.announce(this.pickLive(ANNOUNCE_FANOUT));
+    if (this.ownRecordChanged) this.swim.announce(this.pickLiveHosts(ANNOUNCE_FANOUT));
     this.ownRecordChanged = false;
     for (const host of this.table.reapable()) this.forget(host);
   }
@@ -267,7 +267,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     }
   }
 
-  private pickLive(count: number): string[] {
+  private pickLiveHosts(count: number): string[] {
     return pickAtRandom(this.table.hosts('alive', 'suspect'), count, this.options.random);
   }
 
@@ -289,15 +289,15 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   private receive(datagram: Buffer, from: string): void {
     if (this.departure) return;
-    const accepted = this.guard.admit(datagram, from);
-    if (!accepted) return;
-    const { sender, clusterId, clusterName, messages } = accepted;
+    const acceptedDatagram = this.guard.admit(datagram, from);
+    if (!acceptedDatagram) return;
+    const { sender, clusterId, clusterName, messages } = acceptedDatagram;
     this.trackClusterNameSupport(sender, from, clusterName);
     // Any cluster may contact a joining node, so only a datagram from this node's own cluster counts as contact here.
     if (clusterId !== '' && clusterId === this.swim.tags.clusterId) this.contact.heardFromCluster(sender, clusterId);
     for (const message of messages) {
       // A listener may have stopped this node while it handled the previous message.
-      if (!this.departure) this.dispatch(message, accepted, from);
+      if (!this.departure) this.dispatch(message, acceptedDatagram, from);
     }
   }
 
@@ -320,10 +320,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
       case 'sync':
         // The reply is sent to the address in the record, so only the node at that address may request a reply.
         if (message.record.gossipAddr !== sender) return drops.count('malformed', { from, sender });
-        if (this.accepts(message.record, sender)) swim.handleSync(message.record);
+        if (this.acceptsRecord(message.record, sender)) swim.handleSync(message.record);
         return;
       case 'update':
-        if (this.accepts(message.record, sender)) swim.handleUpdate(message.record);
+        if (this.acceptsRecord(message.record, sender)) swim.handleUpdate(message.record);
         return;
     }
   }
@@ -335,13 +335,17 @@ export class Gossip extends EventEmitter<GossipEvents> {
    * prober is already a known member, because this node may know the prober only from an earlier update.
    */
   private introduceSelf(sender: string, from: string): void {
-    if (this.swim.tags.clusterId !== '' || this.introducedTo.has(sender) || this.introducedTo.size > this.maxMembers)
+    if (
+      this.swim.tags.clusterId !== '' ||
+      this.introducedPeers.has(sender) ||
+      this.introducedPeers.size > this.maxMembers
+    )
       return;
-    this.introducedTo.add(sender);
+    this.introducedPeers.add(sender);
     this.swim.sync([from]);
   }
 
-  private accepts(record: MemberRecord, sender: string): boolean {
+  private acceptsRecord(record: MemberRecord, sender: string): boolean {
     const { gossipAddr, tags, state, goneForMs } = record;
     // Always accept an update about this node itself. SWIM refutes such an update if it is wrong, and otherwise ignores
     // it.
@@ -354,16 +358,16 @@ export class Gossip extends EventEmitter<GossipEvents> {
     if (isLive(state)) return this.freeSlotFor(record, sender);
     // This is an unknown member that has already failed or left. Adding it must never evict another member from the
     // table. Otherwise two nodes would keep sending each other the evicted records.
-    return goneForMs < this.intervals.reapAfterMs * REAP_MARGIN && this.table.hostsToEvict()?.length === 0;
+    return goneForMs < this.intervals.reapAfterMs * REAP_TIME_FRACTION && this.table.hostsToEvict()?.length === 0;
   }
 
   private freeSlotFor({ gossipAddr, tags }: MemberRecord, sender: string): boolean {
-    const evicted = this.table.hostsToEvict();
-    if (!evicted) {
+    const evictableHosts = this.table.hostsToEvict();
+    if (!evictableHosts) {
       this.drops.count('too_many_members', { sender, gossipAddr, name: tags.name });
       return false;
     }
-    for (const host of evicted) this.forget(host);
+    for (const host of evictableHosts) this.forget(host);
     return true;
   }
 }

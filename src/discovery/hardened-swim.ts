@@ -70,8 +70,8 @@ export class HardenedSwim {
     this.replaceNet();
     this.replaceCodec();
     this.replaceSuspicion();
-    this.replaceFaulty();
-    this.replaceSync();
+    this.replaceFaultyHandler();
+    this.replaceSyncHandler();
     this.swim.membership.on('update', (data: Swim.MemberData<SwimMeta>) => this.onUpdate(data));
   }
 
@@ -201,21 +201,21 @@ export class HardenedSwim {
   private replaceSuspicion(): void {
     const { membership, net } = this.swim;
     membership.suspectListener = (probed) => {
-      const current = membership.get(probed.host);
+      const currentMember = membership.get(probed.host);
       // Ignore the failed probe if there is newer information about this member.
-      if (current?.state !== ALIVE || current.incarnation !== probed.incarnation) return;
-      const data = { ...current.data(), state: SUSPECT } as const;
+      if (currentMember?.state !== ALIVE || currentMember.incarnation !== probed.incarnation) return;
+      const data = { ...currentMember.data(), state: SUSPECT } as const;
       membership.onUpdate(data);
       net.sendMessage({ type: UPDATE, data }, probed.host);
     };
   }
 
-  private replaceFaulty(): void {
+  private replaceFaultyHandler(): void {
     const { membership } = this.swim;
-    const original = membership.updateFaulty.bind(membership);
+    const originalUpdateFaulty = membership.updateFaulty.bind(membership);
     membership.updateFaulty = (data) => {
       const failedMember = membership.hostToFaulty[data.host];
-      if (membership.isLocal(data.host) || membership.get(data.host)) return original(data);
+      if (membership.isLocal(data.host) || membership.get(data.host)) return originalUpdateFaulty(data);
       if (failedMember && failedMember.incarnation >= data.incarnation) {
         membership.emit('drop', data);
         return;
@@ -225,7 +225,7 @@ export class HardenedSwim {
     };
   }
 
-  private replaceSync(): void {
+  private replaceSyncHandler(): void {
     const { membership, net } = this.swim;
     membership.sync = (hosts) => {
       const memberUpdates = membership.all(false, true).map((data) => ({ type: UPDATE, data }) as const);

@@ -26,7 +26,7 @@ const SEQUENCE_NUMBER_RANGE = 2 ** 47;
  */
 export class JoinAddresses {
   private readonly addressBySequenceNumber = new Map<number, string>();
-  private readonly latest = new Map<string, AddressAnswer>();
+  private readonly latestAnswers = new Map<string, AddressAnswer>();
 
   constructor(
     addresses: readonly string[],
@@ -47,12 +47,12 @@ export class JoinAddresses {
   handleAck(number: number, gossipAddr: string, clusterId: string): boolean {
     const address = this.addressBySequenceNumber.get(number);
     if (address === undefined) return false;
-    this.latest.set(address, { address, gossipAddr, clusterId });
+    this.latestAnswers.set(address, { address, gossipAddr, clusterId });
     return true;
   }
 
   /** Returns the last answer from each address. Addresses that never answered are omitted. */
   answers(): readonly AddressAnswer[] {
-    return [...this.latest.values()];
+    return [...this.latestAnswers.values()];
   }
 }

@@ -30,9 +30,9 @@ export class MemberTable {
     const { clock, onChange } = this.options;
     const { gossipAddr, tags, state, incarnation, goneForMs } = record;
     const previous = this.entries.get(gossipAddr);
-    const sameState = previous?.member.state === state;
-    const since = sameState ? previous.member.since : wallMs(clock) - goneForMs;
-    const sinceMonotonic = sameState ? previous.sinceMonotonic : clock.monotonicMs() - goneForMs;
+    const isSameState = previous?.member.state === state;
+    const since = isSameState ? previous.member.since : wallMs(clock) - goneForMs;
+    const sinceMonotonic = isSameState ? previous.sinceMonotonic : clock.monotonicMs() - goneForMs;
     const member: GossipMember = Object.freeze({
       gossipAddr,
       tags: Object.freeze({ ...tags }),
@@ -41,8 +41,8 @@ export class MemberTable {
       since,
     });
     this.entries.set(gossipAddr, { member, sinceMonotonic });
-    const changed = !sameState || !isDeepStrictEqual(previous.member.tags, member.tags);
-    if (changed && !this.isSuperseded(member)) onChange(member, previous?.member.state);
+    const hasChanged = !isSameState || !isDeepStrictEqual(previous.member.tags, member.tags);
+    if (hasChanged && !this.isSuperseded(member)) onChange(member, previous?.member.state);
   }
 
   /** Returns the members, omitting the old addresses of nodes that have moved. */
@@ -78,8 +78,8 @@ export class MemberTable {
    */
   hostsToEvict(): readonly string[] | undefined {
     if (this.entries.size < this.options.maxMembers) return [];
-    const departed = this.hosts('failed', 'left').sort((a, b) => this.goneForMs(b) - this.goneForMs(a));
-    return departed[0] === undefined ? undefined : [departed[0]];
+    const departedHosts = this.hosts('failed', 'left').sort((a, b) => this.goneForMs(b) - this.goneForMs(a));
+    return departedHosts[0] === undefined ? undefined : [departedHosts[0]];
   }
 
   private isSuperseded(member: GossipMember): boolean {

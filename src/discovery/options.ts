@@ -72,16 +72,16 @@ export interface GossipOptions {
 
 /** Checks the options and returns the address to bind to. Throws `RangeError` for an invalid option. */
 export function checkedBindAddress(options: GossipOptions): Address {
-  const bind = parseAddress(options.bindAddr);
-  if (!bind) throw new RangeError(`The gossip bind address "${options.bindAddr}" is not host:port.`);
+  const bindAddress = parseAddress(options.bindAddr);
+  if (!bindAddress) throw new RangeError(`The gossip bind address "${options.bindAddr}" is not host:port.`);
   if (options.advertiseAddr !== undefined && !isReachable(options.advertiseAddr)) {
     throw new RangeError(
       `The gossip address to advertise, "${options.advertiseAddr}", is not one that others can send to.`,
     );
   }
-  if (options.advertiseAddr === undefined && isWildcard(bind.host)) {
+  if (options.advertiseAddr === undefined && isWildcard(bindAddress.host)) {
     throw new RangeError(
-      `Gossip binds to the wildcard ${formatAddress(bind)}, which other nodes cannot send to; specify an address to advertise as well.`,
+      `Gossip binds to the wildcard ${formatAddress(bindAddress)}, which other nodes cannot send to; specify an address to advertise as well.`,
     );
   }
   for (const address of [...options.joinAddrs, ...(options.knownPeers ?? [])]) {
@@ -92,7 +92,7 @@ export function checkedBindAddress(options: GossipOptions): Address {
     throw new RangeError(`"${clusterName}" does not name a cluster: ${CLUSTER_NAME_RULE}.`);
   }
   checkTags(options.tags);
-  return bind;
+  return bindAddress;
 }
 
 /** Throws `RangeError` if other nodes would reject these tags. */

@@ -1,38 +1,38 @@
 import { setRecent } from '../platform/values';
 
 const WORD_BITS = 32;
-const WORDS = 32;
+const WINDOW_WORDS = 32;
 /**
  * Size of the replay window. A counter value can no longer be checked once it is at least this far behind the highest
  * value seen. One word of the ring buffer is always being reused, so that word does not count towards the size.
  */
-const WINDOW_SIZE = (WORDS - 1) * WORD_BITS;
+const WINDOW_SIZE = (WINDOW_WORDS - 1) * WORD_BITS;
 
 /** Detects replayed counter values in constant memory, using the sliding window of RFC 6479. */
 export class ReplayWindow {
-  private readonly bits = new Uint32Array(WORDS);
-  private highest = -1;
+  private readonly bits = new Uint32Array(WINDOW_WORDS);
+  private highestNumber = -1;
 
   /** Records a counter value. Returns true if it is new, and false if it is repeated or too old to check. */
   accept(number: number): boolean {
-    if (number > this.highest) {
-      this.moveTo(number);
-    } else if (this.highest - number >= WINDOW_SIZE) {
+    if (number > this.highestNumber) {
+      this.advanceWindow(number);
+    } else if (this.highestNumber - number >= WINDOW_SIZE) {
       return false;
     }
-    const word = Math.floor(number / WORD_BITS) % WORDS;
+    const word = Math.floor(number / WORD_BITS) % WINDOW_WORDS;
     const bit = 1 << (number % WORD_BITS);
-    const seen = this.bits[word] ?? 0;
-    if ((seen & bit) !== 0) return false;
-    this.bits[word] = seen | bit;
+    const seenBits = this.bits[word] ?? 0;
+    if ((seenBits & bit) !== 0) return false;
+    this.bits[word] = seenBits | bit;
     return true;
   }
 
-  private moveTo(number: number): void {
-    const from = Math.floor(this.highest / WORD_BITS);
-    const words = Math.min(Math.floor(number / WORD_BITS) - from, WORDS);
-    for (let step = 1; step <= words; step++) this.bits[(from + step + WORDS) % WORDS] = 0;
-    this.highest = number;
+  private advanceWindow(number: number): void {
+    const from = Math.floor(this.highestNumber / WORD_BITS);
+    const words = Math.min(Math.floor(number / WORD_BITS) - from, WINDOW_WORDS);
+    for (let step = 1; step <= words; step++) this.bits[(from + step + WINDOW_WORDS) % WINDOW_WORDS] = 0;
+    this.highestNumber = number;
   }
 }
 

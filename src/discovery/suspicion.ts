@@ -42,12 +42,12 @@ export class Suspicions {
 
   /** Removes and returns the suspects whose deadline has passed. */
   takeExpired(now: number): { host: string; incarnation: number }[] {
-    const expired: { host: string; incarnation: number }[] = [];
+    const expiredSuspects: { host: string; incarnation: number }[] = [];
     for (const [host, { incarnation, deadline }] of this.suspects) {
       if (now < deadline) continue;
       this.suspects.delete(host);
-      expired.push({ host, incarnation });
+      expiredSuspects.push({ host, incarnation });
     }
-    return expired;
+    return expiredSuspects;
   }
 }

@@ -24,7 +24,7 @@ export interface EmbeddedLedger {
 /**
  * Maximum total file size of an in-memory ledger. Beyond this size, writes are refused as they would be on a full disk.
  */
-const MEMORY_BYTES = 1024 * 1024 * 1024;
+const IN_MEMORY_DISK_BYTES = 1024 * 1024 * 1024;
 
 /**
  * Timeout for the embedded Postgres to start. Its first start takes a few seconds, and much longer on a busy machine.
@@ -55,16 +55,16 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
   const config = nodeConfigOf(options, dataDir);
   const parts: ProgramParts = {
     alone: true,
-    ...(inMemory && { memoryBytes: MEMORY_BYTES, ids: { maker: (folder) => new InThreadRunMaker(folder) } }),
+    ...(inMemory && { memoryBytes: IN_MEMORY_DISK_BYTES, ids: { maker: (folder) => new InThreadRunMaker(folder) } }),
   };
   const closeNode = async (): Promise<void> => {
     await node.stop();
     if (inMemory) await rm(dataDir, { recursive: true, force: true });
   };
-  const fatal = (error: unknown): void => {
+  const onFatalError = (error: unknown): void => {
     void closeNode().then(() => reportFailure(error, options.onFailure));
   };
-  const node = new LedgerNode(config, options.log ?? SILENT_LOG, fatal, parts);
+  const node = new LedgerNode(config, options.log ?? SILENT_LOG, onFatalError, parts);
   let client: LedgerClient | undefined;
   try {
     await node.start();

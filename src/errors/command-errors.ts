@@ -6,7 +6,7 @@ export class UsageError extends Error {
 }
 
 /** A refusal by the ledger, which results in exit status 1. Thrown after the result has been printed. */
-export class Refused extends Error {
+export class CommandRefusedError extends Error {
   override readonly name = 'Refused';
 
   /** @param reason name of the result, in lower snake case */

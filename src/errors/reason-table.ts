@@ -22,5 +22,5 @@ export type Reasons = Readonly<
 >;
 
 export const RETRY_ADVICE = 'Retry shortly. The client retries automatically until its deadline.';
-export const TRY_ANOTHER_NODE = 'Use another node. The client does this automatically.';
-export const CORRECT_REQUEST = 'Correct the request.';
+export const OTHER_NODE_ADVICE = 'Use another node. The client does this automatically.';
+export const FIX_REQUEST_ADVICE = 'Correct the request.';

@@ -12,7 +12,7 @@ import { type GroupPosition } from './node-port';
 
 const TOKEN_BYTES = 20;
 const TOKEN_VERSION = 1;
-const CLUSTER_AT = 12;
+const CLUSTER_ID_AT = 12;
 
 const MULTI_POSITION_VERSION = 2;
 const MULTI_POSITION_HEADER_BYTES = 9;
@@ -27,19 +27,19 @@ export const MAX_TOKEN_LENGTH = Math.ceil(
 /**
  * Caches the most recent token, because all calls that are answered from the same batch or state get the same token.
  */
-let lastEncoded = { clusterId: '', group: -1, index: -1, token: '' };
+let lastEncodedToken = { clusterId: '', group: -1, index: -1, token: '' };
 
 export function encodeToken(clusterId: string, { group, index }: GroupPosition): string {
-  if (lastEncoded.index === index && lastEncoded.group === group && lastEncoded.clusterId === clusterId)
-    return lastEncoded.token;
+  if (lastEncodedToken.index === index && lastEncodedToken.group === group && lastEncodedToken.clusterId === clusterId)
+    return lastEncodedToken.token;
   const bytes = Buffer.alloc(TOKEN_BYTES);
   bytes.writeUInt8(TOKEN_VERSION, 0);
   bytes.writeUInt8(group >>> 16, 1);
   bytes.writeUInt16LE(group & 0xffff, 2);
   bytes.writeBigUInt64LE(BigInt(index), 4);
-  bytes.write(clusterId.slice(0, 16), CLUSTER_AT, 'hex');
-  lastEncoded = { clusterId, group, index, token: bytes.toString('base64url') };
-  return lastEncoded.token;
+  bytes.write(clusterId.slice(0, 16), CLUSTER_ID_AT, 'hex');
+  lastEncodedToken = { clusterId, group, index, token: bytes.toString('base64url') };
+  return lastEncodedToken.token;
 }
 
 /**
@@ -52,7 +52,7 @@ export function decodeToken(clusterId: string, token: string): GroupPosition | s
   if (bytes.length !== TOKEN_BYTES || bytes.readUInt8(0) !== TOKEN_VERSION) {
     return 'the token has a version that this node does not know';
   }
-  if (bytes.toString('hex', CLUSTER_AT, TOKEN_BYTES) !== clusterId.slice(0, 16)) {
+  if (bytes.toString('hex', CLUSTER_ID_AT, TOKEN_BYTES) !== clusterId.slice(0, 16)) {
     return 'the token was given by another cluster';
   }
   const index = bytes.readBigUInt64LE(4);
@@ -104,6 +104,6 @@ export function decodePositions(clusterId: string, token: string): readonly Grou
  * Builds the error for an invalid consistency token.
  * @param field path of the token in the request
  */
-export function tokenInvalid(field: string, message: string): NodeError {
+export function invalidTokenError(field: string, message: string): NodeError {
   return new NodeError('TOKEN_INVALID', message, { field });
 }

@@ -30,7 +30,7 @@ export async function createFirstLedger(
   { dev, dedupAge, placementKeys = false, partitionReplicas }: FirstLedgerOptions,
   events: EventLog,
 ): Promise<void> {
-  const createUsd = encodeCommand({
+  const createUsdCommand = encodeCommand({
     kind: 'create_ledger',
     code: 'USD',
     scale: 2,
@@ -49,7 +49,7 @@ export async function createFirstLedger(
   const replicationCommands = hasLimitedReplicas
     ? [encodeCommand({ kind: 'set_replication', replicas: REPLICAS })]
     : [];
-  const records = [...dedupCommands, ...placementCommands, ...replicationCommands, createUsd];
+  const records = [...dedupCommands, ...placementCommands, ...replicationCommands, createUsdCommand];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;
   while (machine.reader.ledger('USD') === undefined) {

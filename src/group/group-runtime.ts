@@ -1,5 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import { DiskSpace, reserveFor, type WatchedDisk } from '../platform/disk-space';
+import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import type { LogBoundary } from '../log/log-store';
 import type { FetchedBatch } from '../projection/source';
@@ -22,7 +22,7 @@ import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from '../platform/change-signal';
 import { FullDiskHandover } from './storage/full-disk';
-import { archiveUnavailable, type GroupArchive } from './storage/group-archive';
+import { throwArchiveUnavailable, type GroupArchive } from './storage/group-archive';
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
 import type { GroupDirectory } from './storage/group-recovery';
@@ -169,13 +169,22 @@ export class GroupRuntime {
     const { replica } = this;
     const call: CallMember = (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs });
     const now = (): number => this.now();
-    const leaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
+    const waitForLeaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
     const rulesVersion = (): number => machine.rulesVersion;
     const tracing = resumeTraces && { group, now, committedAt: () => replica.committedAt };
     const plainWrite = leaderWrite({ replica, nameOf, tracing });
     const write = wrapWrite?.(plainWrite) ?? plainWrite;
     this.write = write;
-    this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
+    this.writes = new WriteForwarding({
+      replica,
+      write,
+      call,
+      nameOf,
+      now,
+      rulesVersion,
+      leaderChange: waitForLeaderChange,
+      resumeTraces,
+    });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId);
     this.leadership = new Leadership({ replica, call });
     this.memberChanges = this.makeMemberChanges(call);
@@ -188,7 +197,7 @@ export class GroupRuntime {
     const fromPeers = (fromIndex: number, maxBytes: number) => this.batchesFromElsewhere(fromIndex, maxBytes);
     const outcomeManager = new OutcomeManager({ log, outcomes, fromPeers, events });
     this.outcomes = outcomeManager;
-    const shared = {
+    const outcomeAccess = {
       log,
       readOutcomes: (offset: number, count: number, batches: readonly Buffer[]) =>
         outcomeManager.read(offset, count, batches),
@@ -198,15 +207,15 @@ export class GroupRuntime {
       nextOffset: () => machine.nextOffset,
     };
     this.records = new RecordReader({
-      ...shared,
+      ...outcomeAccess,
       ledgerCodes: (number) => machine.reader.ledgerByNumber(number)?.code,
       holds: (number) => machine.reader.hold(number),
       accountNames: (handle) => machine.reader.accountByHandle(handle)?.name,
       history: this.archive?.history,
       fromPeers: (from, maxBytes, deadlineMs) => this.peerRecords.records(from, maxBytes, deadlineMs),
     });
-    this.projectionFeed = new ProjectionFeed({ ...shared, signal: this.appliedSignal, fromPeers });
-    this.backup = this.makeBackup(shared);
+    this.projectionFeed = new ProjectionFeed({ ...outcomeAccess, signal: this.appliedSignal, fromPeers });
+    this.backup = this.makeBackup(outcomeAccess);
     this.proofs = this.makeProofs();
     this.calls = new ReplicaCalls(this, environment);
     this.servePeers();
@@ -249,11 +258,11 @@ export class GroupRuntime {
     const { maintenance = this.environment.maintenance } = this.options;
     return {
       every: (ms, task) => {
-        let left = 0;
+        let msUntilQuiescentRun = 0;
         return maintenance.every(ms, () => {
-          left -= ms;
-          if (left > 0 && this.id !== 0 && this.replica.isQuiescent) return;
-          left = QUIESCENT_MAINTENANCE_INTERVAL_MS;
+          msUntilQuiescentRun -= ms;
+          if (msUntilQuiescentRun > 0 && this.id !== 0 && this.replica.isQuiescent) return;
+          msUntilQuiescentRun = QUIESCENT_MAINTENANCE_INTERVAL_MS;
           task();
         });
       },
@@ -325,9 +334,9 @@ export class GroupRuntime {
     try {
       return await this.peerRecords.batches(fromIndex, maxBytes);
     } catch (error) {
-      const archived = (await this.archive?.history.batches(fromIndex, maxBytes)) ?? [];
-      if (archived.length === 0) throw error;
-      return archived;
+      const archivedBatches = (await this.archive?.history.batches(fromIndex, maxBytes)) ?? [];
+      if (archivedBatches.length === 0) throw error;
+      return archivedBatches;
     }
   }
 
@@ -335,11 +344,11 @@ export class GroupRuntime {
     this.calls.endSessions();
     this.appliedSignal.notify();
     this.stopMaintenance?.();
-    const stopping = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
+    const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
     // Close the disk monitor now. The replica waits for its writes when it stops, and on a full disk those writes would
     // otherwise block forever.
     this.space.close();
-    await Promise.all(stopping);
+    await Promise.all(pendingStops);
     this.isStopped = true;
     this.options.transport.closeGroup(this.id);
     await this.storage.close();
@@ -538,7 +547,7 @@ export class GroupRuntime {
     if (!signingKey) return undefined;
     const indexOfOffset = (offset: number): Promise<number | undefined> =>
       archive && offset < log.firstOffset
-        ? archive.history.indexOfOffset(offset).catch(archiveUnavailable)
+        ? archive.history.indexOfOffset(offset).catch(throwArchiveUnavailable)
         : log.indexOfOffset(offset);
     return new TransferProofs({
       group: this.id,
@@ -571,7 +580,7 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
   return DiskSpace.open({
     files: data.files,
     directory,
-    reserveBytes: reserveFor(config.segmentBytes),
+    reserveBytes: reserveBytesFor(config.segmentBytes),
     every: (ms, task) => environment.maintenance.every(ms, task),
     onChange: (full, freeBytes) => {
       if (full)

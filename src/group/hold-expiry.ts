@@ -21,7 +21,7 @@ interface HoldExpiryOptions {
 const BATCH_WINDOW_MS = 100;
 const POLL_INTERVAL_MS = 1_000;
 /** Maximum number of holds in one batch. Client batches have the same limit by default. */
-const MAX_HOLDS = 8190;
+const MAX_HOLDS_PER_BATCH = 8190;
 const DEADLINE_MS = 10_000;
 const EXPIRE_HOLD_RECORD = encodeCommand({ kind: 'expire_hold' });
 
@@ -30,9 +30,9 @@ export function expiryRecords(
   reader: HoldReader,
   nowMicros: number,
 ): { readonly chunk: Buffer; readonly count: number } | undefined {
-  const next = reader.nextExpiry();
-  if (next === undefined || next > nowMicros) return undefined;
-  const count = reader.countExpiredHolds(nowMicros, MAX_HOLDS);
+  const nextExpiryTime = reader.nextExpiry();
+  if (nextExpiryTime === undefined || nextExpiryTime > nowMicros) return undefined;
+  const count = reader.countExpiredHolds(nowMicros, MAX_HOLDS_PER_BATCH);
   const records = Array.from({ length: count }, () => EXPIRE_HOLD_RECORD);
   return { chunk: encodeValues(RecordType.Ledger, records), count };
 }
@@ -47,7 +47,7 @@ export class HoldExpiry {
   private cancelTimer: (() => void) | undefined;
   /** The expiry time, on the log's clock, that the timer is set for. */
   private scheduledExpiry = Infinity;
-  private running: Promise<void> | undefined;
+  private runningStep: Promise<void> | undefined;
   private stopPolling: (() => void) | undefined;
 
   constructor(private readonly options: HoldExpiryOptions) {
@@ -63,24 +63,24 @@ export class HoldExpiry {
     this.stopPolling?.();
     this.stopPolling = undefined;
     this.cancelTimer?.();
-    await this.running;
+    await this.runningStep;
   }
 
   /** Sets the timer if a hold expires within the next second. Called every second, and after each state change. */
   scheduleNext(): void {
     const { replica, reader } = this.options;
-    const next = this.stopPolling && replica.isLeader ? reader().nextExpiry() : undefined;
-    if (next === undefined || next >= this.scheduledExpiry) return;
-    const ms = (next - replica.logMicros()) / 1_000;
+    const nextExpiryTime = this.stopPolling && replica.isLeader ? reader().nextExpiry() : undefined;
+    if (nextExpiryTime === undefined || nextExpiryTime >= this.scheduledExpiry) return;
+    const ms = (nextExpiryTime - replica.logMicros()) / 1_000;
     if (ms > POLL_INTERVAL_MS) return;
     this.cancelTimer?.();
-    this.scheduledExpiry = next;
+    this.scheduledExpiry = nextExpiryTime;
     this.cancelTimer = this.environment.after(Math.max(BATCH_WINDOW_MS, ms), () => this.run());
   }
 
   private run(): void {
-    this.running ??= this.step().finally(() => {
-      this.running = undefined;
+    this.runningStep ??= this.step().finally(() => {
+      this.runningStep = undefined;
       this.scheduledExpiry = Infinity;
       this.scheduleNext();
     });
@@ -93,9 +93,9 @@ export class HoldExpiry {
   async step(): Promise<void> {
     const { replica, reader, events } = this.options;
     if (!replica.isLeader) return;
-    const expired = expiryRecords(reader(), replica.logMicros());
-    if (!expired) return;
-    const { chunk, count } = expired;
+    const expiryBatch = expiryRecords(reader(), replica.logMicros());
+    if (!expiryBatch) return;
+    const { chunk, count } = expiryBatch;
     try {
       await replica.submit(EntryKind.records, chunk, count, DEADLINE_MS);
       events.debug({ holds: count }, 'released expired holds');

@@ -31,22 +31,22 @@ export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): L
   return async ({ type, kind, chunk, count, trace }, deadlineMs) => {
     const startedAt = trace && tracing ? tracing.now() : 0;
     const entryKind = kind === 'system' ? EntryKind.system : EntryKind.records;
-    const applied = await replica.submit(entryKind, chunk, count, deadlineMs);
+    const appliedEntry = await replica.submit(entryKind, chunk, count, deadlineMs);
     if (trace && tracing) {
       const committedAt = Math.max(startedAt, tracing.committedAt());
-      trace.onApplied(tracing.group, applied.index, {
+      trace.onApplied(tracing.group, appliedEntry.index, {
         replicated: committedAt - startedAt,
         applied: tracing.now() - committedAt,
       });
     }
     return {
-      index: applied.index,
-      term: applied.term,
-      baseOffset: applied.baseOffset,
-      time: applied.time,
-      outcomes: type === 0 ? NO_OUTCOMES : applied.outcomes,
+      index: appliedEntry.index,
+      term: appliedEntry.term,
+      baseOffset: appliedEntry.baseOffset,
+      time: appliedEntry.time,
+      outcomes: type === 0 ? NO_OUTCOMES : appliedEntry.outcomes,
       leader: nameOf(replica.id),
-      ...(applied.replayed === true && { replayed: true }),
+      ...(appliedEntry.replayed === true && { replayed: true }),
     };
   };
 }

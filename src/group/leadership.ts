@@ -4,7 +4,7 @@ import type { CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
-import { throwAsCallError, membershipRefused } from './peers/peer-errors';
+import { throwAsCallError, membershipRefusedError } from './peers/peer-errors';
 
 interface LeadershipOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'transferLeadership'>;
@@ -38,7 +38,8 @@ export class Leadership {
       await call(status.leader, PEER_CALLS.transferLeadership, encodeJson({ name }), deadlineMs);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      if (error.remote && error.code === 'FAILED_PRECONDITION') throw membershipRefused(error.reason, error.message);
+      if (error.remote && error.code === 'FAILED_PRECONDITION')
+        throw membershipRefusedError(error.reason, error.message);
       throw new NodeError('NO_LEADER', `The leader did not answer: ${error.message}`, {
         retryAfterMs: 500,
       });
@@ -62,9 +63,9 @@ export class Leadership {
 /** Returns the most up-to-date voter among those that have responded recently. */
 export function bestSuccessor(status: CoreStatus): NodeId | undefined {
   const voters = new Set(status.configuration.voters);
-  const eligible = status.peers.filter((peer) => voters.has(peer.id) && peer.recentActive);
-  eligible.sort((a, b) => b.match - a.match);
-  return eligible[0]?.id;
+  const eligiblePeers = status.peers.filter((peer) => voters.has(peer.id) && peer.recentActive);
+  eligiblePeers.sort((a, b) => b.match - a.match);
+  return eligiblePeers[0]?.id;
 }
 
 function voterNamed(status: CoreStatus, name: string): NodeId | undefined {

@@ -15,7 +15,7 @@ import type { IdStore } from '../ids/id-store';
 import { LogTree, LogTreeReader } from './integrity/log-tree';
 import { rowsToStore } from './storage/plain-outcomes';
 import type { RowArchive } from '../ledger/tables/row-archive';
-import { dryRunEnded } from './dry-run/dry-run-protocol';
+import { dryRunEndedError } from './dry-run/dry-run-protocol';
 import type { DryRunSource } from './dry-run/dry-run-source';
 
 const NO_OUTCOMES = Buffer.alloc(0);
@@ -31,7 +31,7 @@ export function firstRulesOf(group: number): number {
  */
 export class LedgerMachine implements StateMachine {
   private state: LedgerState;
-  private records = 0;
+  private recordCount = 0;
   /** Log index of the most recent batch whose ids were looked up. */
   private preparedIndex = 0;
   private pendingLookup: Promise<void> | undefined;
@@ -68,7 +68,7 @@ export class LedgerMachine implements StateMachine {
 
   /** The offset after the last applied record. */
   get nextOffset(): number {
-    return this.records;
+    return this.recordCount;
   }
 
   /** Number of transfer rows in memory. Some of these rows may also be stored on disk. */
@@ -93,13 +93,13 @@ export class LedgerMachine implements StateMachine {
     const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
     if (!ids || state.transfers.rows.first === 0 || !hasRecords || this.preparedIndex === header.index)
       return undefined;
-    const found = ids.lookUp(state.collectIds(payloadOf(batch)));
-    if (!found) {
+    const lookupResult = ids.lookUp(state.collectIds(payloadOf(batch)));
+    if (!lookupResult) {
       state.preload([]);
       this.preparedIndex = header.index;
       return undefined;
     }
-    this.pendingLookup = found.then((rows) => {
+    this.pendingLookup = lookupResult.then((rows) => {
       state.preload(rows);
       this.preparedIndex = header.index;
     });
@@ -129,7 +129,7 @@ export class LedgerMachine implements StateMachine {
     }
     writeOutcomeChecksums(rows, baseOffset);
     this.store(batch, baseOffset, rows);
-    this.records = baseOffset + count;
+    this.recordCount = baseOffset + count;
     this.ids?.afterBatch(this.state.transfers);
     return rows;
   }
@@ -155,7 +155,7 @@ export class LedgerMachine implements StateMachine {
     const archived = archive?.rows ?? 0;
     const requireArchive = (): RowArchive => {
       if (archive && this.state === state && ids?.archive === archive) return archive;
-      throw dryRunEnded("a snapshot has replaced this node's state");
+      throw dryRunEndedError("a snapshot has replaced this node's state");
     };
     const frames = state.snapshot();
     return {
@@ -167,10 +167,10 @@ export class LedgerMachine implements StateMachine {
       close: () => void frames[Symbol.iterator]().return?.(),
       chain: new Uint8Array(archive?.chain ?? []),
       lookUp: async (names) => {
-        const found = (await ids?.lookUpForQuery(names)) ?? [];
+        const lookupResult = (await ids?.lookUpForQuery(names)) ?? [];
         requireArchive();
         // Skip rows that were archived after the capture, because the copy already has them.
-        return found.filter(({ row }) => row < archived);
+        return lookupResult.filter(({ row }) => row < archived);
       },
     };
   }
@@ -197,7 +197,7 @@ export class LedgerMachine implements StateMachine {
     } catch (error) {
       // Reset the state. Otherwise, if no other snapshot is restored, the state would keep using the archive of the
       // snapshot that failed.
-      if (this.records === 0) this.state = this.emptyState(await this.ids?.restore([]));
+      if (this.recordCount === 0) this.state = this.emptyState(await this.ids?.restore([]));
       throw error;
     }
   }
@@ -230,7 +230,7 @@ export class LedgerMachine implements StateMachine {
     this.state = state;
     this.preparedIndex = 0;
     this.currentTree = currentTree;
-    this.records = at.nextOffset;
+    this.recordCount = at.nextOffset;
   }
 
   /** Closes the id store. The caller owns the outcome store and must close it. */

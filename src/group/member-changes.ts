@@ -4,7 +4,7 @@ import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStat
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
-import { throwAsCallError, membershipRefused } from './peers/peer-errors';
+import { throwAsCallError, membershipRefusedError } from './peers/peer-errors';
 
 type MemberChange = 'add' | 'remove';
 
@@ -47,7 +47,7 @@ interface PendingChange {
 const PENDING_COMMIT: PendingChange = { why: 'the change is being committed', began: true };
 
 /** The leader's next action for a change. */
-type Step = { readonly change: ConfigurationChange } | 'done' | 'hand_over';
+type NextChangeStep = { readonly change: ConfigurationChange } | 'done' | 'hand_over';
 
 const BEGAN_FIELD = z.boolean().default(false);
 const CHANGE_REQUEST_SCHEMA = z.object({ change: z.enum(['add', 'remove']), name: z.string(), began: BEGAN_FIELD });
@@ -64,14 +64,14 @@ export class MemberChanges {
   async make(change: MemberChange, name: string, deadlineMs: number): Promise<void> {
     const { now, pause } = this.options;
     const deadline = now() + deadlineMs;
-    let last: PendingChange = { why: 'no leader is known', began: false };
+    let lastPendingChange: PendingChange = { why: 'no leader is known', began: false };
     while (now() < deadline) {
-      const outcome = await this.attempt({ change, name, began: last.began }, deadline - now());
+      const outcome = await this.attempt({ change, name, began: lastPendingChange.began }, deadline - now());
       if (outcome === 'done') return;
-      last = { why: outcome.why, began: last.began || outcome.began };
+      lastPendingChange = { why: outcome.why, began: lastPendingChange.began || outcome.began };
       await pause(POLL_MS);
     }
-    const message = `The membership was not changed in time: ${last.why}. Check "ledger members", and try again.`;
+    const message = `The membership was not changed in time: ${lastPendingChange.why}. Check "ledger members", and try again.`;
     throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: 500 });
   }
 
@@ -103,7 +103,7 @@ export class MemberChanges {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.remote && (error.code === 'FAILED_PRECONDITION' || error.code === 'NOT_FOUND')) {
-        throw membershipRefused(error.reason, error.message);
+        throw membershipRefusedError(error.reason, error.message);
       }
       // The leader may have made the change, even though its response was lost.
       return { why: `the leader did not answer (${error.message})`, began: error.sent };
@@ -120,9 +120,9 @@ export class MemberChanges {
     const { id: self, configuration } = replica.status();
     const namedId = serverNamed(configuration, name)?.id;
     if (namedId === undefined) return [];
-    const probed = configuration.voters.filter((id) => id !== namedId);
-    const responded = await Promise.all(
-      probed.map(async (id) => {
+    const probedVoters = configuration.voters.filter((id) => id !== namedId);
+    const hasRespondedByVoter = await Promise.all(
+      probedVoters.map(async (id) => {
         if (id === self) return true;
         try {
           await call(id, PEER_CALLS.identify, encodeJson({}), PROBE_TIMEOUT_MS);
@@ -133,15 +133,15 @@ export class MemberChanges {
         }
       }),
     );
-    return probed.filter((_, i) => responded[i]);
+    return probedVoters.filter((_, i) => hasRespondedByVoter[i]);
   }
 
   /** Performs the next step of the change. Runs on the leader. */
   private async stepOnLeader({ change, name, began }: Request): Promise<PendingChange | 'done'> {
     const { replica, handOver } = this.options;
-    const alive = change === 'remove' ? await this.liveVoters(name) : [];
+    const aliveVoters = change === 'remove' ? await this.liveVoters(name) : [];
     const status = replica.status();
-    const step = change === 'add' ? nextAddStep(status, name, began) : nextRemoveStep(status, name, alive);
+    const step = change === 'add' ? nextAddStep(status, name, began) : nextRemoveStep(status, name, aliveVoters);
     // A configuration takes effect before it is committed, but until it is committed it may still be overwritten.
     if (step === 'done') return status.commit >= status.configurationIndex ? 'done' : PENDING_COMMIT;
     if (step === 'hand_over') {
@@ -151,7 +151,7 @@ export class MemberChanges {
     const refusal = replica.changeConfiguration(step.change);
     if (refusal === undefined) return PENDING_COMMIT;
     if (TEMPORARY_REFUSALS.includes(refusal)) return pendingBecause(refusal.replaceAll('_', ' '));
-    throw membershipRefused(refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
+    throw membershipRefusedError(refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
   }
 }
 
@@ -164,21 +164,21 @@ function pendingBecause(why: string): PendingChange {
  * @param began whether an earlier attempt may have readmitted the node. A readmitted node is not in the configuration
  *   until it joins
  */
-function nextAddStep({ configuration }: CoreStatus, name: string, began: boolean): Step {
+function nextAddStep({ configuration }: CoreStatus, name: string, began: boolean): NextChangeStep {
   const server = serverNamed(configuration, name);
   if (server && configuration.learners.includes(server.id)) return { change: { type: 'promote', id: server.id } };
   if (server) return 'done';
   if (configuration.removed?.some((removed) => removed.name === name)) return { change: { type: 'readmit', name } };
   if (began) return 'done';
-  throw unknownMember(name, 'Nodes join by themselves: start the node with --start-join-addrs.');
+  throw unknownMemberError(name, 'Nodes join by themselves: start the node with --start-join-addrs.');
 }
 
-function nextRemoveStep(status: CoreStatus, name: string, alive: readonly NodeId[]): Step {
+function nextRemoveStep(status: CoreStatus, name: string, aliveVoters: readonly NodeId[]): NextChangeStep {
   const { configuration } = status;
   const server = serverNamed(configuration, name);
   if (!server) {
     if (configuration.removed?.some((removed) => removed.name === name)) return 'done';
-    throw unknownMember(name, 'See the members with "ledger members".');
+    throw unknownMemberError(name, 'See the members with "ledger members".');
   }
   const change = { change: { type: 'remove', id: server.id, forGood: true } } as const;
   if (!configuration.voters.includes(server.id)) return change;
@@ -187,17 +187,17 @@ function nextRemoveStep(status: CoreStatus, name: string, alive: readonly NodeId
     const message = `"${name}" is the only voter. Without it, nothing could be committed.`;
     throw new NodeError('LAST_VOTER', message);
   }
-  assertQuorumLeft(name, remainingVoters, alive);
+  assertQuorumRemains(name, remainingVoters, aliveVoters);
   return server.id === status.id ? 'hand_over' : change;
 }
 
 /** Throws unless a majority of the remaining voters is alive, like etcd's strict reconfiguration check. */
-function assertQuorumLeft(name: string, remainingVoters: readonly NodeId[], live: readonly NodeId[]): void {
-  const alive = remainingVoters.filter((id) => live.includes(id));
-  const needed = Math.floor(remainingVoters.length / 2) + 1;
-  if (alive.length >= needed) return;
+function assertQuorumRemains(name: string, remainingVoters: readonly NodeId[], live: readonly NodeId[]): void {
+  const aliveVoters = remainingVoters.filter((id) => live.includes(id));
+  const quorumSize = Math.floor(remainingVoters.length / 2) + 1;
+  if (aliveVoters.length >= quorumSize) return;
   const message =
-    `Without "${name}" there would be ${remainingVoters.length} voters. Writes need ${needed} of them, but only ${alive.length} answer. ` +
+    `Without "${name}" there would be ${remainingVoters.length} voters. Writes need ${quorumSize} of them, but only ${aliveVoters.length} answer. ` +
     'Start the others again first, or remove those that are gone.';
   throw new NodeError('QUORUM_AT_RISK', message);
 }
@@ -206,6 +206,6 @@ function serverNamed(configuration: Configuration, name: string): Configuration[
   return configuration.servers.find((server) => server.name === name || server.id === name);
 }
 
-function unknownMember(name: string, advice: string): NodeError {
+function unknownMemberError(name: string, advice: string): NodeError {
   return new NodeError('MEMBER_NOT_FOUND', `No member is named "${name}". ${advice}`);
 }

@@ -49,7 +49,7 @@ export class ProducerCheck implements AppendCheck {
    * One element for each entry that is not applied yet, followed by the elements for records that are about to be
    * appended.
    */
-  private unapplied: UnappliedChanges[] = [];
+  private unappliedBatches: UnappliedChanges[] = [];
 
   /**
    * Creates the check for one group.
@@ -65,63 +65,70 @@ export class ProducerCheck implements AppendCheck {
   }
 
   decide(payload: Buffer, { term, appliedTerm, appliedIndex }: LogProgress): AppendDecision {
-    if (term !== this.term) this.unapplied = [];
+    if (term !== this.term) this.unappliedBatches = [];
     this.term = term;
     // Entries from earlier terms may contain the same records, so wait until all those entries are applied.
     if (appliedTerm !== term) return 'wait';
     // A new group starts with the initial rules version, which does not track producers.
     if (this.machine.rulesVersion < STREAMS_VERSION) return 'wait';
-    this.unapplied = this.unapplied.filter(({ index }) => index > appliedIndex);
-    const next = new UnappliedChanges();
+    this.unappliedBatches = this.unappliedBatches.filter(({ index }) => index > appliedIndex);
+    const batchChanges = new UnappliedChanges();
     const decisions: RecordDecision[] = [];
     for (const chunk of iterateChunks(payload)) {
-      for (let i = 0; i < chunk.count; i++) decisions.push(this.checkRecord(chunk.record(i), next));
+      for (let i = 0; i < chunk.count; i++) decisions.push(this.checkRecord(chunk.record(i), batchChanges));
     }
     const decision = combineDecisions(decisions);
-    if (decision === 'append') this.unapplied.push(next);
+    if (decision === 'append') this.unappliedBatches.push(batchChanges);
     return decision;
   }
 
   appended(index: number): void {
-    for (const next of this.unapplied) next.index = Math.min(next.index, index);
+    for (const batchChanges of this.unappliedBatches) batchChanges.index = Math.min(batchChanges.index, index);
   }
 
   dropped(): void {
-    this.unapplied = this.unapplied.filter(({ index }) => index !== Infinity);
+    this.unappliedBatches = this.unappliedBatches.filter(({ index }) => index !== Infinity);
   }
 
-  private checkRecord(record: Buffer, next: UnappliedChanges): RecordDecision {
+  private checkRecord(record: Buffer, batchChanges: UnappliedChanges): RecordDecision {
     const { producer, idempotencyKey } = decodeProducedRecord(record);
-    if (producer) return this.checkSequence(producer, next);
-    return idempotencyKey === '' ? 'new' : this.checkKey(idempotencyKey, recordDigest(record), next);
+    if (producer) return this.checkSequence(producer, batchChanges);
+    return idempotencyKey === '' ? 'new' : this.checkKey(idempotencyKey, recordDigest(record), batchChanges);
   }
 
-  private checkKey(key: string, digest: number, next: UnappliedChanges): RecordDecision {
-    if (next.keys.has(key)) return next.keys.get(key) === digest ? partlyRepeated() : keyReused(key);
-    if (this.unapplied.some(({ keys }) => keys.has(key))) return 'wait';
+  private checkKey(key: string, digest: number, batchChanges: UnappliedChanges): RecordDecision {
+    if (batchChanges.keys.has(key))
+      return batchChanges.keys.get(key) === digest ? partlyRepeatedError() : keyReusedError(key);
+    if (this.unappliedBatches.some(({ keys }) => keys.has(key))) return 'wait';
     const { keys } = this.machine.reader.producers;
     const offset = keys.find(key, this.logMicros());
-    if (offset !== undefined) return [0, digest].includes(keys.digestOf(key)) ? offset : keyReused(key, offset);
-    if (keys.count >= MAX_IDEMPOTENCY_KEYS) return tooManyKeys();
-    next.keys.set(key, digest);
+    if (offset !== undefined) return [0, digest].includes(keys.digestOf(key)) ? offset : keyReusedError(key, offset);
+    if (keys.count >= MAX_IDEMPOTENCY_KEYS) return tooManyKeysError();
+    batchChanges.keys.set(key, digest);
     return 'new';
   }
 
-  private checkSequence({ id, epoch, sequence }: ProducerSequence, next: UnappliedChanges): RecordDecision {
-    const newest = [...this.unapplied, next].findLast(({ producers }) => producers.has(id))?.producers.get(id);
-    const applied = this.machine.reader.producers.find(id);
-    const producerState = newest ? { epoch: newest.epoch, next: newest.sequence + 1 } : applied;
-    if (producerState && epoch < producerState.epoch) return producerFenced(epoch, producerState.epoch);
-    if (!producerState && this.machine.reader.producers.count >= MAX_PRODUCERS) return tooManyProducers();
-    const expected = producerState?.epoch === epoch ? producerState.next : 0;
-    if (sequence > expected) return producerState ? sequenceGap(sequence, expected) : unknownProducer(sequence);
-    if (sequence === expected) {
-      next.producers.set(id, { epoch, sequence });
+  private checkSequence({ id, epoch, sequence }: ProducerSequence, batchChanges: UnappliedChanges): RecordDecision {
+    const newestUnapplied = [...this.unappliedBatches, batchChanges]
+      .findLast(({ producers }) => producers.has(id))
+      ?.producers.get(id);
+    const appliedProducer = this.machine.reader.producers.find(id);
+    const producerState = newestUnapplied
+      ? { epoch: newestUnapplied.epoch, next: newestUnapplied.sequence + 1 }
+      : appliedProducer;
+    if (producerState && epoch < producerState.epoch) return producerFencedError(epoch, producerState.epoch);
+    if (!producerState && this.machine.reader.producers.count >= MAX_PRODUCERS) return tooManyProducersError();
+    const expectedSequence = producerState?.epoch === epoch ? producerState.next : 0;
+    if (sequence > expectedSequence)
+      return producerState ? sequenceGapError(sequence, expectedSequence) : unknownProducerError(sequence);
+    if (sequence === expectedSequence) {
+      batchChanges.producers.set(id, { epoch, sequence });
       return 'new';
     }
-    if (applied?.epoch !== epoch || sequence >= applied.next) return next.producers.has(id) ? partlyRepeated() : 'wait';
-    const run = applied.runs.find((item) => sequence >= item.sequence && sequence < item.sequence + item.count);
-    return run ? run.offset + sequence - run.sequence : sequenceForgotten(sequence);
+    if (appliedProducer?.epoch !== epoch || sequence >= appliedProducer.next)
+      return batchChanges.producers.has(id) ? partlyRepeatedError() : 'wait';
+    const run = appliedProducer.runs.find((item) => sequence >= item.sequence && sequence < item.sequence + item.count);
+    return run ? run.offset + sequence - run.sequence : sequenceForgottenError(sequence);
   }
 }
 
@@ -139,21 +146,21 @@ function combineDecisions(decisions: readonly RecordDecision[]): AppendDecision 
   if (decisions.every((item) => item === 'new')) return 'append';
   const first = decisions[0];
   if (typeof first === 'number' && decisions.every((item, i) => item === first + i)) return { replayed: first };
-  return { refused: partlyRepeated() };
+  return { refused: partlyRepeatedError() };
 }
 
 function refusal(reason: keyof typeof REFUSALS, message: string): WriteRefusedError {
   return new WriteRefusedError(REFUSALS[reason], reason, message);
 }
 
-function producerFenced(epoch: number, current: number): WriteRefusedError {
+function producerFencedError(epoch: number, current: number): WriteRefusedError {
   return refusal(
     'PRODUCER_SHUT_OUT',
     `Another program has taken over this producer id: it writes with epoch ${current}, and yours is ${epoch}.`,
   );
 }
 
-function unknownProducer(sequence: number): WriteRefusedError {
+function unknownProducerError(sequence: number): WriteRefusedError {
   return refusal(
     'PRODUCER_UNKNOWN',
     `The partition does not know this producer id, so the sequence must start at 0, not ${sequence}. ` +
@@ -161,18 +168,18 @@ function unknownProducer(sequence: number): WriteRefusedError {
   );
 }
 
-function sequenceGap(sequence: number, expected: number): WriteRefusedError {
-  return refusal('SEQUENCE_GAP', `The next record of this producer has sequence ${expected}, not ${sequence}.`);
+function sequenceGapError(sequence: number, expectedSequence: number): WriteRefusedError {
+  return refusal('SEQUENCE_GAP', `The next record of this producer has sequence ${expectedSequence}, not ${sequence}.`);
 }
 
-function sequenceForgotten(sequence: number): WriteRefusedError {
+function sequenceForgottenError(sequence: number): WriteRefusedError {
   return refusal(
     'SEQUENCE_FORGOTTEN',
     `The record with sequence ${sequence} is in the log, but too far back to know its offset. It was not appended again.`,
   );
 }
 
-function partlyRepeated(): WriteRefusedError {
+function partlyRepeatedError(): WriteRefusedError {
   return refusal(
     'PARTLY_REPEATED',
     'Some of these records are in the log already, and some are not. Send them one by one.',
@@ -183,7 +190,7 @@ function partlyRepeated(): WriteRefusedError {
  * Builds the error for an idempotency key that was reused with different content.
  * @param offset offset of the record that first used the key; undefined if that record is in the same request
  */
-function keyReused(key: string, offset?: number): WriteRefusedError {
+function keyReusedError(key: string, offset?: number): WriteRefusedError {
   const first = offset === undefined ? 'an earlier record of this request' : `the record at offset ${offset}`;
   return refusal(
     'IDEMPOTENCY_KEY_REUSED',
@@ -192,14 +199,14 @@ function keyReused(key: string, offset?: number): WriteRefusedError {
   );
 }
 
-function tooManyProducers(): WriteRefusedError {
+function tooManyProducersError(): WriteRefusedError {
   return refusal(
     'TOO_MANY_PRODUCERS',
     `${MAX_PRODUCERS} producers have written to this partition within a day, which is the limit.`,
   );
 }
 
-function tooManyKeys(): WriteRefusedError {
+function tooManyKeysError(): WriteRefusedError {
   return refusal(
     'TOO_MANY_IDEMPOTENCY_KEYS',
     `This partition has ${MAX_IDEMPOTENCY_KEYS} idempotency keys from the last day, which is the limit.`,

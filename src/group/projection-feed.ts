@@ -54,7 +54,7 @@ export class ProjectionFeed implements ProjectionSource {
   private async read(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     const { log, appliedIndex, readOutcomes } = this.options;
     if (fromIndex < log.firstIndex || fromIndex > appliedIndex()) return [];
-    const found: FetchedBatch[] = [];
+    const fetchedBatches: FetchedBatch[] = [];
     for (const batch of await log.read(fromIndex, maxBytes)) {
       const header = readHeader(batch);
       if (header.index > appliedIndex()) break;
@@ -65,11 +65,11 @@ export class ProjectionFeed implements ProjectionSource {
           `Batch ${header.index} has ${header.count} records, but ${outcomes.length} bytes of outcomes are stored for them.`,
         );
       }
-      const missing = header.count === 0 ? -1 : firstMissingOutcome(batch, outcomes);
-      if (missing >= 0) throw this.options.damageAt(header.baseOffset + missing);
-      found.push({ batch, outcomes });
+      const firstMissingOrdinal = header.count === 0 ? -1 : firstMissingOutcome(batch, outcomes);
+      if (firstMissingOrdinal >= 0) throw this.options.damageAt(header.baseOffset + firstMissingOrdinal);
+      fetchedBatches.push({ batch, outcomes });
     }
-    return found;
+    return fetchedBatches;
   }
 
   private async load(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {

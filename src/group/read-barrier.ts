@@ -2,7 +2,7 @@ import { NodeError } from '../errors/node-error';
 import { type Consistency } from './node-port';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
-import { decodeToken, tokenInvalid } from './consistency-token';
+import { decodeToken, invalidTokenError } from './consistency-token';
 import { nodeErrorOf } from './write-forwarding';
 
 /** Maximum time that a stale read waits for the leader when this node's state is older than the read allows. */
@@ -39,10 +39,13 @@ export class ReadBarrier {
   private async atLeast(token: string, deadlineMs: number): Promise<void> {
     const position = decodeToken(this.clusterId(), token);
     if (typeof position === 'string') {
-      throw tokenInvalid('consistency.token', `The AT_LEAST read is impossible: ${position}.`);
+      throw invalidTokenError('consistency.token', `The AT_LEAST read is impossible: ${position}.`);
     }
     if (position.group !== this.group) {
-      throw tokenInvalid('consistency.token', `The token belongs to group ${position.group}, which does not exist.`);
+      throw invalidTokenError(
+        'consistency.token',
+        `The token belongs to group ${position.group}, which does not exist.`,
+      );
     }
     try {
       await this.replica.waitApplied(position.index, deadlineMs);

@@ -27,8 +27,8 @@ export class RulesUpgrade {
   /** The highest version that this node has proposed since it became leader. */
   private proposedVersion = 0;
   /** The result of an earlier proposal is unknown until the log is applied up to this index. */
-  private unknownUpTo = 0;
-  private waitingFor = '';
+  private proposalPendingUntilIndex = 0;
+  private lastWaitingText = '';
 
   constructor(private readonly options: RulesUpgradeOptions) {}
 
@@ -42,16 +42,16 @@ export class RulesUpgrade {
 
   /**
    * Checks the members once, and proposes at most one version. Called periodically.
-   * @param agreed a version that group 0 has already activated. Every member supports that version, so no member has to
+   * @param agreedVersion a version that group 0 has already activated. Every member supports that version, so no member has to
    *   be asked
    */
-  async step(agreed?: number): Promise<void> {
+  async step(agreedVersion?: number): Promise<void> {
     const { replica, rules, activeVersion, events } = this.options;
     if (!replica.isLeader) this.proposedVersion = 0;
     if (this.busy || !replica.isLeader || activeVersion() >= rules.newest) return;
     this.busy = true;
     try {
-      await this.upgrade(agreed);
+      await this.upgrade(agreedVersion);
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       // The next step retries, on this node or on the next leader.
@@ -61,37 +61,38 @@ export class RulesUpgrade {
     }
   }
 
-  private async upgrade(agreed: number | undefined): Promise<void> {
+  private async upgrade(agreedVersion: number | undefined): Promise<void> {
     const { replica, events, activeVersion } = this.options;
     // This barrier ensures that the leader has applied every version that an earlier leader committed.
     await replica.linearizable(DEADLINE_MS);
-    if (replica.appliedIndex < this.unknownUpTo) return;
+    if (replica.appliedIndex < this.proposalPendingUntilIndex) return;
     const { configuration, configurationIndex } = replica.status();
-    const version = agreed ?? (await this.supportedByAll(configuration.servers));
-    const current = replica.status();
+    const version = agreedVersion ?? (await this.versionSupportedByAll(configuration.servers));
+    const currentStatus = replica.status();
     // Give up if the configuration has changed, because a newly added member has not been queried.
-    if (!replica.isLeader || current.configurationIndex !== configurationIndex || version <= activeVersion()) return;
+    if (!replica.isLeader || currentStatus.configurationIndex !== configurationIndex || version <= activeVersion())
+      return;
     this.proposedVersion = version;
-    this.unknownUpTo = Number.MAX_SAFE_INTEGER;
+    this.proposalPendingUntilIndex = Number.MAX_SAFE_INTEGER;
     try {
       const { index } = await replica.submit(EntryKind.version, encodeRulesVersion(version), 0, DEADLINE_MS);
-      this.unknownUpTo = index;
+      this.proposalPendingUntilIndex = index;
       events.info({ version, index }, 'new rules of money are in force');
     } catch (error) {
-      this.unknownUpTo = replica.status().lastIndex;
+      this.proposalPendingUntilIndex = replica.status().lastIndex;
       throw error;
     }
   }
 
   /** Returns the highest version that all members support, or 0 if any member does not respond. */
-  private async supportedByAll(servers: readonly Server[]): Promise<number> {
-    const versions = await Promise.all(servers.map((server) => this.supportedBy(server)));
-    const lowest = Math.min(...versions.map((response) => response.version));
+  private async versionSupportedByAll(servers: readonly Server[]): Promise<number> {
+    const versions = await Promise.all(servers.map((server) => this.versionOfServer(server)));
+    const lowestVersion = Math.min(...versions.map((response) => response.version));
     this.logWaiting(versions.filter((response) => response.version < this.options.rules.newest));
-    return lowest;
+    return lowestVersion;
   }
 
-  private async supportedBy({ id, name }: Server): Promise<{ readonly name: string; readonly version: number }> {
+  private async versionOfServer({ id, name }: Server): Promise<{ readonly name: string; readonly version: number }> {
     const { replica, rules, call } = this.options;
     if (id === replica.id) return { name, version: rules.newest };
     try {
@@ -107,8 +108,8 @@ export class RulesUpgrade {
   private logWaiting(behind: readonly { readonly name: string; readonly version: number }[]): void {
     const labels = behind.map(({ name, version }) => (version === 0 ? `${name} (no answer)` : `${name} (${version})`));
     const text = labels.join(', ');
-    if (text === this.waitingFor) return;
-    this.waitingFor = text;
+    if (text === this.lastWaitingText) return;
+    this.lastWaitingText = text;
     if (text === '') return;
     this.options.events.info(
       { newest: this.options.rules.newest, active: this.options.activeVersion(), waitsFor: labels },

@@ -15,8 +15,8 @@ import {
   encodeCommitted,
   encodeSubmit,
   decodeSubmit,
-  encodeTraced,
-  decodeTraced,
+  encodeTracedSubmit,
+  decodeTracedSubmit,
 } from './peers/peer-calls';
 import { type LeaderWrite, type ResumeTraces } from './leader-write';
 import { throwAsCallError } from './peers/peer-errors';
@@ -68,7 +68,7 @@ export class WriteForwarding {
     let lastFailure = 'no leader is known';
     for (;;) {
       const remainingMs = deadlineAt - this.options.now();
-      if (remainingMs <= 0) throw noLeader(lastFailure);
+      if (remainingMs <= 0) throw noLeaderError(lastFailure);
       const leader = this.options.replica.leaderId;
       if (leader !== '') {
         const reply = await this.attempt(leader, request, remainingMs);
@@ -104,7 +104,7 @@ export class WriteForwarding {
   /** Like `serve`, for a write that carries traces (PEER_CALLS.submitTraced). */
   serveTraced(body: Buffer, deadlineMs: number): Promise<Buffer> {
     const decode = (): SubmitRequest => {
-      const { parents, submit } = decodeTraced(body);
+      const { parents, submit } = decodeTracedSubmit(body);
       return { ...decodeSubmit(submit), trace: this.options.resumeTraces?.(parents) };
     };
     return this.reply(decode, deadlineMs);
@@ -137,10 +137,10 @@ export class WriteForwarding {
     try {
       return decodeCommitted(await this.forward(leader, request, remainingMs));
     } catch (error) {
-      if (error instanceof PeerBodyError) throw outcomeUnknown(error.message, this.options.nameOf(leader));
+      if (error instanceof PeerBodyError) throw outcomeUnknownError(error.message, this.options.nameOf(leader));
       if (!(error instanceof CallError)) throw error;
       if (isSafeToRetry(error)) return error.message;
-      throw forwardingFailed(error, this.options.nameOf(leader));
+      throw forwardingFailedError(error, this.options.nameOf(leader));
     }
   }
 
@@ -151,7 +151,7 @@ export class WriteForwarding {
     if (trace === undefined) return call(leader, PEER_CALLS.submit, body, remainingMs);
     const deadline = now() + remainingMs;
     try {
-      return await call(leader, PEER_CALLS.submitTraced, encodeTraced(trace.parents, body), remainingMs);
+      return await call(leader, PEER_CALLS.submitTraced, encodeTracedSubmit(trace.parents, body), remainingMs);
     } catch (error) {
       // METHOD_UNKNOWN means that the leader runs an older version and has not executed the write. Resend it without
       // traces.
@@ -161,7 +161,7 @@ export class WriteForwarding {
   }
 }
 
-function noLeader(lastFailure: string): NodeError {
+function noLeaderError(lastFailure: string): NodeError {
   return new NodeError(
     'NO_LEADER',
     `The write did not reach a leader before its deadline (${lastFailure}). It was not done; try again.`,
@@ -175,11 +175,11 @@ function isSafeToRetry(error: CallError): boolean {
   );
 }
 
-function forwardingFailed(failure: CallError, leader: string): NodeError {
+function forwardingFailedError(failure: CallError, leader: string): NodeError {
   if (failure.remote && failure.reason === 'OVERLOADED') {
     return new NodeError('OVERLOADED', failure.message, { retryAfterMs: 200 });
   }
-  if (failure.remote && failure.reason === 'DISK_FULL') return leaderDiskFull(failure.message);
+  if (failure.remote && failure.reason === 'DISK_FULL') return leaderDiskFullError(failure.message);
   const refusal = failure.remote ? producerRefusal(failure.reason, failure.message) : undefined;
   if (refusal) return new NodeError(refusal.reason, failure.message, { code: refusal.code });
   if (failure.remote && failure.reason === 'CLOCK_AHEAD') {
@@ -188,10 +188,10 @@ function forwardingFailed(failure: CallError, leader: string): NodeError {
   if (failure.remote && failure.reason === MALFORMED_WRITE_REASON) {
     return new NodeError(MALFORMED_WRITE_REASON, `The leader "${leader}" refused the write: ${failure.message}`);
   }
-  return outcomeUnknown(failure.message, leader);
+  return outcomeUnknownError(failure.message, leader);
 }
 
-function outcomeUnknown(detail: string, leader: string): NodeError {
+function outcomeUnknownError(detail: string, leader: string): NodeError {
   return new NodeError(
     'OUTCOME_UNKNOWN',
     `The write was sent to the leader "${leader}", which did not answer in time (${detail}). ` +
@@ -200,7 +200,7 @@ function outcomeUnknown(detail: string, leader: string): NodeError {
   );
 }
 
-function leaderDiskFull(message: string): NodeError {
+function leaderDiskFullError(message: string): NodeError {
   return new NodeError('DISK_FULL', message, { retryAfterMs: 1_000 });
 }
 
@@ -210,7 +210,7 @@ export function nodeErrorOf(error: ReplicaError): NodeError {
     case 'OVERLOADED':
       return new NodeError('OVERLOADED', error.message, { retryAfterMs: 200 });
     case 'DISK_FULL':
-      return leaderDiskFull(error.message);
+      return leaderDiskFullError(error.message);
     case 'NOT_LEADER':
     case 'NO_LEADER':
     case 'NOT_COMMITTED':

@@ -6,20 +6,20 @@ import { EXTRAS_LENGTH_MASK, Row } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
 import type { IdIndex } from './id-index';
 import type { IdRun } from './id-run';
-import { BLOCK_ROWS, IdFileDamageError, rowIn, type RunName } from './run-format';
+import { BLOCK_ROWS, IdFileDamageError, copyRowFromBlock, type RunName } from './run-format';
 
 const ID_WORDS = 4;
 const NO_EXTRAS = new Uint8Array(0);
 /** Maximum number of concurrent reads for one batch lookup. */
 const CONCURRENT_READS = 16;
 
-interface ReadBlock {
+interface LoadedBlock {
   readonly run: IdRun;
   readonly bytes: Buffer;
   extras?: Promise<Buffer>;
 }
 
-type Blocks = Map<number, Promise<ReadBlock>>;
+type BlockCache = Map<number, Promise<LoadedBlock>>;
 
 interface Candidate {
   readonly index: IdIndex;
@@ -96,12 +96,16 @@ export class IdArchive implements RowArchive {
   /** Replaces adjacent indexes with new ones that cover the same rows. */
   async replace(oldIndexes: readonly IdIndex[], newIndexes: readonly IdIndex[]): Promise<void> {
     const from = this.indexes.indexOf(oldIndexes[0] as IdIndex);
-    const changed = [...this.indexes.slice(0, from), ...newIndexes, ...this.indexes.slice(from + oldIndexes.length)];
-    assertContiguous(changed);
-    invariant(from >= 0 && endOf(changed) === this.rows, 'The indexes of an archive must cover all its rows.');
-    this.indexes = changed;
+    const updatedIndexes = [
+      ...this.indexes.slice(0, from),
+      ...newIndexes,
+      ...this.indexes.slice(from + oldIndexes.length),
+    ];
+    assertContiguous(updatedIndexes);
+    invariant(from >= 0 && endOf(updatedIndexes) === this.rows, 'The indexes of an archive must cover all its rows.');
+    this.indexes = updatedIndexes;
     this.replaced.push(...oldIndexes);
-    await this.closeReplaced();
+    await this.closeReplacedIndexes();
   }
 
   /**
@@ -120,11 +124,11 @@ export class IdArchive implements RowArchive {
   }
 
   readRow(row: number): Uint32Array {
-    return this.reportingDamage(() => this.readRowSync(row));
+    return this.withDamageReporting(() => this.readRowSync(row));
   }
 
   readExtras(row: number): Uint8Array {
-    return this.reportingDamage(() => this.readExtrasSync(row));
+    return this.withDamageReporting(() => this.readExtrasSync(row));
   }
 
   *scan(): Generator<Uint32Array, void, undefined> {
@@ -132,7 +136,7 @@ export class IdArchive implements RowArchive {
   }
 
   findRows(words: Uint32Array, at: number): readonly number[] {
-    return this.reportingDamage(() => {
+    return this.withDamageReporting(() => {
       const id = words.subarray(at, at + ID_WORDS);
       const rows = this.candidatesOf(id).map(({ index, entry }) => index.rowOfSync(entry));
       return rows.filter((row) => hasId(this.readRowSync(row), id, 0));
@@ -150,7 +154,7 @@ export class IdArchive implements RowArchive {
     this.replaced = [];
   }
 
-  private reportingDamage<T>(read: () => T): T {
+  private withDamageReporting<T>(read: () => T): T {
     try {
       return read();
     } catch (error) {
@@ -159,7 +163,7 @@ export class IdArchive implements RowArchive {
   }
 
   private readRowSync(row: number): Uint32Array {
-    return rowIn(this.loadBlockSync(row).bytes, row % BLOCK_ROWS);
+    return copyRowFromBlock(this.loadBlockSync(row).bytes, row % BLOCK_ROWS);
   }
 
   private readExtrasSync(row: number): Uint8Array {
@@ -189,19 +193,22 @@ export class IdArchive implements RowArchive {
 
   private async read(ids: Uint32Array, candidates: readonly Candidate[]): Promise<readonly ArchivedRow[]> {
     const found: ArchivedRow[] = [];
-    const blocks: Blocks = new Map();
+    const blocks: BlockCache = new Map();
     const counts = candidateCounts(ids, candidates);
     const candidatesPerReader = Math.ceil(candidates.length / CONCURRENT_READS);
     let assignedCount = 0;
     const readCandidates = async (): Promise<void> => {
-      const ownCandidates = candidates.slice(assignedCount, (assignedCount += candidatesPerReader));
+      const assignedCandidates = candidates.slice(assignedCount, (assignedCount += candidatesPerReader));
       let next = this.rows;
       let wasInNextRow = false;
-      for (const candidate of ownCandidates) {
+      for (const candidate of assignedCandidates) {
         // Checking the row after the previous match costs nothing if that row's block is already loaded. Load a new
         // block for this check only if the same check succeeded for the previous id.
-        const tryNext: boolean = counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
-        let row: ArchivedRow | undefined = tryNext ? await this.nextRow(blocks, next, ids, candidate.at) : undefined;
+        const shouldTryNextRow: boolean =
+          counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
+        let row: ArchivedRow | undefined = shouldTryNextRow
+          ? await this.nextRow(blocks, next, ids, candidate.at)
+          : undefined;
         wasInNextRow = row !== undefined;
         row ??= await this.indexedRow(blocks, ids, candidate);
         if (!row) continue;
@@ -215,7 +222,7 @@ export class IdArchive implements RowArchive {
     this.pendingReads.add(pendingReads);
     const results = await pendingReads;
     this.pendingReads.delete(pendingReads);
-    await this.closeReplaced();
+    await this.closeReplacedIndexes();
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     this.counts.found += found.length;
     return found;
@@ -223,7 +230,7 @@ export class IdArchive implements RowArchive {
 
   /** Reads the row that the candidate's index entry points to. Returns undefined if that row has a different id. */
   private async indexedRow(
-    blocks: Blocks,
+    blocks: BlockCache,
     ids: Uint32Array,
     { index, entry, at }: Candidate,
   ): Promise<ArchivedRow | undefined> {
@@ -235,7 +242,12 @@ export class IdArchive implements RowArchive {
    * saves a random read of the index entry. The shortcut is only valid for an id that has a single candidate. With
    * several candidates, it would be unknown which candidate the matching row belongs to.
    */
-  private async nextRow(blocks: Blocks, row: number, ids: Uint32Array, at: number): Promise<ArchivedRow | undefined> {
+  private async nextRow(
+    blocks: BlockCache,
+    row: number,
+    ids: Uint32Array,
+    at: number,
+  ): Promise<ArchivedRow | undefined> {
     if (row >= this.rows) return undefined;
     const found = await this.readRowIfIdMatches(blocks, row, ids, at);
     if (found) this.counts.next += 1;
@@ -243,7 +255,7 @@ export class IdArchive implements RowArchive {
   }
 
   private async readRowIfIdMatches(
-    blocks: Blocks,
+    blocks: BlockCache,
     row: number,
     ids: Uint32Array,
     at: number,
@@ -251,7 +263,7 @@ export class IdArchive implements RowArchive {
     const block = await this.blockOf(blocks, row);
     // Every run begins at a block boundary, so the row's position within its block can be calculated from the row
     // number alone.
-    const words = rowIn(block.bytes, row % BLOCK_ROWS);
+    const words = copyRowFromBlock(block.bytes, row % BLOCK_ROWS);
     if (!hasId(words, ids, at)) return undefined;
     const { run, bytes } = block;
     const location = ((words[Row.EXTRAS] as number) & EXTRAS_LENGTH_MASK) === 0 ? undefined : run.extrasIn(row, bytes);
@@ -264,7 +276,7 @@ export class IdArchive implements RowArchive {
    * Returns the block that holds a row. Blocks are cached for the duration of one batch. That saves reads, because ids
    * that were added together are in the same blocks.
    */
-  private blockOf(blocks: Blocks, row: number): Promise<ReadBlock> {
+  private blockOf(blocks: BlockCache, row: number): Promise<LoadedBlock> {
     const number = Math.floor(row / BLOCK_ROWS);
     let block = blocks.get(number);
     if (!block) {
@@ -275,7 +287,7 @@ export class IdArchive implements RowArchive {
     return block;
   }
 
-  private async closeReplaced(): Promise<void> {
+  private async closeReplacedIndexes(): Promise<void> {
     if (this.pendingReads.size > 0) return;
     const { replaced } = this;
     this.replaced = [];

@@ -8,7 +8,7 @@ const BUCKET_SHIFT = 3;
  * scratch arrays below hold the ids that passed the Bloom filter, and the range of entries in each such id's bucket.
  */
 const PROBE_BLOCK_IDS = 64;
-const passedIds = new Uint32Array(PROBE_BLOCK_IDS);
+const idsPassingBloom = new Uint32Array(PROBE_BLOCK_IDS);
 const bucketStarts = new Uint32Array(PROBE_BLOCK_IDS);
 const bucketEnds = new Uint32Array(PROBE_BLOCK_IDS);
 
@@ -88,7 +88,7 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Stores the ids that pass the Bloom filter in `passedIds` and returns their count. The loop has no branches, so that
+   * Stores the ids that pass the Bloom filter in `idsPassingBloom` and returns their count. The loop has no branches, so that
    * the CPU can overlap the memory reads.
    */
   private applyBloomFilter(hashes: IdHashes, from: number, count: number): number {
@@ -98,21 +98,21 @@ export class IdFilter implements FilterParts {
     for (let id = from; id < from + count; id++) {
       const bucket = ((first[id] as number) >>> 1) >>> shift;
       const remainder = second[id] as number;
-      passedIds[passedCount] = id;
+      idsPassingBloom[passedCount] = id;
       passedCount += ((bloomBits[2 * bucket + (remainder & 1)] as number) >>> ((remainder >>> 1) & 31)) & 1;
     }
     return passedCount;
   }
 
   /**
-   * Looks up the buckets of the ids in `passedIds` and loads each bucket's first entries into the CPU cache. A filter
+   * Looks up the buckets of the ids in `idsPassingBloom` and loads each bucket's first entries into the CPU cache. A filter
    * does not fit in the cache, and short loops let the cache misses overlap.
    */
   private prefetch(hashes: IdHashes, passedCount: number): void {
     const { starts, remainders, shift } = this;
     let prefetched = 0;
     for (let i = 0; i < passedCount; i++) {
-      const bucket = ((hashes.first[passedIds[i] as number] as number) >>> 1) >>> shift;
+      const bucket = ((hashes.first[idsPassingBloom[i] as number] as number) >>> 1) >>> shift;
       bucketStarts[i] = starts[bucket] as number;
       bucketEnds[i] = starts[bucket + 1] as number;
     }
@@ -122,7 +122,7 @@ export class IdFilter implements FilterParts {
 
   private compare(hashes: IdHashes, i: number, onCandidate: (id: number, place: number) => void): void {
     const { remainders, highRemainders, minPrefix, maxPrefix } = this;
-    const id = passedIds[i] as number;
+    const id = idsPassingBloom[i] as number;
     const time = hashes.times[id] as number;
     if (time < minPrefix || time > maxPrefix) return;
     const second = hashes.second[id] as number;
@@ -175,12 +175,12 @@ export class FilterBuilder {
   private place(): void {
     const { entries, highRemainders, remainders, shift } = this;
     const { count, first, second } = this.hashes;
-    const next = this.starts.slice();
+    const nextPlaceByBucket = this.starts.slice();
     for (let i = 0; i < count; i++) {
       const hash = first[i] as number;
       const bucket = (hash >>> 1) >>> shift;
-      const place = next[bucket] as number;
-      next[bucket] = place + 1;
+      const place = nextPlaceByBucket[bucket] as number;
+      nextPlaceByBucket[bucket] = place + 1;
       const secondHash = second[i] as number;
       remainders[place] = secondHash;
       highRemainders[place] = secondHash >>> 16;

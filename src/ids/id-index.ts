@@ -79,27 +79,30 @@ export class FileIndex implements IdIndex {
   }
 
   async rowOf(entry: number): Promise<number> {
-    const number = Math.floor(entry / BLOCK_ENTRIES);
-    return this.rowIn(await readBytes(this.file, this.positionOf(number), INDEX_BLOCK_BYTES), entry);
+    const blockNumber = Math.floor(entry / BLOCK_ENTRIES);
+    return this.rowOfEntry(await readBytes(this.file, this.positionOf(blockNumber), INDEX_BLOCK_BYTES), entry);
   }
 
   rowOfSync(entry: number): number {
-    const number = Math.floor(entry / BLOCK_ENTRIES);
+    const blockNumber = Math.floor(entry / BLOCK_ENTRIES);
     const block = Buffer.alloc(INDEX_BLOCK_BYTES);
-    const filled = this.files.readSync(this.file.path, block, this.positionOf(number));
-    return this.rowIn(block.subarray(0, filled), entry);
+    const bytesRead = this.files.readSync(this.file.path, block, this.positionOf(blockNumber));
+    return this.rowOfEntry(block.subarray(0, bytesRead), entry);
   }
 
   /**
    * Reads and verifies blocks starting at block `number`, until `into` is full or the index ends.
    * @returns the number of blocks read
    */
-  async readBlocks(number: number, into: Buffer): Promise<number> {
-    const left = Math.ceil(this.name.count / BLOCK_ENTRIES) - number;
-    const blocks = Math.min(left, into.length / INDEX_BLOCK_BYTES);
-    const filled = await this.file.read(into.subarray(0, blocks * INDEX_BLOCK_BYTES), this.positionOf(number));
+  async readBlocks(blockNumber: number, into: Buffer): Promise<number> {
+    const remainingBlocks = Math.ceil(this.name.count / BLOCK_ENTRIES) - blockNumber;
+    const blocks = Math.min(remainingBlocks, into.length / INDEX_BLOCK_BYTES);
+    const bytesRead = await this.file.read(into.subarray(0, blocks * INDEX_BLOCK_BYTES), this.positionOf(blockNumber));
     for (let i = 0; i < blocks; i++) {
-      this.check(into.subarray(i * INDEX_BLOCK_BYTES, Math.min(filled, (i + 1) * INDEX_BLOCK_BYTES)), number + i);
+      this.check(
+        into.subarray(i * INDEX_BLOCK_BYTES, Math.min(bytesRead, (i + 1) * INDEX_BLOCK_BYTES)),
+        blockNumber + i,
+      );
     }
     return blocks;
   }
@@ -108,25 +111,29 @@ export class FileIndex implements IdIndex {
     await this.file.close();
   }
 
-  private positionOf(number: number): number {
+  private positionOf(blockNumber: number): number {
     const { bits, remainders } = this.filter;
-    return entriesPosition({ rows: remainders.length, bits }) + number * INDEX_BLOCK_BYTES;
+    return entriesPosition({ rows: remainders.length, bits }) + blockNumber * INDEX_BLOCK_BYTES;
   }
 
-  private rowIn(block: Buffer, entry: number): number {
-    const number = Math.floor(entry / BLOCK_ENTRIES);
-    this.check(block, number);
+  private rowOfEntry(block: Buffer, entry: number): number {
+    const blockNumber = Math.floor(entry / BLOCK_ENTRIES);
+    this.check(block, blockNumber);
     const relativeRow = relativeRowAt(block, entry % BLOCK_ENTRIES);
     if (relativeRow < this.name.count) return this.name.first + relativeRow;
-    throw this.damagedAt(number);
+    throw this.blockDamageError(blockNumber);
   }
 
-  private check(block: Buffer, number: number): void {
-    if (!isValidEntryBlock(block, number)) throw this.damagedAt(number);
+  private check(block: Buffer, blockNumber: number): void {
+    if (!isValidEntryBlock(block, blockNumber)) throw this.blockDamageError(blockNumber);
   }
 
-  private damagedAt(number: number): IdFileDamageError {
-    return new IdFileDamageError(this.file.path, this.positionOf(number), 'the checksum of its entries does not match');
+  private blockDamageError(blockNumber: number): IdFileDamageError {
+    return new IdFileDamageError(
+      this.file.path,
+      this.positionOf(blockNumber),
+      'the checksum of its entries does not match',
+    );
   }
 }
 

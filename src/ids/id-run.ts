@@ -11,7 +11,7 @@ import {
   checkBlock,
   decodeRunHeader,
   extrasAt,
-  extrasBefore,
+  extrasBytesBeforeRow,
   extrasChecksum,
   extrasPosition,
   EXTRAS_CRC_BYTES,
@@ -62,13 +62,13 @@ export class IdRun {
   /** Reads and verifies the block that holds a row. */
   async readBlock(row: number): Promise<Buffer> {
     const rowInRun = row - this.name.first;
-    return this.checked(await readBytes(this.file, blockPosition(rowInRun), BLOCK_BYTES), rowInRun);
+    return this.checkedBlock(await readBytes(this.file, blockPosition(rowInRun), BLOCK_BYTES), rowInRun);
   }
 
   readBlockSync(row: number): Buffer {
     const rowInRun = row - this.name.first;
     const block = Buffer.alloc(BLOCK_BYTES);
-    return this.checked(block.subarray(0, this.readIntoSync(block, blockPosition(rowInRun))), rowInRun);
+    return this.checkedBlock(block.subarray(0, this.readIntoSync(block, blockPosition(rowInRun))), rowInRun);
   }
 
   /**
@@ -77,7 +77,7 @@ export class IdRun {
    */
   extrasIn(row: number, block: Buffer): ExtrasLocation | undefined {
     const first = row - (row % BLOCK_ROWS);
-    const bytes = extrasBefore(block, BLOCK_ROWS, first, this.header.lengthsFrom);
+    const bytes = extrasBytesBeforeRow(block, BLOCK_ROWS, first, this.header.lengthsFrom);
     if (bytes === 0) return undefined;
     return { first, position: extrasPosition(this.name) + extrasAt(block), bytes };
   }
@@ -88,8 +88,12 @@ export class IdRun {
   }
 
   readExtrasSync(location: ExtrasLocation): Buffer {
-    const read = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
-    return checkedExtras(this.file.path, location, read.subarray(0, this.readIntoSync(read, location.position)));
+    const readBuffer = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
+    return checkedExtras(
+      this.file.path,
+      location,
+      readBuffer.subarray(0, this.readIntoSync(readBuffer, location.position)),
+    );
   }
 
   /**
@@ -99,21 +103,21 @@ export class IdRun {
   extrasOfRow(row: number, block: Buffer, extras: Buffer): Uint8Array {
     const rowInBlock = row % BLOCK_ROWS;
     const { lengthsFrom } = this.header;
-    const from = extrasBefore(block, rowInBlock, row - rowInBlock, lengthsFrom);
-    return extras.subarray(from, extrasBefore(block, rowInBlock + 1, row - rowInBlock, lengthsFrom));
+    const from = extrasBytesBeforeRow(block, rowInBlock, row - rowInBlock, lengthsFrom);
+    return extras.subarray(from, extrasBytesBeforeRow(block, rowInBlock + 1, row - rowInBlock, lengthsFrom));
   }
 
   /** Reads all rows and returns the hashes of their ids, for building an index. */
   async hashes(seed: number): Promise<IdHashes> {
     const hashes = new IdHashes(this.name.count, seed);
-    for await (const { words } of readUnits(this.file, this.name)) addAll(hashes, words);
+    for await (const { words } of readUnits(this.file, this.name)) addUnitHashes(hashes, words);
     return hashes;
   }
 
   /** Like `hashes`, but also verifies the whole run. */
   async verifiedHashes(seed: number): Promise<IdHashes> {
     const hashes = new IdHashes(this.name.count, seed);
-    await this.verify((unit) => addAll(hashes, unit));
+    await this.verify((unit) => addUnitHashes(hashes, unit));
     return hashes;
   }
 
@@ -126,10 +130,10 @@ export class IdRun {
    * Yields the words of all rows, one block at a time. The yielded words are valid only until the next block is read.
    */
   *scanSync(): Generator<Uint32Array, void, undefined> {
-    const read = Buffer.allocUnsafeSlow(READ_BLOCKS * BLOCK_BYTES);
-    for (let rowInRun = 0; rowInRun < this.name.count; rowInRun += READ_ROWS) {
-      const filled = read.subarray(0, this.readIntoSync(read, blockPosition(rowInRun)));
-      for (const { buffer, byteOffset } of checkedBlocks(this.file.path, this.name, rowInRun, filled)) {
+    const readBuffer = Buffer.allocUnsafeSlow(BLOCKS_PER_READ * BLOCK_BYTES);
+    for (let rowInRun = 0; rowInRun < this.name.count; rowInRun += ROWS_PER_READ) {
+      const filledBuffer = readBuffer.subarray(0, this.readIntoSync(readBuffer, blockPosition(rowInRun)));
+      for (const { buffer, byteOffset } of checkedBlocks(this.file.path, this.name, rowInRun, filledBuffer)) {
         yield new Uint32Array(buffer, byteOffset, BLOCK_ROWS * TRANSFER_WORDS);
       }
     }
@@ -153,7 +157,7 @@ export class IdRun {
     }
   }
 
-  private checked(block: Buffer, rowInRun: number): Buffer {
+  private checkedBlock(block: Buffer, rowInRun: number): Buffer {
     const first = this.name.first + rowInRun - (rowInRun % BLOCK_ROWS);
     checkBlock(this.file.path, blockPosition(rowInRun), block, first);
     return block;
@@ -173,32 +177,32 @@ export async function verifyRun(
   const header = await checkedHeader(file, name);
   let chain: Buffer = header.chainBefore;
   let row = name.first;
-  let extrasUpTo = 0;
+  let expectedExtrasOffset = 0;
   for await (const { words, at } of readUnits(file, name)) {
     const bytes = extrasBytes(words, 0, row, CHAIN_ROWS, header.lengthsFrom);
-    const location = { first: row, position: extrasPosition(name) + extrasUpTo, bytes };
-    if (bytes > 0 && at !== extrasUpTo) {
+    const location = { first: row, position: extrasPosition(name) + expectedExtrasOffset, bytes };
+    if (bytes > 0 && at !== expectedExtrasOffset) {
       const position = blockPosition(row - name.first);
       throw new IdFileDamageError(file.path, position, 'its extras do not follow those of the previous rows');
     }
-    if (bytes > 0) extrasUpTo += bytes + EXTRAS_CRC_BYTES;
+    if (bytes > 0) expectedExtrasOffset += bytes + EXTRAS_CRC_BYTES;
     chain = extendChain(chain, bufferOf(words), bytes === 0 ? NO_BYTES : await extrasIn(file, location));
     onUnit(words);
     row += CHAIN_ROWS;
   }
-  if (chain.toString('hex') === name.chain && extrasUpTo === name.extras) return header;
+  if (chain.toString('hex') === name.chain && expectedExtrasOffset === name.extras) return header;
   throw new IdFileDamageError(file.path, RUN_HEADER_BYTES, 'the hash of its rows does not match its name');
 }
 
 /** Verifies all checksums of a run, but not the hash of its rows. Rejects with IdFileDamageError. */
 export async function verifyChecksums(file: RandomAccessFile, name: RunName): Promise<void> {
   const { lengthsFrom } = await checkedHeader(file, name);
-  const read = Buffer.allocUnsafe(READ_BLOCKS * BLOCK_BYTES);
-  for (let rowInRun = 0; rowInRun < name.count; rowInRun += READ_ROWS) {
-    const filled = read.subarray(0, await file.read(read, blockPosition(rowInRun)));
-    for (const [i, block] of checkedBlocks(file.path, name, rowInRun, filled).entries()) {
+  const readBuffer = Buffer.allocUnsafe(BLOCKS_PER_READ * BLOCK_BYTES);
+  for (let rowInRun = 0; rowInRun < name.count; rowInRun += ROWS_PER_READ) {
+    const filledBuffer = readBuffer.subarray(0, await file.read(readBuffer, blockPosition(rowInRun)));
+    for (const [i, block] of checkedBlocks(file.path, name, rowInRun, filledBuffer).entries()) {
       const first = name.first + rowInRun + i * BLOCK_ROWS;
-      const bytes = name.extras === 0 ? 0 : extrasBefore(block, BLOCK_ROWS, first, lengthsFrom);
+      const bytes = name.extras === 0 ? 0 : extrasBytesBeforeRow(block, BLOCK_ROWS, first, lengthsFrom);
       if (bytes > 0) await extrasIn(file, { first, position: extrasPosition(name) + extrasAt(block), bytes });
     }
   }
@@ -216,10 +220,10 @@ async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promi
  * Verifies the checksum of a block's extras, and returns the extras without the checksum. Throws IdFileDamageError if
  * the checksum does not match.
  */
-function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation, read: Buffer): Buffer {
-  const extras = read.subarray(0, bytes);
-  const isComplete = read.length === bytes + EXTRAS_CRC_BYTES;
-  if (isComplete && read.readUInt32LE(bytes) === extrasChecksum(extras, first)) return extras;
+function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation, readBuffer: Buffer): Buffer {
+  const extras = readBuffer.subarray(0, bytes);
+  const isComplete = readBuffer.length === bytes + EXTRAS_CRC_BYTES;
+  if (isComplete && readBuffer.readUInt32LE(bytes) === extrasChecksum(extras, first)) return extras;
   throw new IdFileDamageError(file, position, `the checksum of the extras of the rows from ${first} on does not match`);
 }
 
@@ -230,33 +234,33 @@ async function checkedHeader(file: RandomAccessFile, name: RunName): Promise<Run
   throw new IdFileDamageError(file.path, Math.min(size, expected), `it has ${size} bytes, not ${expected}`);
 }
 
-function addAll(hashes: IdHashes, unit: Uint32Array): void {
+function addUnitHashes(hashes: IdHashes, unit: Uint32Array): void {
   for (let i = 0; i < CHAIN_ROWS; i++) hashes.add(unit, i * TRANSFER_WORDS);
 }
 
 /** Number of blocks that are read at once. */
-const READ_BLOCKS = 64;
-const READ_ROWS = READ_BLOCKS * BLOCK_ROWS;
+const BLOCKS_PER_READ = 64;
+const ROWS_PER_READ = BLOCKS_PER_READ * BLOCK_ROWS;
 
 /**
  * Splits the bytes of one read into blocks, and verifies them. Throws IdFileDamageError.
  * @param rowInRun the number of the first row within the run
  */
-function checkedBlocks(path: string, name: RunName, rowInRun: number, read: Buffer): Buffer[] {
+function checkedBlocks(path: string, name: RunName, rowInRun: number, readBuffer: Buffer): Buffer[] {
   const blocks: Buffer[] = [];
   for (
     let row = rowInRun, at = 0;
-    row < Math.min(name.count, rowInRun + READ_ROWS);
+    row < Math.min(name.count, rowInRun + ROWS_PER_READ);
     row += BLOCK_ROWS, at += BLOCK_BYTES
   ) {
-    const block = read.subarray(at, at + BLOCK_BYTES);
+    const block = readBuffer.subarray(at, at + BLOCK_BYTES);
     checkBlock(path, blockPosition(row), block, name.first + row);
     blocks.push(block);
   }
   return blocks;
 }
 
-interface ReadUnit {
+interface LoadedUnit {
   /** The words of CHAIN_ROWS rows. Valid only until the next unit is read. */
   readonly words: Uint32Array;
   /** Position of these rows' extras within the run's extras; see `sealBlock`. */
@@ -264,13 +268,13 @@ interface ReadUnit {
 }
 
 /** Reads the rows of a run, CHAIN_ROWS at a time. Throws IdFileDamageError. */
-async function* readUnits(file: RandomAccessFile, name: RunName): AsyncGenerator<ReadUnit, void, undefined> {
-  const read = Buffer.alloc(READ_BLOCKS * BLOCK_BYTES);
+async function* readUnits(file: RandomAccessFile, name: RunName): AsyncGenerator<LoadedUnit, void, undefined> {
+  const readBuffer = Buffer.alloc(BLOCKS_PER_READ * BLOCK_BYTES);
   const words = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
   const bytes = new Uint8Array(words.buffer);
-  for (let rowInRun = 0; rowInRun < name.count; rowInRun += READ_ROWS) {
-    const filled = read.subarray(0, await file.read(read, blockPosition(rowInRun)));
-    for (const block of checkedBlocks(file.path, name, rowInRun, filled)) {
+  for (let rowInRun = 0; rowInRun < name.count; rowInRun += ROWS_PER_READ) {
+    const filledBuffer = readBuffer.subarray(0, await file.read(readBuffer, blockPosition(rowInRun)));
+    for (const block of checkedBlocks(file.path, name, rowInRun, filledBuffer)) {
       bytes.set(block.subarray(0, BLOCK_ROWS * ROW_BYTES));
       yield { words, at: extrasAt(block) };
     }

@@ -29,7 +29,7 @@ const RUN_EXTRAS_BYTES = 64 << 20;
 /** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
 const KEPT_EXTRAS_BYTES = 64 << 20;
 /** After a failed write, the write is retried once the table has grown by another 1/16 of the rows in a run. */
-const RETRY_FRACTION = 16;
+const RETRY_ROWS_DIVISOR = 16;
 
 export interface IdStoreOptions extends RunFolder {
   readonly events: EventLog;
@@ -56,9 +56,9 @@ export interface IdStoreOptions extends RunFolder {
  */
 export class IdStore {
   private idArchive: IdArchive;
-  private writing: Promise<void> | undefined;
-  private repairing: Promise<void> | undefined;
-  private retryAt = 0;
+  private runningWrite: Promise<void> | undefined;
+  private runningRepair: Promise<void> | undefined;
+  private retryAtRowCount = 0;
   private stopped = false;
   /**
    * Whether the store is used by an offline tool. If so, the store neither uses nor changes the indexes on disk, and
@@ -131,7 +131,7 @@ export class IdStore {
     const previous = this.idArchive;
     const runs: IdRun[] = [];
     try {
-      for (const { name } of attachments) runs.push(await this.openNext(name, runs.at(-1)));
+      for (const { name } of attachments) runs.push(await this.openNextRun(name, runs.at(-1)));
       const indexes = await (this.isOffline
         ? this.indexes.openInMemory(runs, this.options.wanted)
         : this.indexes.open(runs));
@@ -180,15 +180,15 @@ export class IdStore {
 
   /** Rebuilds a corrupt index. Repairs run one at a time. Rejects with the error if the rows themselves are corrupt. */
   private repair(error: IdFileDamageError): Promise<void> {
-    const previous = this.repairing ?? Promise.resolve();
-    const repairing = previous
+    const previous = this.runningRepair ?? Promise.resolve();
+    const runningRepair = previous
       .catch(() => undefined)
       .then(() => this.repairOne(error))
       .finally(() => {
-        if (this.repairing === repairing) this.repairing = undefined;
+        if (this.runningRepair === runningRepair) this.runningRepair = undefined;
       });
-    this.repairing = repairing;
-    return repairing;
+    this.runningRepair = runningRepair;
+    return runningRepair;
   }
 
   private async repairOne(error: IdFileDamageError): Promise<void> {
@@ -200,8 +200,9 @@ export class IdStore {
       if (failure instanceof IdFileDamageError) await this.quarantine(failure);
       throw failure;
     });
-    const isGone = !isRepaired && error.file.endsWith(INDEX_SUFFIX) && !(await this.options.files.exists(error.file));
-    if (isRepaired || isGone) return;
+    const isIndexFileMissing =
+      !isRepaired && error.file.endsWith(INDEX_SUFFIX) && !(await this.options.files.exists(error.file));
+    if (isRepaired || isIndexFileMissing) return;
     await this.quarantine(error);
     throw error;
   }
@@ -214,7 +215,7 @@ export class IdStore {
   private onDamage(error: IdFileDamageError): Error {
     if (this.isOffline) return error;
     // Many reads may hit the same corruption before the repair is done, so start only one repair.
-    if (!this.repairing) this.repair(error).catch(this.options.fatal);
+    if (!this.runningRepair) this.repair(error).catch(this.options.fatal);
     return this.queryError(error);
   }
 
@@ -230,8 +231,8 @@ export class IdStore {
     const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS_BYTES } = this.options;
     table.dropArchived(keptRows, keptExtras);
     const isFull = this.plan.next(table, this.idArchive.rows) > 0;
-    if (!isFull || table.count < this.retryAt || this.writing || this.stopped) return;
-    this.writing = this.write(table).finally(() => (this.writing = undefined));
+    if (!isFull || table.count < this.retryAtRowCount || this.runningWrite || this.stopped) return;
+    this.runningWrite = this.write(table).finally(() => (this.runningWrite = undefined));
   }
 
   /** Starts merging indexes in the background. Call `removeOrphans` first, since merges create and remove files. */
@@ -248,12 +249,12 @@ export class IdStore {
 
   /** Resolves when no write or merge is in progress. */
   async idle(): Promise<void> {
-    await this.writing;
+    await this.runningWrite;
   }
 
   async stop(): Promise<void> {
     this.stopped = true;
-    await this.repairing?.catch(() => undefined);
+    await this.runningRepair?.catch(() => undefined);
     await this.idle();
     await this.maker.close();
     await this.idArchive.close();
@@ -286,17 +287,17 @@ export class IdStore {
    * starts out with a separate index.
    */
   private mergeInBackground(idArchive: IdArchive): void {
-    if (this.isOffline || this.writing) return;
-    this.writing = this.indexes
+    if (this.isOffline || this.runningWrite) return;
+    this.runningWrite = this.indexes
       .mergeAll(idArchive, () => this.stopped)
       .catch((error: unknown) => {
         const { events, directory } = this.options;
         events.error({ err: error, directory }, 'could not merge indexes of ids; will retry after the next run');
       })
-      .finally(() => (this.writing = undefined));
+      .finally(() => (this.runningWrite = undefined));
   }
 
-  private async openNext(file: string, previous: IdRun | undefined): Promise<IdRun> {
+  private async openNextRun(file: string, previous: IdRun | undefined): Promise<IdRun> {
     const path = join(this.options.directory, file);
     const name = parseRunFileName(file);
     if (!name) throw newerRunFormatError(path);
@@ -323,7 +324,7 @@ export class IdStore {
         await this.indexes.mergeAll(idArchive, () => this.stopped);
       }
     } catch (error) {
-      this.retryAt = table.count + Math.ceil(rows / RETRY_FRACTION);
+      this.retryAtRowCount = table.count + Math.ceil(rows / RETRY_ROWS_DIVISOR);
       const problem = isDiskFull(error) ? 'the disk has no space for a run of ids' : 'could not write a run of ids';
       events.error({ err: error, directory }, `${problem}; the rows stay in memory, and writing is retried later`);
     }
@@ -375,7 +376,7 @@ export class RunPlan {
  */
 class TableRows implements RunSource {
   readonly lengthsFrom: number;
-  private readonly captured: CapturedRows;
+  private readonly capturedRows: CapturedRows;
 
   constructor(
     private readonly table: TransferTable,
@@ -384,13 +385,13 @@ class TableRows implements RunSource {
     readonly chainBefore: Buffer,
   ) {
     this.lengthsFrom = table.extras.lengthsFrom;
-    this.captured = table.rows.capture();
+    this.capturedRows = table.rows.capture();
   }
 
   unit(row: number): RunUnit {
     const { rows, extras } = this.table;
     const from = (row & ((1 << rows.pageShift) - 1)) * TRANSFER_WORDS;
-    const words = this.captured.page(row >>> rows.pageShift).subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);
+    const words = this.capturedRows.page(row >>> rows.pageShift).subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);
     return { words, extras: extras.entriesOf(row, CHAIN_ROWS) };
   }
 }

@@ -27,12 +27,16 @@ export class IndexManager {
   async open(runs: readonly IdRun[]): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
     const { files, directory } = this.folder;
-    const known = (await files.list(directory)).map(parseIndexFileName).filter((name) => name !== undefined);
+    const existingIndexNames = (await files.list(directory))
+      .map(parseIndexFileName)
+      .filter((name) => name !== undefined);
     try {
-      for (let next = 0; next < runs.length;) {
-        const index = (await this.openLargest(known, runs, next)) ?? (await this.rebuild(runs[next] as IdRun));
+      for (let nextRunIndex = 0; nextRunIndex < runs.length;) {
+        const index =
+          (await this.openLargestIndex(existingIndexNames, runs, nextRunIndex)) ??
+          (await this.rebuild(runs[nextRunIndex] as IdRun));
         indexes.push(index);
-        next = runs.findIndex(({ name }) => name.first + name.count === endOf(index.name)) + 1;
+        nextRunIndex = runs.findIndex(({ name }) => name.first + name.count === endOf(index.name)) + 1;
       }
       return indexes;
     } catch (error) {
@@ -69,17 +73,17 @@ export class IndexManager {
   /** Merges adjacent indexes of similar size until none are left to merge, and repairs any that are corrupt. */
   async mergeAll(archive: IdArchive, stopped: () => boolean): Promise<void> {
     for (
-      let toMerge = nextMerge(fileIndexesOf(archive));
-      toMerge && !stopped();
-      toMerge = nextMerge(fileIndexesOf(archive))
+      let indexesToMerge = nextMerge(fileIndexesOf(archive));
+      indexesToMerge && !stopped();
+      indexesToMerge = nextMerge(fileIndexesOf(archive))
     ) {
       try {
-        await archive.replace(toMerge, [await this.openWritten(await this.maker.merge(toMerge))]);
+        await archive.replace(indexesToMerge, [await this.openWritten(await this.maker.merge(indexesToMerge))]);
       } catch (error) {
         if (!(error instanceof IdFileDamageError) || !(await this.repair(archive, error))) throw error;
         continue;
       }
-      for (const { name } of toMerge) await this.remove(name);
+      for (const { name } of indexesToMerge) await this.remove(name);
     }
   }
 
@@ -91,19 +95,21 @@ export class IndexManager {
     const { first } = index.name;
     const runs = archive.runs.filter(({ name }) => name.first >= first && endOf(name) <= endOf(index.name));
     if (runs.length > 1) await this.remove(index.name);
-    const rebuilt: IdIndex[] = [];
-    for (const run of runs) rebuilt.push(await this.rebuild(run));
-    await archive.replace([index], rebuilt);
+    const rebuiltIndexes: IdIndex[] = [];
+    for (const run of runs) rebuiltIndexes.push(await this.rebuild(run));
+    await archive.replace([index], rebuiltIndexes);
     return true;
   }
 
-  private async openLargest(
-    known: readonly RunName[],
+  private async openLargestIndex(
+    existingIndexNames: readonly RunName[],
     runs: readonly IdRun[],
-    next: number,
+    nextRunIndex: number,
   ): Promise<FileIndex | undefined> {
-    const { first } = (runs[next] as IdRun).name;
-    const candidates = known.filter((name) => name.first === first && runs.some((run) => endsWith(name, run.name)));
+    const { first } = (runs[nextRunIndex] as IdRun).name;
+    const candidates = existingIndexNames.filter(
+      (name) => name.first === first && runs.some((run) => endsAtSameRow(name, run.name)),
+    );
     for (const name of candidates.sort((a, b) => b.count - a.count)) {
       const index = await FileIndex.open(this.folder, name);
       if (index) return index;
@@ -128,6 +134,6 @@ function endOf({ first, count }: RunName): number {
  * Whether `run` is the last run that `index` covers. If the two chain hashes are equal, then all rows up to the end of
  * the run are identical.
  */
-function endsWith(index: RunName, run: RunName): boolean {
+function endsAtSameRow(index: RunName, run: RunName): boolean {
   return endOf(index) === endOf(run) && index.chain === run.chain;
 }

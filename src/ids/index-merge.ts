@@ -25,8 +25,8 @@ interface NamedIndex {
 export function nextMerge<T extends NamedIndex>(indexes: readonly T[]): readonly T[] | undefined {
   const levels = [...new Set(indexes.map(levelOf))].sort((a, b) => a - b);
   for (const level of levels) {
-    const toMerge = findMergeAtLevel(indexes, level);
-    if (toMerge) return toMerge;
+    const indexesToMerge = findMergeAtLevel(indexes, level);
+    if (indexesToMerge) return indexesToMerge;
   }
   return undefined;
 }
@@ -38,8 +38,8 @@ function findMergeAtLevel<T extends NamedIndex>(indexes: readonly T[], level: nu
     if (levelOf(index) !== level) continue;
     positionsAtLevel.push(at);
     if (positionsAtLevel.length < MERGE_FAN_IN) continue;
-    const toMerge = indexes.slice(positionsAtLevel.shift(), at + 1);
-    if (toMerge.reduce((sum, { name }) => sum + name.count, 0) <= MAX_INDEXED_ROWS) return toMerge;
+    const indexesToMerge = indexes.slice(positionsAtLevel.shift(), at + 1);
+    if (indexesToMerge.reduce((sum, { name }) => sum + name.count, 0) <= MAX_INDEXED_ROWS) return indexesToMerge;
   }
   return undefined;
 }
@@ -110,16 +110,17 @@ class IndexMerge {
   async writeTo(writer: IndexWriter): Promise<void> {
     const buckets = 2 ** this.wideBits;
     for (let wideBucket = 0; wideBucket < buckets; wideBucket++) {
-      let found = 0;
+      let bucketEntryCount = 0;
       for (const stream of this.streams) {
-        const loading = stream.begin(wideBucket, this.wideBits);
-        if (loading) await loading;
-        found += stream.to - stream.from;
+        const pendingLoad = stream.begin(wideBucket, this.wideBits);
+        if (pendingLoad) await pendingLoad;
+        bucketEntryCount += stream.to - stream.from;
       }
-      if (this.mergedCount + found > this.written + this.writeBuffer.length / 2) await this.flushBuffer(writer, found);
+      if (this.mergedCount + bucketEntryCount > this.written + this.writeBuffer.length / 2)
+        await this.flushBuffer(writer, bucketEntryCount);
       this.begin(wideBucket);
       for (const stream of this.streams) this.copyEntries(stream);
-      this.mergedCount += found;
+      this.mergedCount += bucketEntryCount;
     }
     await this.flushBuffer(writer, 0);
     this.starts[2 ** this.bits] = this.mergedCount;
@@ -183,7 +184,7 @@ class IndexMerge {
 }
 
 /** Number of blocks that are read at once. */
-const READ_BLOCKS = 64;
+const BLOCKS_PER_READ = 64;
 const BLOCK_WORDS = INDEX_BLOCK_BYTES / 4;
 
 /** Reads the entries of an index bucket by bucket. */
@@ -195,10 +196,10 @@ class EntryStream {
    * The entries from `firstRead` on, two words each: the first hash of an id, and its row number relative to the start
    * of the index.
    */
-  readonly words = new Int32Array(READ_BLOCKS * BLOCK_WORDS);
+  readonly words = new Int32Array(BLOCKS_PER_READ * BLOCK_WORDS);
   /** Number of the first entry in `words`; a multiple of BLOCK_ENTRIES. */
   firstRead = 0;
-  private read = 0;
+  private loadedEntryCount = 0;
   private readonly buffer = Buffer.from(this.words.buffer);
 
   constructor(readonly index: FileIndex) {}
@@ -209,10 +210,10 @@ class EntryStream {
    */
   begin(bucket: number, bits: number): Promise<void> | undefined {
     const { filter } = this.index;
-    const parts = 1 << (filter.bits - bits);
-    this.from = filter.starts[bucket * parts] as number;
-    this.to = filter.starts[(bucket + 1) * parts] as number;
-    return this.to === this.from || this.to <= this.firstRead + this.read ? undefined : this.load();
+    const subBucketCount = 1 << (filter.bits - bits);
+    this.from = filter.starts[bucket * subBucketCount] as number;
+    this.to = filter.starts[(bucket + 1) * subBucketCount] as number;
+    return this.to === this.from || this.to <= this.firstRead + this.loadedEntryCount ? undefined : this.load();
   }
 
   /** Fills the buffer, starting with the block in which the current bucket begins. */
@@ -225,7 +226,7 @@ class EntryStream {
       this.words.copyWithin(i * 2 * BLOCK_ENTRIES, from, from + 2 * BLOCK_ENTRIES);
     }
     this.firstRead = first * BLOCK_ENTRIES;
-    this.read = blocks * BLOCK_ENTRIES;
-    invariant(this.to <= this.firstRead + this.read, 'The entries of a bucket must fit into one read.');
+    this.loadedEntryCount = blocks * BLOCK_ENTRIES;
+    invariant(this.to <= this.firstRead + this.loadedEntryCount, 'The entries of a bucket must fit into one read.');
   }
 }

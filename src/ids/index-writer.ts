@@ -79,13 +79,13 @@ export class IndexWriter {
   private async flushBuffer(): Promise<void> {
     const writeBuffer = Buffer.from(this.writeBuffer.buffer);
     const blocks = Math.ceil(this.entries / BLOCK_ENTRIES);
-    const first = Math.floor((blocks - 1) / BLOCKS_PER_WRITE) * BLOCKS_PER_WRITE;
-    for (let number = first; number < blocks; number++) {
-      const at = (number - first) * INDEX_BLOCK_BYTES;
-      writeEntriesChecksum(writeBuffer.subarray(at, at + INDEX_BLOCK_BYTES), number);
+    const firstBlock = Math.floor((blocks - 1) / BLOCKS_PER_WRITE) * BLOCKS_PER_WRITE;
+    for (let blockNumber = firstBlock; blockNumber < blocks; blockNumber++) {
+      const at = (blockNumber - firstBlock) * INDEX_BLOCK_BYTES;
+      writeEntriesChecksum(writeBuffer.subarray(at, at + INDEX_BLOCK_BYTES), blockNumber);
     }
-    const bytes = (blocks - first) * INDEX_BLOCK_BYTES;
-    const position = entriesPosition({ rows: this.name.count, bits: this.bits }) + first * INDEX_BLOCK_BYTES;
+    const bytes = (blocks - firstBlock) * INDEX_BLOCK_BYTES;
+    const position = entriesPosition({ rows: this.name.count, bits: this.bits }) + firstBlock * INDEX_BLOCK_BYTES;
     await this.file.write([writeBuffer.subarray(0, bytes)], position);
     this.unsyncedBytes += bytes;
     if (this.unsyncedBytes < SYNC_EVERY_BYTES) return;

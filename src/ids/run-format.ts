@@ -14,8 +14,8 @@ export const ROW_BYTES = TRANSFER_WORDS * 4;
  * Number of rows per block. The rows of a block share one checksum, so reading one row means reading the whole block.
  */
 export const BLOCK_ROWS = CHAIN_ROWS;
-const ROWS_IN_BLOCK_BYTES = BLOCK_ROWS * ROW_BYTES;
-export const BLOCK_BYTES = ROWS_IN_BLOCK_BYTES + 8;
+const BLOCK_ROW_DATA_BYTES = BLOCK_ROWS * ROW_BYTES;
+export const BLOCK_BYTES = BLOCK_ROW_DATA_BYTES + 8;
 
 const MAGIC = 0x52494e4c;
 const VERSION = 2;
@@ -26,7 +26,7 @@ const CRC_AT = 8;
  * The position, within a block, of the field that says where the block's extras are. The field follows the block's
  * checksum.
  */
-const EXTRAS_AT = ROWS_IN_BLOCK_BYTES + 4;
+const EXTRAS_AT = BLOCK_ROW_DATA_BYTES + 4;
 /** Size of the checksum that follows the extras of a block. */
 export const EXTRAS_CRC_BYTES = 4;
 
@@ -134,8 +134,8 @@ export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): Run
     throw damageError('the checksum of its header does not match');
   }
   const version = bytes.readUInt16LE(4);
-  const isKnown = version === VERSION_WITHOUT_EXTRAS || version === VERSION;
-  if (!isKnown || bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRunFormatError(file);
+  const isKnownVersion = version === VERSION_WITHOUT_EXTRAS || version === VERSION;
+  if (!isKnownVersion || bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRunFormatError(file);
   const header = { ...HEADER.decode(bytes), ...(version !== VERSION && { lengthsFrom: Infinity, extras: 0 }) };
   const matchesName = header.first === name.first && header.count === name.count && header.extras === name.extras;
   if (!matchesName || header.chainAfter.toString('hex') !== name.chain)
@@ -158,7 +158,7 @@ export function blockPosition(inRun: number): number {
  */
 export function sealBlock(block: Buffer, first: number, extrasAt: number): void {
   block.writeUInt32LE(extrasAt, EXTRAS_AT);
-  block.writeUInt32LE(blockChecksum(block, first), ROWS_IN_BLOCK_BYTES);
+  block.writeUInt32LE(blockChecksum(block, first), BLOCK_ROW_DATA_BYTES);
 }
 
 /** Position of the extras of a block's rows; see `sealBlock`. */
@@ -170,7 +170,7 @@ export function extrasAt(block: Buffer): number {
  * Length of the extras of the first `rows` rows of a block.
  * @param first number of the block's first row
  */
-export function extrasBefore(block: Buffer, rows: number, first: number, lengthsFrom: number): number {
+export function extrasBytesBeforeRow(block: Buffer, rows: number, first: number, lengthsFrom: number): number {
   let bytes = 0;
   for (let i = Math.max(0, lengthsFrom - first); i < rows; i++) {
     bytes += block.readUInt32LE(i * ROW_BYTES + 4 * Row.EXTRAS) & EXTRAS_LENGTH_MASK;
@@ -193,12 +193,12 @@ export function extrasChecksum(extras: Uint8Array, first: number): number {
  */
 export function checkBlock(file: string, position: number, block: Buffer, first: number): void {
   const hasValidSize = block.length === BLOCK_BYTES;
-  if (hasValidSize && block.readUInt32LE(ROWS_IN_BLOCK_BYTES) === blockChecksum(block, first)) return;
+  if (hasValidSize && block.readUInt32LE(BLOCK_ROW_DATA_BYTES) === blockChecksum(block, first)) return;
   throw new IdFileDamageError(file, position, `the checksum of the rows from ${first} on does not match`);
 }
 
 /** Returns a copy of one row of a block. */
-export function rowIn(block: Buffer, inBlock: number): Uint32Array {
+export function copyRowFromBlock(block: Buffer, inBlock: number): Uint32Array {
   const row = new Uint32Array(TRANSFER_WORDS);
   const at = inBlock * ROW_BYTES;
   for (let i = 0; i < TRANSFER_WORDS; i++) row[i] = block.readUInt32LE(at + 4 * i);
@@ -209,7 +209,7 @@ const rowNumberBytes = Buffer.alloc(8);
 
 function blockChecksum(block: Buffer, first: number): number {
   writeU64(rowNumberBytes, first, 0);
-  const rows = crc32(block.subarray(0, ROWS_IN_BLOCK_BYTES), crc32(rowNumberBytes));
+  const rows = crc32(block.subarray(0, BLOCK_ROW_DATA_BYTES), crc32(rowNumberBytes));
   // Without extras the checksum is the same as in version 1.
   return extrasAt(block) === 0 ? rows : crc32(block.subarray(EXTRAS_AT, BLOCK_BYTES), rows);
 }

@@ -95,12 +95,12 @@ export class RunReceiver implements AttachmentStore {
       await this.removeOtherPartialFiles(name + PARTIAL_SUFFIX);
       const path = this.pathOf(name + PARTIAL_SUFFIX);
       const file = await this.files.open(path, (await this.files.exists(path)) ? 'update' : 'create');
-      const received = Math.min(await file.size(), bytes);
-      this.incoming = new IncomingSnapshot<void>(file, received, bytes, {
+      const receivedBytes = Math.min(await file.size(), bytes);
+      this.incoming = new IncomingSnapshot<void>(file, receivedBytes, bytes, {
         finish: () => this.publish(name, run),
         abort: () => unlinkIfExists(this.files, path),
       });
-      return received;
+      return receivedBytes;
     } catch (error) {
       throw asSnapshotError(error);
     }

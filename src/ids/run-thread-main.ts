@@ -10,10 +10,15 @@ import { mergeIndexes } from './index-merge';
 import { IdFileDamageError, type RunName } from './run-format';
 import { type WrittenIndex, InThreadRunMaker } from './run-maker';
 import type { RunSource, RunUnit } from './run-writer';
-import { serializeError, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
+import {
+  serializeError,
+  type MessageFromThread,
+  type RunThreadData,
+  type MessageToThread,
+} from './run-thread-protocol';
 
 /** Number of chunks of rows that are requested in advance. */
-const REQUESTED_AHEAD = 2;
+const CHUNKS_REQUESTED_AHEAD = 2;
 const UNIT_WORDS = CHAIN_ROWS * TRANSFER_WORDS;
 
 /**
@@ -21,7 +26,7 @@ const UNIT_WORDS = CHAIN_ROWS * TRANSFER_WORDS;
  * rows.
  */
 interface RowRequester {
-  request(used?: Uint32Array): void;
+  request(reusableBuffer?: Uint32Array): void;
 }
 
 /** Receives the rows of one run. */
@@ -37,19 +42,19 @@ class IncomingRows implements RunSource {
    * The buffer of a chunk whose last unit (a group of CHAIN_ROWS rows) has already been returned. The buffer can be
    * reused once the next unit is requested.
    */
-  private used: Uint32Array | undefined;
+  private reusableBuffer: Uint32Array | undefined;
   private resolvePending: ((unit: RunUnit) => void) | undefined;
   private row: number;
 
   constructor(
-    { first, count, chainBefore, lengthsFrom }: ToThread & { readonly type: 'write' },
+    { first, count, chainBefore, lengthsFrom }: MessageToThread & { readonly type: 'write' },
     private readonly requester: RowRequester,
   ) {
     this.first = this.row = first;
     this.count = count;
     this.chainBefore = Buffer.from(chainBefore);
     this.lengthsFrom = lengthsFrom;
-    for (let i = 0; i < REQUESTED_AHEAD; i++) requester.request();
+    for (let i = 0; i < CHUNKS_REQUESTED_AHEAD; i++) requester.request();
   }
 
   addChunk(chunk: RunUnit): void {
@@ -61,8 +66,8 @@ class IncomingRows implements RunSource {
 
   /** Returns the next CHAIN_ROWS rows. Must not be called again until the previous result has resolved. */
   unit(): RunUnit | Promise<RunUnit> {
-    if (this.used) this.requester.request(this.used);
-    this.used = undefined;
+    if (this.reusableBuffer) this.requester.request(this.reusableBuffer);
+    this.reusableBuffer = undefined;
     return this.chunks.length > 0 ? this.next() : new Promise((resolve) => (this.resolvePending = resolve));
   }
 
@@ -77,7 +82,7 @@ class IncomingRows implements RunSource {
     this.at += UNIT_WORDS;
     this.extrasAt += bytes;
     if (this.at === words.length) {
-      this.used = this.chunks.shift()?.words;
+      this.reusableBuffer = this.chunks.shift()?.words;
       this.at = this.extrasAt = 0;
     }
     return unit;
@@ -97,7 +102,7 @@ class RunThreadMain implements RowRequester {
     this.maker = new InThreadRunMaker(this.folder);
   }
 
-  handleMessage(message: ToThread): void {
+  handleMessage(message: MessageToThread): void {
     switch (message.type) {
       case 'write':
         this.incoming = new IncomingRows(message, this);
@@ -112,8 +117,8 @@ class RunThreadMain implements RowRequester {
     }
   }
 
-  request(used?: Uint32Array): void {
-    if (used) this.send({ type: 'more', used }, [used]);
+  request(reusableBuffer?: Uint32Array): void {
+    if (reusableBuffer) this.send({ type: 'more', used: reusableBuffer }, [reusableBuffer]);
     else this.send({ type: 'more' });
   }
 
@@ -145,7 +150,7 @@ class RunThreadMain implements RowRequester {
    * Sends a message to the main thread.
    * @param moved arrays whose memory is transferred instead of copied
    */
-  private send(message: FromThread, moved: readonly { readonly buffer: ArrayBufferLike }[] = []): void {
+  private send(message: MessageFromThread, moved: readonly { readonly buffer: ArrayBufferLike }[] = []): void {
     this.port.postMessage(
       message,
       moved.map(({ buffer }) => buffer as ArrayBuffer),
@@ -155,5 +160,5 @@ class RunThreadMain implements RowRequester {
 
 if (parentPort) {
   const main = new RunThreadMain(parentPort, workerData as RunThreadData);
-  parentPort.on('message', (message: ToThread) => main.handleMessage(message));
+  parentPort.on('message', (message: MessageToThread) => main.handleMessage(message));
 }

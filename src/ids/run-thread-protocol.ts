@@ -8,7 +8,7 @@ export interface RunThreadData {
   readonly seed: number;
 }
 
-export type ToThread =
+export type MessageToThread =
   | ({ readonly type: 'write' } & Omit<RunSource, 'unit' | 'chainBefore'> & { readonly chainBefore: Uint8Array })
   /**
    * The requested rows, in order and in whole units of CHAIN_ROWS rows, together with the rows' concatenated extras.
@@ -16,7 +16,7 @@ export type ToThread =
   | { readonly type: 'rows'; readonly words: Uint32Array; readonly extras: Uint8Array }
   | { readonly type: 'merge'; readonly names: readonly RunName[] };
 
-export type FromThread =
+export type MessageFromThread =
   /**
    * Requests the next rows. `used` is a buffer to reuse for those rows, because allocating a new buffer costs as much
    * as copying the rows.

@@ -5,7 +5,12 @@ import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { IdFilter } from './id-filter';
 import type { FileIndex } from './id-index';
 import type { WrittenIndex, RunMaker } from './run-maker';
-import { deserializeError, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
+import {
+  deserializeError,
+  type MessageFromThread,
+  type RunThreadData,
+  type MessageToThread,
+} from './run-thread-protocol';
 import type { RunSource } from './run-writer';
 
 /** Number of rows per chunk that is sent to the thread. Copying one chunk takes a quarter of a millisecond. */
@@ -62,7 +67,7 @@ export class RunThread implements RunMaker {
     await worker.terminate();
   }
 
-  private run(source: RunSource | undefined, message: ToThread): Promise<WrittenIndex> {
+  private run(source: RunSource | undefined, message: MessageToThread): Promise<WrittenIndex> {
     if (this.job) return Promise.reject(new Error('The thread that writes runs of ids is busy.'));
     return new Promise((resolve, reject) => {
       this.job = { source, next: source?.first ?? 0, sending: Promise.resolve(), resolve, reject };
@@ -80,13 +85,13 @@ export class RunThread implements RunMaker {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT_MIB },
       name: 'runs of ids',
     });
-    worker.on('message', (message: FromThread) => this.handleMessage(worker, message));
+    worker.on('message', (message: MessageFromThread) => this.handleMessage(worker, message));
     worker.on('error', (error) => this.handleEnd(worker, error));
     worker.on('exit', (status) => this.handleEnd(worker, new Error(`it ended with status ${status}`)));
     return worker;
   }
 
-  private handleMessage(worker: Worker, message: FromThread): void {
+  private handleMessage(worker: Worker, message: MessageFromThread): void {
     const { job } = this;
     if (!job || worker !== this.worker) return;
     switch (message.type) {
@@ -109,28 +114,31 @@ export class RunThread implements RunMaker {
     }
   }
 
-  private async sendRows(worker: Worker, job: Job, used: Uint32Array | undefined): Promise<void> {
+  private async sendRows(worker: Worker, job: Job, reusableBuffer: Uint32Array | undefined): Promise<void> {
     const { source } = job;
     if (!source || job !== this.job) return;
     const from = job.next;
     const maxRows = Math.min(CHUNK_ROWS, source.first + source.count - from);
     if (maxRows === 0) return;
-    const size = maxRows * TRANSFER_WORDS;
-    const memory = used?.buffer.byteLength === size * 4 ? new Uint32Array(used.buffer) : new Uint32Array(size);
+    const wordCount = maxRows * TRANSFER_WORDS;
+    const chunkBuffer =
+      reusableBuffer?.buffer.byteLength === wordCount * 4
+        ? new Uint32Array(reusableBuffer.buffer)
+        : new Uint32Array(wordCount);
     const unitExtras: Uint8Array[] = [];
     let [rows, bytes] = [0, 0];
     for (; rows < maxRows && bytes < CHUNK_EXTRAS_BYTES; rows += CHAIN_ROWS) {
       const result = source.unit(from + rows);
       const unit = result instanceof Promise ? await result : result;
-      memory.set(unit.words, rows * TRANSFER_WORDS);
+      chunkBuffer.set(unit.words, rows * TRANSFER_WORDS);
       unitExtras.push(unit.extras);
       bytes += unit.extras.length;
     }
     job.next += rows;
-    const words = memory.subarray(0, rows * TRANSFER_WORDS);
+    const words = chunkBuffer.subarray(0, rows * TRANSFER_WORDS);
     const extras = new Uint8Array(bytes);
     for (let i = 0, at = 0; i < unitExtras.length; at += unitExtras[i]!.length, i++) extras.set(unitExtras[i]!, at);
-    worker.postMessage({ type: 'rows', words, extras } satisfies ToThread, [
+    worker.postMessage({ type: 'rows', words, extras } satisfies MessageToThread, [
       words.buffer as ArrayBuffer,
       extras.buffer,
     ]);

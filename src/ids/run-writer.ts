@@ -62,17 +62,17 @@ export async function writeRun({ files, directory, seed }: RunFolder, source: Ru
   const temporaryPath = join(directory, `${source.first}-${source.count}.rows${TEMPORARY_SUFFIX}`);
   const hashes = new IdHashes(source.count, seed);
   const file = await createOrReplace(files, temporaryPath);
-  let written: { readonly chain: Buffer; readonly extras: number };
+  let writeResult: { readonly chain: Buffer; readonly extras: number };
   try {
-    written = await writeBlocks(file, source, hashes);
-    const { chain, extras } = written;
+    writeResult = await writeBlocks(file, source, hashes);
+    const { chain, extras } = writeResult;
     const { first, count, chainBefore, lengthsFrom } = source;
     await file.write([encodeRunHeader({ first, count, chainBefore, chainAfter: chain, extras, lengthsFrom })], 0);
     await file.sync();
   } finally {
     await file.close();
   }
-  const { chain, extras } = written;
+  const { chain, extras } = writeResult;
   const name = { first: source.first, count: source.count, chain: chain.toString('hex'), extras };
   await files.rename(temporaryPath, join(directory, runFile(name)));
   await files.syncDirectory(directory);
@@ -92,12 +92,12 @@ async function writeBlocks(
   let extrasAt = 0;
   let unsyncedBytes = 0;
   for (let row = source.first; row < end;) {
-    let filled = 0;
+    let filledBytes = 0;
     const blockExtras: Buffer[] = [];
     const previousExtrasAt = extrasAt;
     for (
       ;
-      filled < writeBuffer.length && extrasAt - previousExtrasAt < EXTRAS_BYTES_PER_WRITE && row < end;
+      filledBytes < writeBuffer.length && extrasAt - previousExtrasAt < EXTRAS_BYTES_PER_WRITE && row < end;
       row += CHAIN_ROWS
     ) {
       const unit = source.unit(row);
@@ -105,17 +105,17 @@ async function writeBlocks(
       const bytes = new Uint8Array(words.buffer, words.byteOffset, CHAIN_ROWS * ROW_BYTES);
       chain = extendChain(chain, bytes, extras);
       for (let i = 0; i < CHAIN_ROWS; i++) hashes.add(words, i * TRANSFER_WORDS);
-      writeBuffer.set(bytes, filled);
-      sealBlock(writeBuffer.subarray(filled, filled + BLOCK_BYTES), row, extras.length === 0 ? 0 : extrasAt);
-      filled += BLOCK_BYTES;
+      writeBuffer.set(bytes, filledBytes);
+      sealBlock(writeBuffer.subarray(filledBytes, filledBytes + BLOCK_BYTES), row, extras.length === 0 ? 0 : extrasAt);
+      filledBytes += BLOCK_BYTES;
       if (extras.length === 0) continue;
       blockExtras.push(extrasWithChecksum(extras, row));
       extrasAt += extras.length + EXTRAS_CRC_BYTES;
     }
-    await file.write([writeBuffer.subarray(0, filled)], at);
+    await file.write([writeBuffer.subarray(0, filledBytes)], at);
     if (blockExtras.length > 0) await file.write(blockExtras, extrasStart + previousExtrasAt);
-    at += filled;
-    unsyncedBytes += filled + extrasAt - previousExtrasAt;
+    at += filledBytes;
+    unsyncedBytes += filledBytes + extrasAt - previousExtrasAt;
     if (unsyncedBytes < SYNC_EVERY_BYTES) continue;
     await file.datasync();
     unsyncedBytes = 0;
@@ -124,10 +124,10 @@ async function writeBlocks(
 }
 
 function extrasWithChecksum(extras: Uint8Array, first: number): Buffer {
-  const sealed = Buffer.alloc(extras.length + EXTRAS_CRC_BYTES);
-  sealed.set(extras);
-  sealed.writeUInt32LE(extrasChecksum(extras, first), extras.length);
-  return sealed;
+  const checksummedExtras = Buffer.alloc(extras.length + EXTRAS_CRC_BYTES);
+  checksummedExtras.set(extras);
+  checksummedExtras.writeUInt32LE(extrasChecksum(extras, first), extras.length);
+  return checksummedExtras;
 }
 
 /** Creates a file, first deleting any file that an earlier attempt left at that path. */

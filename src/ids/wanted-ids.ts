@@ -15,7 +15,7 @@ const IDS_PER_FILTER = 1 << 19;
 export class WantedIds {
   private readonly filters: IdFilter[] = [];
   /** The ids that are not in a filter yet. */
-  private added: IdHashes | undefined;
+  private pendingHashes: IdHashes | undefined;
 
   constructor(private readonly seed: number) {}
 
@@ -25,9 +25,9 @@ export class WantedIds {
    */
   add(ids: Uint32Array): void {
     for (let at = 0; at < ids.length; at += ID_WORDS) {
-      this.added ??= new IdHashes(IDS_PER_FILTER, this.seed);
-      this.added.add(ids, at);
-      if (this.added.count === IDS_PER_FILTER) this.buildFilter();
+      this.pendingHashes ??= new IdHashes(IDS_PER_FILTER, this.seed);
+      this.pendingHashes.add(ids, at);
+      if (this.pendingHashes.count === IDS_PER_FILTER) this.buildFilter();
     }
   }
 
@@ -37,31 +37,31 @@ export class WantedIds {
    */
   async indexOf(run: IdRun): Promise<IdIndex> {
     this.buildFilter();
-    this.added = undefined;
+    this.pendingHashes = undefined;
     const hashes = new IdHashes(BLOCK_ROWS, this.seed);
     const isWanted = new Uint8Array(BLOCK_ROWS);
-    const mark = (row: number): void => void (isWanted[row] = 1);
+    const markWanted = (row: number): void => void (isWanted[row] = 1);
     const rows: number[] = [];
     const ids: number[] = [];
-    let first = 0;
+    let firstRow = 0;
     await run.verify((unit) => {
       if (this.filters.length === 0) return;
       hashes.reset(BLOCK_ROWS);
       for (let i = 0; i < BLOCK_ROWS; i++) hashes.add(unit, i * TRANSFER_WORDS);
       isWanted.fill(0);
-      for (const filter of this.filters) filter.probe(hashes, mark);
+      for (const filter of this.filters) filter.probe(hashes, markWanted);
       for (let i = isWanted.indexOf(1); i >= 0; i = isWanted.indexOf(1, i + 1)) {
-        rows.push(first + i);
+        rows.push(firstRow + i);
         ids.push(...unit.subarray(i * TRANSFER_WORDS, i * TRANSFER_WORDS + ID_WORDS));
       }
-      first += BLOCK_ROWS;
+      firstRow += BLOCK_ROWS;
     });
     return indexInMemory(run.name, hashes.reset(rows.length).addAll(Uint32Array.from(ids)), Uint32Array.from(rows));
   }
 
   private buildFilter(): void {
-    if (!this.added?.count) return;
-    this.filters.push(new FilterBuilder(this.added).filter());
-    this.added.reset(IDS_PER_FILTER);
+    if (!this.pendingHashes?.count) return;
+    this.filters.push(new FilterBuilder(this.pendingHashes).filter());
+    this.pendingHashes.reset(IDS_PER_FILTER);
   }
 }

@@ -20,37 +20,37 @@ interface Requirement {
   readonly isSystemRecord: boolean;
 }
 
-const systemSince = (since: number): Requirement => ({ since, isSystemRecord: true });
-const regularSince = (since: number): Requirement => ({ since, isSystemRecord: false });
+const systemRequirement = (since: number): Requirement => ({ since, isSystemRecord: true });
+const regularRequirement = (since: number): Requirement => ({ since, isSystemRecord: false });
 
 const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
-  set_dedup_age: systemSince(1),
-  create_access_key: systemSince(ACCESS_CONTROL_VERSION),
-  revoke_access_key: systemSince(ACCESS_CONTROL_VERSION),
-  set_access_policy: systemSince(ACCESS_CONTROL_VERSION),
-  create_stream: systemSince(STREAMS_VERSION),
-  delete_stream: systemSince(STREAMS_VERSION),
-  place_group: systemSince(STREAMS_VERSION),
-  commit_positions: systemSince(STREAMS_VERSION),
-  delete_consumer: systemSince(CONSUMER_ADMIN_VERSION),
-  create_webhook: systemSince(WEBHOOKS_VERSION),
-  delete_webhook: systemSince(WEBHOOKS_VERSION),
-  report_webhook: systemSince(WEBHOOKS_VERSION),
-  rotate_webhook_secret: systemSince(SECRET_ROTATION_VERSION),
-  claim_id: systemSince(PARTITION_GUARANTEES_VERSION),
-  set_replication: systemSince(PARTITION_GUARANTEES_VERSION),
-  use_placement_keys: systemSince(PARTITION_GUARANTEES_VERSION),
+  set_dedup_age: systemRequirement(1),
+  create_access_key: systemRequirement(ACCESS_CONTROL_VERSION),
+  revoke_access_key: systemRequirement(ACCESS_CONTROL_VERSION),
+  set_access_policy: systemRequirement(ACCESS_CONTROL_VERSION),
+  create_stream: systemRequirement(STREAMS_VERSION),
+  delete_stream: systemRequirement(STREAMS_VERSION),
+  place_group: systemRequirement(STREAMS_VERSION),
+  commit_positions: systemRequirement(STREAMS_VERSION),
+  delete_consumer: systemRequirement(CONSUMER_ADMIN_VERSION),
+  create_webhook: systemRequirement(WEBHOOKS_VERSION),
+  delete_webhook: systemRequirement(WEBHOOKS_VERSION),
+  report_webhook: systemRequirement(WEBHOOKS_VERSION),
+  rotate_webhook_secret: systemRequirement(SECRET_ROTATION_VERSION),
+  claim_id: systemRequirement(PARTITION_GUARANTEES_VERSION),
+  set_replication: systemRequirement(PARTITION_GUARANTEES_VERSION),
+  use_placement_keys: systemRequirement(PARTITION_GUARANTEES_VERSION),
   // A cross-partition transfer is identified by the offset of its start, and consumers need its steps to compute balances.
-  start_crossing: regularSince(CROSS_TRANSFERS_VERSION),
-  reserve_crossing: regularSince(CROSS_TRANSFERS_VERSION),
-  decide_crossing: regularSince(CROSS_TRANSFERS_VERSION),
-  settle_crossing: regularSince(CROSS_TRANSFERS_VERSION),
-  resolve_crossing: regularSince(CROSS_TRANSFERS_VERSION),
-  finish_crossings: regularSince(CROSS_TRANSFERS_VERSION),
+  start_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
+  reserve_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
+  decide_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
+  settle_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
+  resolve_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
+  finish_crossings: regularRequirement(CROSS_TRANSFERS_VERSION),
   // The accounting commands are regular records, because the projection needs their outcomes.
-  set_chart: regularSince(ACCOUNTING_VERSION),
-  close_period: regularSince(ACCOUNTING_VERSION),
-  seal_period: regularSince(ACCOUNTING_VERSION),
+  set_chart: regularRequirement(ACCOUNTING_VERSION),
+  close_period: regularRequirement(ACCOUNTING_VERSION),
+  seal_period: regularRequirement(ACCOUNTING_VERSION),
 };
 
 /**
@@ -58,8 +58,8 @@ const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
  * @param offset the record's offset, which is negative for a system record
  */
 export function meetsRequirements(kind: Command['kind'], rulesVersion: number, offset: number): boolean {
-  const required = REQUIREMENTS[kind];
-  return required === undefined || (rulesVersion >= required.since && required.isSystemRecord === offset < 0);
+  const requirement = REQUIREMENTS[kind];
+  return requirement === undefined || (rulesVersion >= requirement.since && requirement.isSystemRecord === offset < 0);
 }
 
 /** Whether commands of this kind are only valid in system batches, which have no offsets. */

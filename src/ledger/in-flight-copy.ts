@@ -30,9 +30,9 @@ export function copyInFlight(
   const open = [...crossTransfers.open()];
   const incomingHolds = new Map<string, HeldAmount>();
   for (const { hold, isPayerSide, partition, start } of crossTransfers.pendingHolds()) {
-    const held = isPayerSide ? undefined : reader.hold(hold);
-    if (held && (handles.has(held.debit) || handles.has(held.credit)))
-      incomingHolds.set(originKey(partition, start), held);
+    const heldAmount = isPayerSide ? undefined : reader.hold(hold);
+    if (heldAmount && (handles.has(heldAmount.debit) || handles.has(heldAmount.credit)))
+      incomingHolds.set(originKey(partition, start), heldAmount);
   }
   return {
     open,

@@ -578,14 +578,14 @@ export class StateReader implements LedgerReader {
   private holdView(number: number): HoldView {
     const { holds } = this.tables;
     const expiresAt = holds.expiresAt(number);
-    const resolver = holds.resolver(number);
+    const resolvingRow = holds.resolver(number);
     return {
       number,
       amount: holds.amount(number),
       status: STATUS_NAMES[holds.status(number)],
       expiresAt: expiresAt === 0 ? undefined : expiresAt,
       transferId: this.idOf(holds.transfer(number)),
-      resolvedBy: resolver < 0 ? undefined : this.idOf(resolver),
+      resolvedBy: resolvingRow < 0 ? undefined : this.idOf(resolvingRow),
     };
   }
 
@@ -674,8 +674,8 @@ function referenceText(extras: TransferExtras): string | undefined {
  */
 function decimalText(coefficient: bigint, digits: number, ledger: LedgerEntry | undefined): string {
   const scale = Math.max(digits, ledger?.scale ?? 0);
-  const padded = (coefficient * 10n ** BigInt(scale - digits)).toString().padStart(scale + 1, '0');
-  return scale === 0 ? padded : `${padded.slice(0, -scale)}.${padded.slice(-scale)}`;
+  const paddedDigits = (coefficient * 10n ** BigInt(scale - digits)).toString().padStart(scale + 1, '0');
+  return scale === 0 ? paddedDigits : `${paddedDigits.slice(0, -scale)}.${paddedDigits.slice(-scale)}`;
 }
 
 function catalogReader({ catalog, positions, webhooks }: Tables): CatalogReader {

@@ -310,9 +310,9 @@ export class LedgerState {
   private applyMessages(body: Buffer, count: number): void {
     let at = 0;
     for (let i = 0; i < count;) {
-      const applied = this.applyCommand(body, at, count - i);
-      for (let skipped = 0; skipped < applied; skipped++) at += LENGTH_BYTES + body.readUInt32LE(at);
-      i += applied;
+      const appliedRecords = this.applyCommand(body, at, count - i);
+      for (let skipped = 0; skipped < appliedRecords; skipped++) at += LENGTH_BYTES + body.readUInt32LE(at);
+      i += appliedRecords;
     }
   }
 
@@ -346,8 +346,8 @@ export class LedgerState {
    * first record is refused here, and the caller continues with the next record.
    */
   private applyTransaction(bytes: Buffer, at: number, remaining: number): number {
-    const applied = this.rules.transactions.apply(bytes, at, remaining, this.context);
-    if (applied > 0) return applied;
+    const appliedRecords = this.rules.transactions.apply(bytes, at, remaining, this.context);
+    if (appliedRecords > 0) return appliedRecords;
     this.refuseMalformed();
     return 1;
   }
@@ -362,10 +362,10 @@ export class LedgerState {
   private applySplit(bytes: Buffer, at: number, remaining: number): number {
     const { context } = this;
     const isSupported = this.tables.rulesVersion >= MONEY_FLOWS_VERSION && context.offset >= 0;
-    const applied = isSupported
+    const appliedRecords = isSupported
       ? this.rules.splits.apply(bytes, at, remaining, context, (body, count) => this.applyMessages(body, count))
       : 0;
-    if (applied > 0) return applied;
+    if (appliedRecords > 0) return appliedRecords;
     this.refuseMalformed();
     return 1;
   }

@@ -2,7 +2,7 @@
 import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
 import { idFieldsOf } from './commands/transfer-fields';
-import { allLabels, includesLabels, type Labels, ownPart } from './labels/labels';
+import { allLabels, includesLabels, type Labels, ownLabelBytes } from './labels/labels';
 import { decodeSplitNote } from './splits/split-note';
 import { noteKey, NoteKind } from './tables/note-table';
 import { type Tables } from './tables/tables';
@@ -68,7 +68,7 @@ export function findTransaction(tables: Tables, id: TransferId): StoredTransacti
     id: formatId(id),
     result: failed === undefined ? ResultCode.OK : transfers.result(failed.transfer),
     labels: commonLabels(
-      members.map(({ transfer }) => allLabels(ownPart(transfers.readExtras(transfer, extras).labels))),
+      members.map(({ transfer }) => allLabels(ownLabelBytes(transfers.readExtras(transfer, extras).labels))),
     ),
     size,
     members,

@@ -136,11 +136,11 @@ export function withSubject(chunk: Buffer, subject: string): Buffer {
     throw new RangeError(`A subject has at most ${SUBJECT_MAX_BYTES} bytes, but ${name.length} were given.`);
   }
   const end = CHUNK_HEADER_BYTES + chunk.readUInt32LE(8);
-  const chunkWithName = Buffer.alloc(paddedLength(end - CHUNK_HEADER_BYTES + name.length));
-  chunk.copy(chunkWithName, 0, 0, end);
-  chunkWithName.writeUInt16LE(name.length, 2);
-  name.copy(chunkWithName, end);
-  return chunkWithName;
+  const chunkWithSubject = Buffer.alloc(paddedLength(end - CHUNK_HEADER_BYTES + name.length));
+  chunk.copy(chunkWithSubject, 0, 0, end);
+  chunkWithSubject.writeUInt16LE(name.length, 2);
+  name.copy(chunkWithSubject, end);
+  return chunkWithSubject;
 }
 
 /**
@@ -186,8 +186,9 @@ function allocateChunk(type: number, count: number, bodyLength: number, width: n
 }
 
 function chunkAt(payload: Buffer, at: number): Chunk {
-  const left = payload.length - at;
-  if (left < CHUNK_HEADER_BYTES) throw new ChunkFormatError(at, `it has ${left} bytes, fewer than a header.`);
+  const remainingBytes = payload.length - at;
+  if (remainingBytes < CHUNK_HEADER_BYTES)
+    throw new ChunkFormatError(at, `it has ${remainingBytes} bytes, fewer than a header.`);
   const type = payload.readUInt8(at);
   const count = payload.readUInt32LE(at + 4);
   const bodyLength = payload.readUInt32LE(at + 8);
@@ -199,7 +200,8 @@ function chunkAt(payload: Buffer, at: number): Chunk {
   }
   if (count === 0) throw new ChunkFormatError(at, 'it has no records.');
   const length = paddedLength(bodyLength + subjectLength);
-  if (length > left) throw new ChunkFormatError(at, `it needs ${length} bytes, but only ${left} are left.`);
+  if (length > remainingBytes)
+    throw new ChunkFormatError(at, `it needs ${length} bytes, but only ${remainingBytes} are left.`);
   const bodyAt = at + CHUNK_HEADER_BYTES;
   const subjectAt = bodyAt + bodyLength;
   const body = payload.subarray(bodyAt, subjectAt);

@@ -24,7 +24,7 @@ interface ActiveRead {
  * the log when the read began, or fails.
  */
 export class DiskReads {
-  private readonly opened: OpenFiles;
+  private readonly openFiles: OpenFiles;
   private readonly activeReads = new Set<ActiveRead>();
 
   /**
@@ -35,7 +35,7 @@ export class DiskReads {
     files: FileSystem,
     private readonly onDamage: (error: LogDamageError) => void = () => undefined,
   ) {
-    this.opened = new OpenFiles(files, MAX_OPEN_FILES);
+    this.openFiles = new OpenFiles(files, MAX_OPEN_FILES);
   }
 
   /**
@@ -48,7 +48,7 @@ export class DiskReads {
       for (;;) {
         const last = Math.min(upTo, activeRead.lastIndex);
         try {
-          const batches = await this.opened.use(segment, (file) =>
+          const batches = await this.openFiles.use(segment, (file) =>
             new SegmentReader(segment, file, byteLimit).read(from, last, byteLimit),
           );
           return batches.slice(0, Math.max(0, activeRead.lastIndex - from + 1));
@@ -69,7 +69,7 @@ export class DiskReads {
     search: (reader: SegmentReader) => Promise<T>,
   ): Promise<T> {
     return this.trackRead(segment, segment.firstIndex, async (activeRead) => {
-      const found = await this.opened.use(segment, (file) => search(new SegmentReader(segment, file, 0)));
+      const found = await this.openFiles.use(segment, (file) => search(new SegmentReader(segment, file, 0)));
       if (found.index > activeRead.lastIndex) throw truncatedError(found.index);
       return found;
     });
@@ -86,7 +86,7 @@ export class DiskReads {
     const lastIndex = Math.min(segment.lastIndex, durableIndex);
     try {
       await this.trackRead(segment, firstIndex, async (activeRead) => {
-        const scan = await this.opened.use(segment, (file) => scanThrottled(segment, file, throttle));
+        const scan = await this.openFiles.use(segment, (file) => scanThrottled(segment, file, throttle));
         const { index } = scan.end;
         if (index >= Math.min(lastIndex, activeRead.lastIndex)) return;
         throw new LogDamageError(
@@ -104,7 +104,7 @@ export class DiskReads {
    * @returns where the batch ends in the file, in bytes
    */
   endOf(segment: Segment, index: number): Promise<number> {
-    return this.opened.use(segment, (file) => new SegmentReader(segment, file, 0).endOf(index));
+    return this.openFiles.use(segment, (file) => new SegmentReader(segment, file, 0).endOf(index));
   }
 
   /**
@@ -121,11 +121,11 @@ export class DiskReads {
   }
 
   async drop(segments: readonly Segment[]): Promise<void> {
-    for (const segment of segments) await this.opened.drop(segment);
+    for (const segment of segments) await this.openFiles.drop(segment);
   }
 
   close(): Promise<void> {
-    return this.opened.dropAll();
+    return this.openFiles.dropAll();
   }
 
   private async trackRead<T>(segment: Segment, from: number, use: (activeRead: ActiveRead) => Promise<T>): Promise<T> {
@@ -191,7 +191,7 @@ interface OpenFileEntry {
  */
 export class OpenFiles {
   /** The open files, least recently used first. */
-  private readonly opened = new Map<Segment, OpenFileEntry>();
+  private readonly openFiles = new Map<Segment, OpenFileEntry>();
 
   constructor(
     private readonly files: FileSystem,
@@ -203,9 +203,13 @@ export class OpenFiles {
    * @throws FileSystemError with code ENOENT if the file does not exist
    */
   async use<T>(segment: Segment, use: (file: RandomAccessFile) => Promise<T>): Promise<T> {
-    const entry = this.opened.get(segment) ?? { file: this.files.open(segment.path, 'read'), users: 0, dropped: false };
-    this.opened.delete(segment);
-    this.opened.set(segment, entry);
+    const entry = this.openFiles.get(segment) ?? {
+      file: this.files.open(segment.path, 'read'),
+      users: 0,
+      dropped: false,
+    };
+    this.openFiles.delete(segment);
+    this.openFiles.set(segment, entry);
     entry.users += 1;
     try {
       return await use(await entry.file);
@@ -223,26 +227,26 @@ export class OpenFiles {
 
   /** Closes the segment's file as soon as no read is using it. */
   async drop(segment: Segment): Promise<void> {
-    const entry = this.opened.get(segment);
+    const entry = this.openFiles.get(segment);
     if (!entry) return;
     this.forget(segment, entry);
     await this.closeIfUnused(entry);
   }
 
   async dropAll(): Promise<void> {
-    for (const segment of [...this.opened.keys()]) await this.drop(segment);
+    for (const segment of [...this.openFiles.keys()]) await this.drop(segment);
   }
 
   private async closeIdle(): Promise<void> {
-    const excess = this.opened.size - this.maxIdle;
-    if (excess <= 0) return;
-    const idle = [...this.opened].filter(([, entry]) => entry.users === 0).slice(0, excess);
-    for (const [segment] of idle) await this.drop(segment);
+    const excessFileCount = this.openFiles.size - this.maxIdle;
+    if (excessFileCount <= 0) return;
+    const idleFiles = [...this.openFiles].filter(([, entry]) => entry.users === 0).slice(0, excessFileCount);
+    for (const [segment] of idleFiles) await this.drop(segment);
   }
 
   private forget(segment: Segment, entry: OpenFileEntry): void {
     entry.dropped = true;
-    if (this.opened.get(segment) === entry) this.opened.delete(segment);
+    if (this.openFiles.get(segment) === entry) this.openFiles.delete(segment);
   }
 
   private async closeIfUnused(entry: OpenFileEntry): Promise<void> {
@@ -267,7 +271,7 @@ export type DamageListener = (damage: LogDamage, error: LogDamageError) => void;
  */
 export class DamageMonitor {
   private locationCount = 0;
-  private readonly known = new Set<string>();
+  private readonly knownLocations = new Set<string>();
   private readonly listeners = new Set<DamageListener>();
 
   /** Number of corrupt locations found since the log was opened. */
@@ -287,9 +291,9 @@ export class DamageMonitor {
   report(error: LogDamageError): void {
     const { damage } = error;
     const location = `${damage.file}:${damage.position}:${damage.fromIndex}`;
-    if (this.known.has(location)) return;
-    if (this.known.size >= MAX_KNOWN_LOCATIONS) this.known.clear();
-    this.known.add(location);
+    if (this.knownLocations.has(location)) return;
+    if (this.knownLocations.size >= MAX_KNOWN_LOCATIONS) this.knownLocations.clear();
+    this.knownLocations.add(location);
     this.locationCount += 1;
     for (const listener of this.listeners) listener(damage, error);
   }

@@ -23,7 +23,7 @@ const MAX_SKIPPED_TICKS = 9;
  * The number of ticks from the start of one scrub pass to the start of the next. At two ticks a second, this is one
  * hour.
  */
-const PASS_TICKS = 7_200;
+const TICKS_BETWEEN_PASSES = 7_200;
 
 /**
  * Regularly reads all durable entries and checks their flush marks, checksums and hash chain, so that bit rot is
@@ -64,7 +64,7 @@ export class LogScrub {
 
   private begin(): void {
     this.running = true;
-    this.ticksLeft = PASS_TICKS;
+    this.ticksLeft = TICKS_BETWEEN_PASSES;
     void this.runPass().finally(() => {
       this.running = false;
     });

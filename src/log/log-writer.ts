@@ -79,16 +79,16 @@ export class LogWriter {
   batches = 0;
   bytes = 0;
   private steps: (AppendStep | ChangeStep)[] = [];
-  private head = 0;
+  private nextStepIndex = 0;
   private addedSteps = 0;
   private completedSteps = 0;
   private waiters: Waiter[] = [];
-  private running: Promise<void> | undefined;
-  private changes: ChangeStep[] = [];
+  private runningLoop: Promise<void> | undefined;
+  private changeSteps: ChangeStep[] = [];
   /** The value that `completedSteps` will have when the most recent truncation or reset has completed. */
   private lastTruncationStep = 0;
   private removals: Removal[] = [];
-  private removing: Promise<void> | undefined;
+  private removalInProgress: Promise<void> | undefined;
   private isWaitingForSpace = false;
   private readonly mark = Buffer.alloc(FLUSH_MARK_BYTES);
   private active: { readonly segment: Segment; readonly file: RandomAccessFile } | undefined;
@@ -113,7 +113,7 @@ export class LogWriter {
    */
   change(run: () => Promise<void>, lastKeptIndex: number): Promise<void> {
     const step: ChangeStep = { kind: 'change', run, lastKeptIndex };
-    this.changes.push(step);
+    this.changeSteps.push(step);
     this.add(step);
     if (lastKeptIndex < NO_TRUNCATION) this.lastTruncationStep = this.addedSteps;
     return this.settled();
@@ -144,7 +144,7 @@ export class LogWriter {
       await space;
     } finally {
       this.isWaitingForSpace = false;
-      await this.removing;
+      await this.removalInProgress;
     }
     if (this.failure) throw this.failure;
   }
@@ -231,28 +231,28 @@ export class LogWriter {
   }
 
   private wake(): void {
-    this.running ??= afterQueuedTicks().then(() => this.run());
+    this.runningLoop ??= afterQueuedTicks().then(() => this.run());
   }
 
   private async run(): Promise<void> {
     try {
-      while (this.head < this.steps.length || this.removals.length > 0) {
+      while (this.nextStepIndex < this.steps.length || this.removals.length > 0) {
         if (this.removals.length > 0) await this.runRemovals();
-        if (this.head < this.steps.length) await this.next(this.steps[this.head]!);
-        if (this.head < this.steps.length) await afterQueuedTicks();
+        if (this.nextStepIndex < this.steps.length) await this.runStep(this.steps[this.nextStepIndex]!);
+        if (this.nextStepIndex < this.steps.length) await afterQueuedTicks();
       }
     } catch (error) {
       this.fail(error);
     }
-    this.running = undefined;
+    this.runningLoop = undefined;
   }
 
   /** Runs the removals that are possible now, one after the other. Never rejects. */
   private runRemovals(): Promise<void> {
-    this.removing ??= this.removeAll().finally(() => {
-      this.removing = undefined;
+    this.removalInProgress ??= this.removeAll().finally(() => {
+      this.removalInProgress = undefined;
     });
-    return this.removing;
+    return this.removalInProgress;
   }
 
   private async removeAll(): Promise<void> {
@@ -268,14 +268,14 @@ export class LogWriter {
     }
   }
 
-  private async next(step: AppendStep | ChangeStep): Promise<void> {
+  private async runStep(step: AppendStep | ChangeStep): Promise<void> {
     if (step.kind === 'append') {
       await this.flush(step.segment);
       return;
     }
     await step.run();
-    this.changes.shift();
-    this.finish(1);
+    this.changeSteps.shift();
+    this.completeSteps(1);
   }
 
   /** Writes the next batches of a segment, as many as fit into one flush. */
@@ -299,9 +299,12 @@ export class LogWriter {
     this.indexFlush(segment, start, count);
     segment.recordFlush(start + bytes, flush.space, count);
     this.prepareNext(segment);
-    const lastKeptIndex = this.changes.reduce((min, change) => Math.min(min, change.lastKeptIndex), flush.lastIndex);
+    const lastKeptIndex = this.changeSteps.reduce(
+      (min, change) => Math.min(min, change.lastKeptIndex),
+      flush.lastIndex,
+    );
     if (lastKeptIndex >= 0) this.events.onDurable(lastKeptIndex);
-    this.finish(count);
+    this.completeSteps(count);
   }
 
   private collectBatches(segment: Segment): {
@@ -315,7 +318,7 @@ export class LogWriter {
     let bytes = 0;
     let space = 0;
     let lastIndex = 0;
-    for (let i = this.head; i < this.steps.length; i++) {
+    for (let i = this.nextStepIndex; i < this.steps.length; i++) {
       const step = this.steps[i]!;
       if (step.kind !== 'append' || step.segment !== segment) break;
       if (parts.length === MAX_FLUSH_BATCHES || (parts.length > 0 && bytes + step.batch.length > MAX_FLUSH_BYTES))
@@ -330,7 +333,7 @@ export class LogWriter {
 
   private indexFlush(segment: Segment, start: number, count: number): void {
     let position = start;
-    for (let i = this.head; i < this.head + count; i++) {
+    for (let i = this.nextStepIndex; i < this.nextStepIndex + count; i++) {
       const step = this.steps[i]!;
       if (step.kind !== 'append') throw new Error('A flush must not contain a change of the files.');
       segment.index.add(step.header, position);
@@ -338,15 +341,15 @@ export class LogWriter {
     }
   }
 
-  private finish(steps: number): void {
-    this.head += steps;
+  private completeSteps(steps: number): void {
+    this.nextStepIndex += steps;
     this.completedSteps += steps;
-    if (this.head === this.steps.length) {
+    if (this.nextStepIndex === this.steps.length) {
       this.steps = [];
-      this.head = 0;
-    } else if (this.head > MAX_FLUSH_BATCHES) {
-      this.steps = this.steps.slice(this.head);
-      this.head = 0;
+      this.nextStepIndex = 0;
+    } else if (this.nextStepIndex > MAX_FLUSH_BATCHES) {
+      this.steps = this.steps.slice(this.nextStepIndex);
+      this.nextStepIndex = 0;
     }
     let readyCount = 0;
     while (readyCount < this.waiters.length && this.waiters[readyCount]!.steps <= this.completedSteps) readyCount += 1;
@@ -374,7 +377,7 @@ export class LogWriter {
   private stopWithError(failure: LogFailedError | DiskFullError): void {
     this.failure = failure;
     this.steps = [];
-    this.head = 0;
+    this.nextStepIndex = 0;
     for (const { reject } of [...this.waiters.splice(0), ...this.removals.splice(0)]) reject(failure);
   }
 }

@@ -56,7 +56,7 @@ interface PendingRows {
   readonly rows: Buffer;
 }
 
-interface OpenedOutcomes {
+interface OpenOutcomeFile {
   readonly file: RandomAccessFile;
   dirty: boolean;
 }
@@ -66,12 +66,12 @@ export class OutcomeStore {
   private pending: PendingRows[] = [];
   private pendingBytes = 0;
   private backlogWaiters: (() => void)[] = [];
-  private readonly opened = new Map<Segment, OpenedOutcomes>();
+  private readonly openFilesBySegment = new Map<Segment, OpenOutcomeFile>();
   private readonly unsyncedDirectories = new Set<string>();
   /** Tail of the promise chain that serializes operations on the files. */
   private queue: Promise<void> = Promise.resolve();
   private writing = false;
-  private stopCoalescing: (() => void) | undefined;
+  private cancelCoalesceTimer: (() => void) | undefined;
   private failure: Error | undefined;
   private closed = false;
 
@@ -103,13 +103,13 @@ export class OutcomeStore {
     this.pendingBytes += rows.length;
     if (this.writing) return;
     if (this.options.scheduler && this.pendingBytes < COALESCE_BYTES) {
-      this.stopCoalescing ??= this.options.scheduler.every(COALESCE_MS, () => this.writeCoalesced());
+      this.cancelCoalesceTimer ??= this.options.scheduler.every(COALESCE_MS, () => this.writeCoalesced());
     } else this.writeCoalesced();
   }
 
   private writeCoalesced(): void {
-    this.stopCoalescing?.();
-    this.stopCoalescing = undefined;
+    this.cancelCoalesceTimer?.();
+    this.cancelCoalesceTimer = undefined;
     if (this.writing || this.pending.length === 0) return;
     this.writing = true;
     // A failure is remembered and reported by `sync`.
@@ -126,7 +126,7 @@ export class OutcomeStore {
    * again, or when the store has closed or failed.
    */
   backlog(): Promise<void> | undefined {
-    if (this.pendingBytes <= this.maxPending || this.closed || this.failure) return undefined;
+    if (this.pendingBytes <= this.pendingByteLimit || this.closed || this.failure) return undefined;
     return new Promise((resolve) => this.backlogWaiters.push(resolve));
   }
 
@@ -136,7 +136,7 @@ export class OutcomeStore {
     const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
     // Copy the pending list before reading the files. Rows that are written in the meantime are the same in the copy
     // and in the files.
-    const overlay = [...this.pending];
+    const unwrittenRows = [...this.pending];
     for (let at = offset; at < offset + count;) {
       const segment = this.options.log.segmentOfOffset(at);
       if (!segment) break;
@@ -150,7 +150,7 @@ export class OutcomeStore {
       );
       at = end;
     }
-    for (const { offset: from, rows: written } of overlay) copyOverlap(rows, offset, written, from);
+    for (const { offset: from, rows: written } of unwrittenRows) copyOverlap(rows, offset, written, from);
     return rows;
   }
 
@@ -168,7 +168,7 @@ export class OutcomeStore {
     this.assertOpen('to sync outcomes');
     await this.enqueue(async () => {
       await this.writePending();
-      for (const entry of this.opened.values()) await this.syncFile(entry);
+      for (const entry of this.openFilesBySegment.values()) await this.syncFile(entry);
       for (const directory of this.unsyncedDirectories) await this.options.files.syncDirectory(directory);
       this.unsyncedDirectories.clear();
     });
@@ -176,17 +176,17 @@ export class OutcomeStore {
 
   async close(): Promise<void> {
     if (this.closed) return;
-    const synced = this.sync();
+    const finalSync = this.sync();
     this.closed = true;
-    this.stopCoalescing?.();
+    this.cancelCoalesceTimer?.();
     this.wake();
     try {
-      await synced;
+      await finalSync;
     } catch (error) {
       // These records are not covered by a snapshot yet, so a replay will write their rows again.
       if (!(error instanceof DiskFullError)) throw error;
     } finally {
-      for (const segment of [...this.opened.keys()]) await this.closeFile(segment);
+      for (const segment of [...this.openFilesBySegment.keys()]) await this.closeFile(segment);
     }
   }
 
@@ -203,7 +203,7 @@ export class OutcomeStore {
     return run;
   }
 
-  private get maxPending(): number {
+  private get pendingByteLimit(): number {
     return this.options.maxPendingBytes ?? MAX_PENDING_BYTES;
   }
 
@@ -223,12 +223,12 @@ export class OutcomeStore {
 
   private async writePending(): Promise<void> {
     while (this.pending.length > 0) {
-      const run = this.firstRun();
+      const run = this.oldestContiguousRows();
       // The log may have dropped the segment in the meantime.
       if (this.options.log.hasSegment(run[0]!.segment)) await this.writeRun(run);
       this.pending = this.pending.slice(run.length);
       for (const { rows } of run) this.pendingBytes -= rows.length;
-      if (this.pendingBytes <= this.maxPending) this.wake();
+      if (this.pendingBytes <= this.pendingByteLimit) this.wake();
     }
     this.writing = false;
   }
@@ -263,7 +263,7 @@ export class OutcomeStore {
   }
 
   /** The oldest pending rows that are contiguous in one file, so that they can be written together. */
-  private firstRun(): PendingRows[] {
+  private oldestContiguousRows(): PendingRows[] {
     const run: PendingRows[] = [];
     for (const next of this.pending) {
       const previous = run.at(-1);
@@ -283,7 +283,7 @@ export class OutcomeStore {
     await entry?.file.read(into, (offset - segment.before.nextOffset) * OUTCOME_ROW_BYTES);
   }
 
-  private async fileToWrite(segment: Segment): Promise<OpenedOutcomes> {
+  private async fileToWrite(segment: Segment): Promise<OpenOutcomeFile> {
     const existing = await this.fileToRead(segment);
     if (existing) return existing;
     const file = await this.translateDiskFull(
@@ -294,8 +294,8 @@ export class OutcomeStore {
     return this.registerFile(segment, file);
   }
 
-  private async fileToRead(segment: Segment): Promise<OpenedOutcomes | undefined> {
-    const cached = this.opened.get(segment);
+  private async fileToRead(segment: Segment): Promise<OpenOutcomeFile | undefined> {
+    const cached = this.openFilesBySegment.get(segment);
     if (cached) return cached;
     const file = await this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'update').catch(undefinedIfMissing);
     return file && this.registerFile(segment, file);
@@ -305,24 +305,24 @@ export class OutcomeStore {
    * Registers an open file. Closes the files of dropped segments, which frees their disk space, and closes the oldest
    * file if too many are open.
    */
-  private async registerFile(segment: Segment, file: RandomAccessFile): Promise<OpenedOutcomes> {
-    for (const other of [...this.opened.keys()]) {
-      const isAtLimit = this.opened.size >= MAX_OPEN_FILES;
+  private async registerFile(segment: Segment, file: RandomAccessFile): Promise<OpenOutcomeFile> {
+    for (const other of [...this.openFilesBySegment.keys()]) {
+      const isAtLimit = this.openFilesBySegment.size >= MAX_OPEN_FILES;
       if (isAtLimit || !this.options.log.hasSegment(other)) await this.closeFile(other);
     }
     const entry = { file, dirty: false };
-    this.opened.set(segment, entry);
+    this.openFilesBySegment.set(segment, entry);
     return entry;
   }
 
   private async closeFile(segment: Segment): Promise<void> {
-    const entry = this.opened.get(segment)!;
-    this.opened.delete(segment);
+    const entry = this.openFilesBySegment.get(segment)!;
+    this.openFilesBySegment.delete(segment);
     await this.syncFile(entry);
     await entry.file.close();
   }
 
-  private async syncFile(entry: OpenedOutcomes): Promise<void> {
+  private async syncFile(entry: OpenOutcomeFile): Promise<void> {
     if (!entry.dirty) return;
     await entry.file.datasync();
     entry.dirty = false;

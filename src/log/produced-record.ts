@@ -78,13 +78,13 @@ export function encodeProducedRecord({ value, key, producer, idempotencyKey }: P
  * readers never fail on it.
  */
 export function decodeProducedRecord(bytes: Buffer): ProducedRecord {
-  const plain = { value: bytes, key: NO_KEY, idempotencyKey: '' };
-  if (bytes.length < HEADER_BYTES || bytes.readUInt8(0) > 1) return plain;
+  const plainRecord = { value: bytes, key: NO_KEY, idempotencyKey: '' };
+  if (bytes.length < HEADER_BYTES || bytes.readUInt8(0) > 1) return plainRecord;
   const hasProducer = bytes.readUInt8(0) === 1;
   const keyAt = HEADER_BYTES + (hasProducer ? PRODUCER_BYTES : 0);
   const idempotencyKeyAt = keyAt + bytes.readUInt16LE(2);
   const valueAt = idempotencyKeyAt + bytes.readUInt8(1);
-  if (valueAt > bytes.length) return plain;
+  if (valueAt > bytes.length) return plainRecord;
   return {
     value: bytes.subarray(valueAt),
     key: bytes.subarray(keyAt, idempotencyKeyAt),

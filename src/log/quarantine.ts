@@ -36,18 +36,20 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
   await recordLoss(segments, lostIndex);
   const names = await files.list(dir);
   const number = Math.max(0, ...names.map((name) => Number(QUARANTINED_NAME_PATTERN.exec(name)?.[1] ?? 0))) + 1;
-  const moved: string[] = [];
-  const toQuarantine = names.filter((name) => name === RESET_MARKER_FILE || (firstIndexOf(name) ?? 0) >= fromIndex);
-  for (const name of toQuarantine.sort(byFirstIndex).reverse()) {
+  const quarantinedNames: string[] = [];
+  const namesToQuarantine = names.filter(
+    (name) => name === RESET_MARKER_FILE || (firstIndexOf(name) ?? 0) >= fromIndex,
+  );
+  for (const name of namesToQuarantine.sort(byFirstIndex).reverse()) {
     // Remove the segment's outcomes file too. Otherwise it could be mistaken for the outcomes file of a later segment
     // with the same name.
     if (names.includes(name + OUTCOMES_SUFFIX)) await segments.removeFile(join(dir, name + OUTCOMES_SUFFIX));
     const quarantinedName = `${name}.damaged-${number}`;
     await segments.rename(join(dir, name), join(dir, quarantinedName));
-    moved.push(quarantinedName);
+    quarantinedNames.push(quarantinedName);
   }
   await segments.close();
-  return moved;
+  return quarantinedNames;
 }
 
 /**
@@ -74,17 +76,17 @@ export async function highestIndexIn(files: FileSystem, directory: string): Prom
     return firstIndex === undefined ? [] : [{ path: join(directory, name), firstIndex }];
   });
   const last = segments.sort((a, b) => a.firstIndex - b.firstIndex).at(-1);
-  const recorded = recordedLoss(names) ?? 0;
-  if (!last) return recorded;
+  const recordedLostIndex = recordedLoss(names) ?? 0;
+  if (!last) return recordedLostIndex;
   // All earlier segments were complete before the last one was created.
   return withFile(files, last.path, 'read', async (file) =>
-    Math.max(recorded, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest()),
+    Math.max(recordedLostIndex, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest()),
   );
 }
 
 class HighestIndexScanner {
   private readonly scanWindow: SegmentWindow;
-  private readonly candidates: SegmentWindow;
+  private readonly candidateWindow: SegmentWindow;
   /** Position after the last good batch or mark. */
   private validEnd = SEGMENT_HEADER_BYTES;
   private nonZeroEnd = 0;
@@ -95,14 +97,14 @@ class HighestIndexScanner {
     private index: number,
   ) {
     this.scanWindow = new SegmentWindow(file, size, false);
-    this.candidates = new SegmentWindow(file, size, false, STEP_BYTES);
+    this.candidateWindow = new SegmentWindow(file, size, false, STEP_BYTES);
   }
 
   async highest(): Promise<number> {
     for (let start = 0; start < this.size; start += STEP_BYTES) {
       const bytes = await this.scanWindow.upTo(start, STEP_BYTES);
       if (isAllZero(bytes, 0, bytes.length)) continue;
-      this.nonZeroEnd = start + lastNonZero(bytes);
+      this.nonZeroEnd = start + findEndOfNonZeroBytes(bytes);
       for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
         if (start + at < this.validEnd) continue;
         const magic = bytes.readUInt32LE(at);
@@ -115,7 +117,7 @@ class HighestIndexScanner {
   }
 
   private async visitBatch(at: number): Promise<void> {
-    const header = await intactBatchAt(this.candidates, at);
+    const header = await intactBatchAt(this.candidateWindow, at);
     if (!header) return;
     this.index = Math.max(this.index, header.index);
     this.validEnd = at + header.length;
@@ -135,7 +137,7 @@ class HighestIndexScanner {
 }
 
 /** Returns the position after the last byte that is not zero. */
-function lastNonZero(bytes: Buffer): number {
+function findEndOfNonZeroBytes(bytes: Buffer): number {
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
   return end;

@@ -141,11 +141,11 @@ class Recovery {
       const segment = new Segment({ path, header, capacity: size });
       segment.isOnDisk = true;
       const scan = await this.scan(segment, file, newer < this.options.hashedSegments);
-      if (newer <= 1) await this.writeLastAgain(path, scan.lastMark);
+      if (newer <= 1) await this.rewriteHeaderAndLastFlush(path, scan.lastMark);
       this.end = scan.end;
       segment.recordFlush(scan.endPosition, 0, 0);
       segment.endsWithMark = (scan.lastMark?.bytes ?? 0) === 0;
-      if (nextFirst !== undefined) await this.checkComplete(segment, file, scan, nextFirst);
+      if (nextFirst !== undefined) await this.checkSegmentIsComplete(segment, file, scan, nextFirst);
       else await this.recoverTail(segment, file, scan);
       this.segments.push(segment);
     });
@@ -215,7 +215,12 @@ class Recovery {
    * Checks a segment that is not the last segment. The whole segment was once durable, so any missing part means
    * corruption.
    */
-  private async checkComplete(segment: Segment, file: RandomAccessFile, scan: Scan, nextFirst: number): Promise<void> {
+  private async checkSegmentIsComplete(
+    segment: Segment,
+    file: RandomAccessFile,
+    scan: Scan,
+    nextFirst: number,
+  ): Promise<void> {
     if (scan.end.index === nextFirst - 1) return;
     const { path, header } = segment;
     const { index } = scan.end;
@@ -268,7 +273,7 @@ class Recovery {
    * Writes again the data that may not have reached the disk if a sync failed. That data is the last flush or, after a
    * truncation, the segment header.
    */
-  private async writeLastAgain(path: string, mark: FlushMark | undefined): Promise<void> {
+  private async rewriteHeaderAndLastFlush(path: string, mark: FlushMark | undefined): Promise<void> {
     await withFile(this.files.files, path, 'update', async (file) => {
       await rewrite(file, 0, SEGMENT_HEADER_BYTES);
       if (mark) await rewrite(file, mark.position, mark.position + FLUSH_MARK_BYTES + mark.bytes);

@@ -58,7 +58,7 @@ export class SegmentFiles {
   private spareCount = 0;
   private stopped = false;
   private space: FreeSpaceMonitor | undefined;
-  private whileWaiting = (spaceAvailable: Promise<void>): Promise<void> => spaceAvailable;
+  private runWhileWaitingForSpace = (spaceAvailable: Promise<void>): Promise<void> => spaceAvailable;
 
   constructor(
     readonly files: FileSystem,
@@ -69,14 +69,14 @@ export class SegmentFiles {
   /**
    * Makes the creation of new segments wait while the disk is full. Before this call, while the log is being opened, a
    * full disk is an error.
-   * @param whileWaiting called with the promise of each wait; must resolve when the wait is over
+   * @param runWhileWaitingForSpace called with the promise of each wait; must resolve when the wait is over
    */
   enableWaitingForSpace(
     space: FreeSpaceMonitor | undefined,
-    whileWaiting: (spaceAvailable: Promise<void>) => Promise<void>,
+    runWhileWaitingForSpace: (spaceAvailable: Promise<void>) => Promise<void>,
   ): void {
     this.space = space;
-    this.whileWaiting = whileWaiting;
+    this.runWhileWaitingForSpace = runWhileWaitingForSpace;
   }
 
   /** Describes a new segment that begins after `before`. Does not create its file yet. */
@@ -209,8 +209,8 @@ export class SegmentFiles {
   }
 
   private async removeOutcomes(path: string): Promise<void> {
-    const outcomes = path + OUTCOMES_SUFFIX;
-    if (await this.files.exists(outcomes)) await this.removeFile(outcomes);
+    const outcomesPath = path + OUTCOMES_SUFFIX;
+    if (await this.files.exists(outcomesPath)) await this.removeFile(outcomesPath);
   }
 
   /** Creates a complete segment under its final name. If the disk is full, waits for free space. */
@@ -223,7 +223,7 @@ export class SegmentFiles {
     while (!(await this.tryInstall(segment, path, fill))) {
       await freeSpace?.();
       const space = this.space!;
-      await this.whileWaiting(space.waitForSpace(segment.capacity + space.cleanupHeadroomBytes));
+      await this.runWhileWaitingForSpace(space.waitForSpace(segment.capacity + space.cleanupHeadroomBytes));
     }
     await this.syncDirectory();
   }
@@ -301,8 +301,9 @@ export class SegmentFiles {
   private async checkCleanupHeadroom(bytes: number): Promise<void> {
     const { space, directory } = this;
     if (!space || space.hasSpaceFor(bytes)) return;
-    const free = await this.files.freeBytes(directory);
-    if (free - bytes < space.cleanupHeadroomBytes) throw new FileSystemError('make a segment in', directory, 'ENOSPC');
+    const availableBytes = await this.files.freeBytes(directory);
+    if (availableBytes - bytes < space.cleanupHeadroomBytes)
+      throw new FileSystemError('make a segment in', directory, 'ENOSPC');
   }
 
   /**

@@ -142,7 +142,7 @@ export interface FoundBatch {
 }
 
 /** The search ran out of data and needs more bytes, starting at `position`. */
-export interface WalkPaused {
+export interface PausedWalk {
   readonly position: number;
 }
 
@@ -167,7 +167,7 @@ export function walkToBatch(
   start: number,
   segmentId: Buffer,
   test: (header: BatchHeader) => boolean,
-): FoundBatch | WalkPaused {
+): FoundBatch | PausedWalk {
   let at = 0;
   for (;;) {
     // Batches are contiguous within a flush. The end of a flush is followed by zero padding and the next flush mark.

@@ -96,7 +96,7 @@ class SegmentRepair {
   private readonly readWindow: SegmentWindow;
   /** Positions of the good batches in the damaged file, by index. */
   private readonly intactPositions = new Map<number, number>();
-  private readonly receivedChunks = new Map<number, Buffer>();
+  private readonly receivedBatchBytes = new Map<number, Buffer>();
   /**
    * What the flush marks say about the end of the segment. `durable` is the last index that was certainly durable, and
    * `possible` is the last index that may have been durable.
@@ -111,7 +111,7 @@ class SegmentRepair {
   ) {
     this.scanWindow = new SegmentWindow(source, size, false);
     this.readWindow = new SegmentWindow(source, size, true);
-    for (const batch of options.batches) this.receivedChunks.set(verifyBatch(batch).index, batch);
+    for (const batch of options.batches) this.receivedBatchBytes.set(verifyBatch(batch).index, batch);
   }
 
   async run(): Promise<void> {
@@ -119,9 +119,9 @@ class SegmentRepair {
     await this.findIntactBatches();
     await this.findMarks();
     const last = await this.lastIndex(before);
-    const requiredBytes = await this.check(before, last);
+    const requiredBytes = await this.checkBatchChain(before, last);
     const { damage } = this.options;
-    const planned = this.files.plan(
+    const plannedSegment = this.files.plan(
       before,
       Math.max(this.size, SEGMENT_HEADER_BYTES + requiredBytes + FLUSH_MARK_BYTES),
     );
@@ -129,19 +129,25 @@ class SegmentRepair {
     // The entries after `last` are lost, but the last flush mark shows that they may have been acknowledged. Record the
     // loss, so that this node takes it into account when it votes.
     if (this.flushMarkBounds.possible > last) await recordLoss(this.files, this.flushMarkBounds.possible);
-    await this.files.replace({ ...planned, path: damage.file }, async (file) => {
+    await this.files.replace({ ...plannedSegment, path: damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);
       let position = SEGMENT_HEADER_BYTES;
       for (let index = before.index + 1; index <= last; index++) {
         const batch = (await this.batch(index))!;
         const flush = { position, firstIndex: index, bytes: batch.length, batches: 1, zeroSectors: 0 };
-        writeFlushMark(mark, planned.header.id, flush);
+        writeFlushMark(mark, plannedSegment.header.id, flush);
         await file.write([mark, batch], position);
         position = nextMarkPosition(position + FLUSH_MARK_BYTES + batch.length);
       }
       // The final mark states that everything before the mark is durable. That will be true by the time the file gets
       // its final name.
-      writeFlushMark(mark, planned.header.id, { position, firstIndex: last + 1, bytes: 0, batches: 0, zeroSectors: 0 });
+      writeFlushMark(mark, plannedSegment.header.id, {
+        position,
+        firstIndex: last + 1,
+        bytes: 0,
+        batches: 0,
+        zeroSectors: 0,
+      });
       await file.write([mark], position);
     });
   }
@@ -208,13 +214,13 @@ class SegmentRepair {
    * last entry that is known to have been durable.
    */
   private async lastIndex(before: LogBoundary): Promise<number> {
-    const next = await this.nextSegment(before);
+    const next = await this.firstIndexOfNextSegment(before);
     if (next !== undefined) return next - 1;
     return Math.max(this.options.damage.toIndex, this.flushMarkBounds.durable, ...this.intactPositions.keys());
   }
 
   /** Returns the first index of the next segment, or undefined if there is none. */
-  private async nextSegment(before: LogBoundary): Promise<number | undefined> {
+  private async firstIndexOfNextSegment(before: LogBoundary): Promise<number | undefined> {
     const names = await this.files.files.list(this.files.directory);
     const laterIndexes = names.map(firstIndexOf).filter((index) => index !== undefined && index > before.index + 1);
     return laterIndexes.length > 0 ? Math.min(...laterIndexes.map(Number)) : undefined;
@@ -224,7 +230,7 @@ class SegmentRepair {
    * Checks that the entries form a continuous log.
    * @returns the number of bytes that they need in a segment
    */
-  private async check(before: LogBoundary, last: number): Promise<number> {
+  private async checkBatchChain(before: LogBoundary, last: number): Promise<number> {
     let end = before;
     let requiredBytes = 0;
     for (let index = before.index + 1; index <= last; index++) {
@@ -247,10 +253,10 @@ class SegmentRepair {
   private async checkEnd(before: LogBoundary, end: LogBoundary): Promise<void> {
     const lastOwnIndex = Math.max(
       0,
-      ...[...this.intactPositions.keys()].filter((index) => !this.receivedChunks.has(index)),
+      ...[...this.intactPositions.keys()].filter((index) => !this.receivedBatchBytes.has(index)),
     );
     if (lastOwnIndex >= end.index || end.index === before.index) return;
-    const next = await this.boundaryOfNext(before);
+    const next = await this.boundaryOfNextSegment(before);
     if (next?.index === end.index && next.hash.equals(end.hash)) return;
     // If the given entry is committed, then the entries in later segments were never committed, and must be removed as
     // well.
@@ -264,8 +270,8 @@ class SegmentRepair {
     );
   }
 
-  private async boundaryOfNext(before: LogBoundary): Promise<LogBoundary | undefined> {
-    const firstIndex = await this.nextSegment(before);
+  private async boundaryOfNextSegment(before: LogBoundary): Promise<LogBoundary | undefined> {
+    const firstIndex = await this.firstIndexOfNextSegment(before);
     if (firstIndex === undefined) return undefined;
     const path = join(this.files.directory, segmentName(firstIndex));
     const header = decodeSegmentHeader(await readFileStart(this.files.files, path, SEGMENT_HEADER_BYTES));
@@ -280,8 +286,8 @@ class SegmentRepair {
   }
 
   private async batch(index: number): Promise<Buffer | undefined> {
-    const receivedChunks = this.receivedChunks.get(index);
-    if (receivedChunks) return receivedChunks;
+    const receivedBatchBytes = this.receivedBatchBytes.get(index);
+    if (receivedBatchBytes) return receivedBatchBytes;
     const at = this.intactPositions.get(index);
     if (at === undefined) return undefined;
     const head = await this.readWindow.view(at, BATCH_HEADER_BYTES);

@@ -18,7 +18,7 @@ const WINDOW_BYTES = 1024 * 1024;
 export class SegmentWindow {
   private buffer: Buffer = Buffer.alloc(0);
   private start = 0;
-  private filled = 0;
+  private filledBytes = 0;
 
   constructor(
     private readonly file: Pick<RandomAccessFile, 'read'>,
@@ -44,19 +44,19 @@ export class SegmentWindow {
     const bytes = Math.max(0, Math.min(length, this.size - position));
     if (bytes > 0 && !this.contains(position, bytes)) await this.move(position, bytes);
     const at = position - this.start;
-    return this.buffer.subarray(at, Math.min(at + bytes, Math.max(at, this.filled)));
+    return this.buffer.subarray(at, Math.min(at + bytes, Math.max(at, this.filledBytes)));
   }
 
   private contains(position: number, length: number): boolean {
-    return position >= this.start && position + length <= this.start + this.filled;
+    return position >= this.start && position + length <= this.start + this.filledBytes;
   }
 
   private async move(position: number, length: number): Promise<void> {
     const bytes = Math.min(Math.max(length, this.stepBytes), this.size - position);
     if (this.keepViews || this.buffer.length < bytes) this.buffer = Buffer.allocUnsafeSlow(bytes);
     this.start = position;
-    this.filled = 0;
-    this.filled = await this.file.read(this.buffer.subarray(0, bytes), position);
+    this.filledBytes = 0;
+    this.filledBytes = await this.file.read(this.buffer.subarray(0, bytes), position);
   }
 }
 

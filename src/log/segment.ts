@@ -32,7 +32,7 @@ export class Segment {
   /** Where the next flush mark is written. */
   position = SEGMENT_HEADER_BYTES;
   /** Space reserved after `position` for batches that are not written yet. */
-  private reserved = 0;
+  private unwrittenBatchBytes = 0;
   private firstTime: number | undefined;
   private closed = false;
   /**
@@ -67,7 +67,7 @@ export class Segment {
 
   /** Space in the file that is written or reserved. */
   get usedBytes(): number {
-    return this.position + this.reserved;
+    return this.position + this.unwrittenBatchBytes;
   }
 
   /** Whether the segment contains an entry from before `time`, in microseconds. */
@@ -119,7 +119,7 @@ export class Segment {
 
   /** Reserves space for an appended batch. */
   reserve(batch: BatchHeader): void {
-    this.reserved += Segment.spaceFor(batch.length);
+    this.unwrittenBatchBytes += Segment.spaceFor(batch.length);
     this.recordBatch(batch);
   }
 
@@ -141,7 +141,7 @@ export class Segment {
     this.writtenBytes += bytes;
     if (bytes >= LARGE_FLUSH_BYTES) this.largeFlushBytes += bytes;
     this.position = nextMarkPosition(end);
-    this.reserved -= reservedBytes;
+    this.unwrittenBatchBytes -= reservedBytes;
     this.endsWithMark = false;
   }
 

@@ -129,7 +129,7 @@ export class SegmentedLog implements LogStore {
     this.reads = new DiskReads(options.files, (error) => this.damage.report(error));
     this.planner = new SegmentPlanner(files, options);
     this.writer = new LogWriter(files, (segment) => this.planner.prepareAfter(segment), {
-      onDurable: (index) => this.becameDurable(index),
+      onDurable: (index) => this.onIndexDurable(index),
       onFatal: options.onFatal,
     });
   }
@@ -224,10 +224,10 @@ export class SegmentedLog implements LogStore {
     if (from > this.lastIndex) return;
     const last = from - 1;
     const end = this.boundaryAt(last);
-    const dropped = this.segments.takeSuffix(from);
-    const lastKept = this.segments.last;
-    const truncatesFile = lastKept.lastIndex > last;
-    lastKept.truncateSuffix(end);
+    const droppedSegments = this.segments.takeSuffix(from);
+    const lastKeptSegment = this.segments.last;
+    const truncatesFile = lastKeptSegment.lastIndex > last;
+    lastKeptSegment.truncateSuffix(end);
     this.end = end;
     this.lastDurableIndex = Math.min(this.lastDurableIndex, last);
     this.terms.truncateSuffix(from);
@@ -235,24 +235,25 @@ export class SegmentedLog implements LogStore {
     this.reads.truncatedTo(last);
     await this.writer.change(async () => {
       await this.writer.release();
-      await this.reads.drop(dropped);
-      await this.files.remove(dropped);
-      if (truncatesFile) await this.truncateFile(lastKept, last);
+      await this.reads.drop(droppedSegments);
+      await this.files.remove(droppedSegments);
+      if (truncatesFile) await this.truncateFile(lastKeptSegment, last);
     }, last);
   }
 
   async truncatePrefix(upTo: number): Promise<void> {
     this.assertOpen('to truncate');
-    const dropped = this.segments.takePrefix(upTo);
-    if (dropped.length === 0) return;
+    const droppedSegments = this.segments.takePrefix(upTo);
+    if (droppedSegments.length === 0) return;
     const { before, firstIndex } = this.segments.first;
     this.terms.truncatePrefix(before.index);
     this.cache.truncatePrefix(firstIndex);
     this.reads.compactedTo(firstIndex);
     // Remove a segment only once a later segment exists on disk. Otherwise the log could be empty at the next start.
-    const hasSuccessorOnDisk = (_: Segment, at: number): boolean => (dropped[at + 1] ?? this.segments.first).isOnDisk;
-    const removableNow = dropped.filter(hasSuccessorOnDisk);
-    const removableLater = dropped.slice(removableNow.length);
+    const hasSuccessorOnDisk = (_: Segment, at: number): boolean =>
+      (droppedSegments[at + 1] ?? this.segments.first).isOnDisk;
+    const removableNow = droppedSegments.filter(hasSuccessorOnDisk);
+    const removableLater = droppedSegments.slice(removableNow.length);
     const removals = [this.writer.removeEarly(() => this.removeOldest(removableNow))];
     if (removableLater.length > 0) removals.push(this.writer.remove(() => this.removeOldest(removableLater)));
     await Promise.all(removals);
@@ -263,7 +264,7 @@ export class SegmentedLog implements LogStore {
     assertBoundary(at);
     const before = { ...at, hash: Buffer.from(at.hash) };
     const segment = this.planner.first(before);
-    const dropped = this.segments.replaceAll(segment);
+    const droppedSegments = this.segments.replaceAll(segment);
     this.end = before;
     this.lastDurableIndex = before.index;
     this.terms.restart(before.index, before.term);
@@ -271,7 +272,7 @@ export class SegmentedLog implements LogStore {
     this.reads.truncatedTo(0);
     await this.writer.change(async () => {
       await this.writer.release();
-      await this.reads.drop(dropped);
+      await this.reads.drop(droppedSegments);
       await this.writer.adopt(segment, await this.files.restart(segment.file));
     }, -1);
   }
@@ -293,8 +294,8 @@ export class SegmentedLog implements LogStore {
   async indexOfOffset(offset: number): Promise<number | undefined> {
     this.assertOpen('to search');
     if (offset < this.firstOffset || offset >= this.nextOffset) return undefined;
-    const oldest = this.cache.get(this.cache.oldestIndex);
-    if (oldest && readHeader(oldest).baseOffset <= offset) {
+    const oldestCachedBatch = this.cache.get(this.cache.oldestIndex);
+    if (oldestCachedBatch && readHeader(oldestCachedBatch).baseOffset <= offset) {
       return this.cache.firstWhere((batch) => {
         const { baseOffset, count } = readHeader(batch);
         return baseOffset + count > offset;
@@ -409,7 +410,7 @@ export class SegmentedLog implements LogStore {
     segment.recordFileTruncation(lastIndex, end);
   }
 
-  private becameDurable(index: number): void {
+  private onIndexDurable(index: number): void {
     this.lastDurableIndex = Math.max(this.lastDurableIndex, index);
     this.cache.shrink(this.lastDurableIndex);
   }

@@ -67,7 +67,7 @@ export function adjustForShortFile(
 
 class TailAnalyzer {
   private readonly window: SegmentWindow;
-  private readonly candidates: SegmentWindow;
+  private readonly candidateWindow: SegmentWindow;
   /** Index of the first entry that is missing or damaged. */
   private readonly expectedIndex: number;
 
@@ -78,18 +78,18 @@ class TailAnalyzer {
     private readonly scan: Scan,
   ) {
     this.window = new SegmentWindow(file, size, false);
-    this.candidates = new SegmentWindow(file, size, false, STEP_BYTES);
+    this.candidateWindow = new SegmentWindow(file, size, false, STEP_BYTES);
     this.expectedIndex = scan.end.index + 1;
   }
 
   async analyze(): Promise<TailAnalysis> {
     const { endPosition, lastMark, problem } = this.scan;
-    const dirtyEnd = await this.lastNonZero(endPosition);
+    const dirtyEnd = await this.findEndOfNonZeroBytes(endPosition);
     if (dirtyEnd === endPosition && (problem === undefined || endPosition === this.size)) return { verdict: 'clean' };
     const laterMark = await this.findMark(nextMarkPosition(endPosition), dirtyEnd);
     if (laterMark) {
       const validBatch = await this.findBatch(endPosition, laterMark.position);
-      return this.damaged(validBatch?.index ?? laterMark.firstIndex);
+      return this.damagedVerdict(validBatch?.index ?? laterMark.firstIndex);
     }
     if (problem !== undefined && lastMark) return this.analyzeFlush(lastMark, dirtyEnd);
     return this.analyzeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
@@ -101,39 +101,43 @@ class TailAnalyzer {
     const end = start + mark.bytes;
     const { endPosition } = this.scan;
     const neverWritten = end > this.size || (await this.isZero(endPosition, endPosition + BATCH_HEADER_BYTES));
-    if (neverWritten || (await this.zeroSectors(start, end)) > mark.zeroSectors) return this.cut(dirtyEnd);
+    if (neverWritten || (await this.zeroSectors(start, end)) > mark.zeroSectors) return this.cutVerdict(dirtyEnd);
     const validBatch = await this.findBatch(endPosition + BATCH_ALIGNMENT, end);
-    if (validBatch) return this.damaged(validBatch.index);
-    return this.cut(dirtyEnd, Math.max(this.expectedIndex, mark.firstIndex + mark.batches - 1));
+    if (validBatch) return this.damagedVerdict(validBatch.index);
+    return this.cutVerdict(dirtyEnd, Math.max(this.expectedIndex, mark.firstIndex + mark.batches - 1));
   }
 
   /** Analyzes non-zero bytes at or after the position where the next flush mark should be. */
   private async analyzeWithoutMark(markAt: number, dirtyEnd: number): Promise<TailAnalysis> {
     // A mark lies within one sector, so it is written atomically. If the mark is missing, the flush never completed.
-    if (await this.isZero(markAt, markAt + FLUSH_MARK_BYTES)) return this.cut(dirtyEnd);
+    if (await this.isZero(markAt, markAt + FLUSH_MARK_BYTES)) return this.cutVerdict(dirtyEnd);
     const validBatch = await this.findBatch(markAt + FLUSH_MARK_BYTES, dirtyEnd);
-    if (validBatch) return this.damaged(validBatch.index);
+    if (validBatch) return this.damagedVerdict(validBatch.index);
     const mark = await this.window.view(markAt, FLUSH_MARK_BYTES);
     const batch = await this.window.view(markAt + FLUSH_MARK_BYTES, BATCH_HEADER_BYTES);
     const wasFlush = mark?.readUInt32LE(0) === FLUSH_MARK_MAGIC || batch?.readUInt32LE(0) === BATCH_MAGIC;
-    return this.cut(dirtyEnd, wasFlush ? this.expectedIndex : undefined);
+    return this.cutVerdict(dirtyEnd, wasFlush ? this.expectedIndex : undefined);
   }
 
-  private cut(to: number, lostAcknowledged?: number): TailAnalysis {
-    const cut = { verdict: 'cut', from: this.scan.endPosition, to: Math.max(to, this.scan.endPosition) } as const;
-    return lostAcknowledged === undefined ? cut : { ...cut, lostAcknowledged };
+  private cutVerdict(to: number, lostAcknowledged?: number): TailAnalysis {
+    const cutVerdict = {
+      verdict: 'cut',
+      from: this.scan.endPosition,
+      to: Math.max(to, this.scan.endPosition),
+    } as const;
+    return lostAcknowledged === undefined ? cutVerdict : { ...cutVerdict, lostAcknowledged };
   }
 
   /**
    * Returns the verdict for damage that is followed by intact entries.
    * @param validIndex index of the first good entry after the damage
    */
-  private damaged(validIndex: number): TailAnalysis {
+  private damagedVerdict(validIndex: number): TailAnalysis {
     return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expectedIndex, validIndex - 1) };
   }
 
   /** Returns the position after the last byte that is not zero, or `from` if all bytes from there on are zero. */
-  private async lastNonZero(from: number): Promise<number> {
+  private async findEndOfNonZeroBytes(from: number): Promise<number> {
     let last = from;
     for (let at = from; at < this.size; at += STEP_BYTES) {
       const bytes = await this.window.view(at, Math.min(STEP_BYTES, this.size - at));
@@ -172,7 +176,7 @@ class TailAnalyzer {
       if (!bytes) return undefined;
       for (let at = 0; at + 4 <= bytes.length; at += BATCH_ALIGNMENT) {
         if (bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
-        const header = await intactBatchAt(this.candidates, start + at);
+        const header = await intactBatchAt(this.candidateWindow, start + at);
         if (header && header.index >= this.expectedIndex) return header;
       }
     }

@@ -87,13 +87,13 @@ export class TailCache {
   range(from: number, maxBytes: number): Buffer[] | undefined {
     const first = this.get(from);
     if (!first) return undefined;
-    const found = [first];
+    const foundBatches = [first];
     let bytes = first.length;
     for (let index = from + 1; ; index++) {
       const next = this.get(index);
-      if (!next || bytes + next.length > maxBytes) return found;
+      if (!next || bytes + next.length > maxBytes) return foundBatches;
       bytes += next.length;
-      found.push(next);
+      foundBatches.push(next);
     }
   }
 
@@ -103,8 +103,8 @@ export class TailCache {
    * @returns index of the first batch for which `test` is true, or of the next batch if there is none
    */
   firstWhere(test: (batch: Buffer) => boolean): number {
-    const lastBefore = lastIndexWhere(this.batches, (batch) => batch === undefined || !test(batch));
-    return this.firstIndex + (lastBefore + 1 - this.head);
+    const lastNonMatchingSlot = lastIndexWhere(this.batches, (batch) => batch === undefined || !test(batch));
+    return this.firstIndex + (lastNonMatchingSlot + 1 - this.head);
   }
 
   private dropOldest(): void {

@@ -1,6 +1,6 @@
 import { lastIndexWhere } from './binary-search';
 
-interface Run {
+interface TermRun {
   readonly from: number;
   readonly term: number;
 }
@@ -10,7 +10,7 @@ interface Run {
  * number of entries.
  */
 export class TermRuns {
-  private readonly runs: Run[];
+  private readonly runs: TermRun[];
 
   /**
    * Creates the term list of an empty log.
@@ -19,7 +19,7 @@ export class TermRuns {
   constructor(
     boundary: number,
     term: number,
-    private last = boundary,
+    private lastIndex = boundary,
   ) {
     this.runs = [{ from: boundary, term }];
   }
@@ -31,25 +31,25 @@ export class TermRuns {
 
   append(index: number, term: number): void {
     if (this.runs.at(-1)!.term !== term) this.runs.push({ from: index, term });
-    this.last = index;
+    this.lastIndex = index;
   }
 
   termAt(index: number): number | undefined {
-    if (index < this.boundary || index > this.last) return undefined;
+    if (index < this.boundary || index > this.lastIndex) return undefined;
     return this.runs[this.runAt(index)]!.term;
   }
 
   /** Removes the entries at or after `from`. The entry at `boundary` is always kept. */
   truncateSuffix(from: number): void {
-    if (from > this.last) return;
-    this.last = from - 1;
-    this.runs.length = this.runAt(this.last) + 1;
+    if (from > this.lastIndex) return;
+    this.lastIndex = from - 1;
+    this.runs.length = this.runAt(this.lastIndex) + 1;
   }
 
   /** Removes everything and starts with the entry at `boundary`. */
   restart(boundary: number, term: number): void {
     this.runs.splice(0, this.runs.length, { from: boundary, term });
-    this.last = boundary;
+    this.lastIndex = boundary;
   }
 
   /** Removes the entries before `boundary`. */

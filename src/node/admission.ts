@@ -39,14 +39,14 @@ export async function openNodeAdmission(
   const policy = files ?? new ClusterPolicy(() => node.reader(FIRST_GROUP).accessPolicy(), events);
   const tokens = config.issuer && (await openTokens(config.issuer, events));
   const authenticatesCallers = server?.material.ca !== undefined || tokens !== undefined;
-  const isRequired = (): boolean =>
+  const areCredentialsRequired = (): boolean =>
     authenticatesCallers || files !== undefined || node.reader(FIRST_GROUP).accessPolicy() !== '';
-  const freshness = new PolicyFreshness(accessState(node, isRequired), () => systemClock.monotonicMs());
+  const freshness = new PolicyFreshness(accessState(node, areCredentialsRequired), () => systemClock.monotonicMs());
   const authentication = new Authentication({
     tls: server !== undefined,
     tokens,
     keys: await openKeys(config, node, events),
-    isRequired,
+    isRequired: areCredentialsRequired,
   });
   const admission = new Admission({
     authentication,
@@ -82,9 +82,9 @@ async function openKeys(
   node: ServingState,
   events: EventLog,
 ): Promise<AccessKeys> {
-  const issued = new IssuedKeys(() => node.reader(FIRST_GROUP));
-  if (file === undefined) return issued;
-  const keys = await withRescueKey(issued, file);
+  const issuedKeys = new IssuedKeys(() => node.reader(FIRST_GROUP));
+  if (file === undefined) return issuedKeys;
+  const keys = await withRescueKey(issuedKeys, file);
   events.warn({ file }, 'the key in --rescue-key-file has the admin permission; remove the flag when you are done');
   return keys;
 }

@@ -32,9 +32,9 @@ export class ApiServers {
    * @returns a function that stops watching the policy files
    */
   async startAdmission(certificates: NodeCertificates): Promise<() => void> {
-    const opened = await openNodeAdmission(this.config, certificates, this.node.state, this.events);
-    this.admission = opened.admission;
-    return () => opened.stop();
+    const openedAdmission = await openNodeAdmission(this.config, certificates, this.node.state, this.events);
+    this.admission = openedAdmission.admission;
+    return () => openedAdmission.stop();
   }
 
   /** Returns the number of refused calls for each reason. */
@@ -44,7 +44,7 @@ export class ApiServers {
 
   grpc(): GrpcServer {
     return createGrpcServer(this.node, {
-      admission: this.opened(),
+      admission: this.openedAdmission(),
       refusalQuota: this.quota,
       limiter: this.limiter,
       tracer: this.tracer,
@@ -57,7 +57,7 @@ export class ApiServers {
       host,
       port,
       allowedHosts: [...advertisedHosts(this.config), ...this.config.httpAllowedHosts],
-      admission: this.opened(),
+      admission: this.openedAdmission(),
       refusalQuota: this.quota,
       limiter: this.limiter,
       tracer: this.tracer,
@@ -66,7 +66,7 @@ export class ApiServers {
     });
   }
 
-  private opened(): Admission {
+  private openedAdmission(): Admission {
     if (!this.admission) throw new Error('An API server was created before startAdmission() was called.');
     return this.admission;
   }

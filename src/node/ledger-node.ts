@@ -87,7 +87,7 @@ export class LedgerNode {
   private clusterEntry: ClusterEntry | undefined;
   /** Members of other clusters that connected to this node before it had a cluster. One member per cluster is kept. */
   private readonly callers = new Map<string, Identity>();
-  private member: MemberParts | undefined;
+  private memberParts: MemberParts | undefined;
   private group: GroupRuntime | undefined;
   private groups: NodeGroups | undefined;
   private projection: NodeProjection | undefined;
@@ -131,7 +131,7 @@ export class LedgerNode {
     });
     this.metrics = new NodeMetrics(source);
     this.backend = new NodeBackend({
-      parts: () => this.member,
+      parts: () => this.memberParts,
       info: () => ({
         clusterId: this.data?.clusterId ?? '',
         nodeName: config.nodeName,
@@ -308,10 +308,10 @@ export class LedgerNode {
       onClient: (socket) => grpc.injectConnection(socket),
       certificates,
     });
-    const bound = await listenOrFail('--rpc-addr', this.config.rpcAddr, () =>
+    const boundAddress = await listenOrFail('--rpc-addr', this.config.rpcAddr, () =>
       rpc.listen(formatAddress(this.config.rpcAddr)),
     );
-    this.rpcAddr = this.config.advertiseRpcAddr ? formatAddress(this.config.advertiseRpcAddr) : bound;
+    this.rpcAddr = this.config.advertiseRpcAddr ? formatAddress(this.config.advertiseRpcAddr) : boundAddress;
     this.lifecycle.started('RPC port', () => rpc.close());
     return rpc;
   }
@@ -463,7 +463,7 @@ export class LedgerNode {
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
     const consumers = openConsumerCoordinator(group, rpc.transport, data.partitions);
-    this.member = { first: group, others: this.groups, partitionCount: data.partitions, cluster, consumers };
+    this.memberParts = { first: group, others: this.groups, partitionCount: data.partitions, cluster, consumers };
     if (ledgerGroups) {
       ledgerGroups.start();
       this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
@@ -513,11 +513,11 @@ export class LedgerNode {
       addresses.refresh(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
     // Creating the ledger needs the other bootstrap members, whose addresses may have changed.
     const stopAddressRefresh = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, refreshAddresses);
-    const created = createFirstLedger(group, this.config, this.events).finally(stopAddressRefresh);
+    const ledgerCreation = createFirstLedger(group, this.config, this.events).finally(stopAddressRefresh);
     const { configuration, lastIndex } = group.replica.status();
-    if (configuration.voters.length === 1 || lastIndex === 0) return created;
+    if (configuration.voters.length === 1 || lastIndex === 0) return ledgerCreation;
     // On later starts, don't wait: the node can serve stale reads while the other members are down.
-    created.catch((error: unknown) => {
+    ledgerCreation.catch((error: unknown) => {
       if (!this.stopping) this.fatal(error);
     });
   }

@@ -49,15 +49,15 @@ export function metricsSource(parts: MetricsInputs): MetricsSource {
 
 function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
   const { id, replica, log, machine } = runtime;
-  const core = replica.status();
+  const raftStatus = replica.status();
   return {
     group: id,
     ...log.stats(),
-    term: core.term,
+    term: raftStatus.term,
     isLeader: replica.isLeader,
-    commitIndex: core.commit,
+    commitIndex: raftStatus.commit,
     appliedIndex: replica.appliedIndex,
-    lastIndex: core.lastIndex,
+    lastIndex: raftStatus.lastIndex,
     nextOffset: machine.nextOffset,
     snapshotIndex: runtime.snapshotIndex,
     queuedBytes: replica.queuedBytes,

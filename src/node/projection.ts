@@ -88,7 +88,7 @@ export class NodeProjection {
   private readonly partitions: readonly number[];
   /** The groups whose logs are being retained for the projection, keyed by partition. */
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
-  private readonly lastLogged = new Map<number, string>();
+  private readonly lastLoggedStatus = new Map<number, string>();
 
   constructor(private readonly parts: ProjectionParts) {
     const { config, data, events } = parts;
@@ -115,10 +115,10 @@ export class NodeProjection {
   view(): { readonly state: string; readonly lagRecords: number } {
     const lagRecords = this.partitions.reduce((sum, partition) => sum + this.lagRecords(partition), 0);
     const statuses = this.partitions.map((partition) => ({ partition, ...this.statusOf(partition) }));
-    const paused = statuses.find(({ state }) => state === 'paused');
-    if (paused) {
-      const location = this.partitions.length > 1 ? `partition ${paused.partition}: ` : '';
-      return { state: `paused: ${location}${paused.why}`, lagRecords };
+    const pausedStatus = statuses.find(({ state }) => state === 'paused');
+    if (pausedStatus) {
+      const location = this.partitions.length > 1 ? `partition ${pausedStatus.partition}: ` : '';
+      return { state: `paused: ${location}${pausedStatus.why}`, lagRecords };
     }
     return { state: statuses.every(({ state }) => state === 'running') ? 'running' : 'starting', lagRecords };
   }
@@ -133,8 +133,8 @@ export class NodeProjection {
    * partitions. Rejects with ReadRefusedError.
    */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
-    const running = this.processes.find((process) => process.status().state === 'running');
-    return (running ?? this.processOf(0)).read(request, signal);
+    const runningProcess = this.processes.find((process) => process.status().state === 'running');
+    return (runningProcess ?? this.processOf(0)).read(request, signal);
   }
 
   /**
@@ -160,9 +160,11 @@ export class NodeProjection {
 
   private processOf(partition: number): ProjectionProcess {
     const { processes, partitions } = this;
-    const found = partition < partitions.length ? processes[processes.length === 1 ? 0 : partition] : undefined;
-    if (!found) throw new Error(`The ledger has ${partitions.length} partitions, and no partition ${partition}.`);
-    return found;
+    const partitionProcess =
+      partition < partitions.length ? processes[processes.length === 1 ? 0 : partition] : undefined;
+    if (!partitionProcess)
+      throw new Error(`The ledger has ${partitions.length} partitions, and no partition ${partition}.`);
+    return partitionProcess;
   }
 
   private statusOf(partition: number): ProjectionStatus {
@@ -172,8 +174,9 @@ export class NodeProjection {
   /** Returns the number of records that the projection does not reflect yet. */
   private lagRecords(partition: number): number {
     const { group, remotePartition } = this.parts;
-    const last = remotePartition?.(partition)?.position().offset ?? (group(partition)?.machine.nextOffset ?? 0) - 1;
-    return Math.max(0, last - this.statusOf(partition).checkpointOffset);
+    const lastOffset =
+      remotePartition?.(partition)?.position().offset ?? (group(partition)?.machine.nextOffset ?? 0) - 1;
+    return Math.max(0, lastOffset - this.statusOf(partition).checkpointOffset);
   }
 
   private fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
@@ -204,8 +207,8 @@ export class NodeProjection {
     if (this.parts.group(partition)) this.retainLog(partition);
     else this.retainedGroups.delete(partition);
     const line = `${status.state} ${status.why}`;
-    if (line === this.lastLogged.get(partition)) return;
-    this.lastLogged.set(partition, line);
+    if (line === this.lastLoggedStatus.get(partition)) return;
+    this.lastLoggedStatus.set(partition, line);
     const { events } = this.parts;
     const fields = { ...this.logFields(partition), state: status.state, checkpointOffset: status.checkpointOffset };
     if (status.state === 'paused') events.warn({ ...fields, why: status.why }, 'the projection is paused');

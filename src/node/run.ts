@@ -103,7 +103,7 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
  * How much the heap may grow before a full garbage collection, as a percentage of the live data after the previous full
  * collection.
  */
-const HEAP_GROWING_PERCENT = 400;
+const HEAP_GROWTH_PERCENT = 400;
 
 /**
  * Makes full garbage collections less frequent. The live heap is only about 25 MB, because tables, batches and outcomes
@@ -112,5 +112,5 @@ const HEAP_GROWING_PERCENT = 400;
  * collections are five times less frequent, and peak memory stays the same.
  */
 function reduceFullCollections(): void {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
+  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
 }

@@ -55,10 +55,10 @@ export class BoundedState {
     if (index === undefined) return undefined;
     const options = idStoreOptions(files, join(folder, 'snapshots'));
     await files.makeDirectory(options.directory);
-    const runs = new Set(await files.list(options.directory));
+    const runFileNames = new Set(await files.list(options.directory));
     const wantedIds = new WantedIds(options.seed);
-    if (index > 0 && runs.size > 0) await addIdsAfter(index, source, wantedIds);
-    return new BoundedState({ ...options, ...RUN_SIZE, wanted: wantedIds }, group, index, runs);
+    if (index > 0 && runFileNames.size > 0) await addIdsAfter(index, source, wantedIds);
+    return new BoundedState({ ...options, ...RUN_SIZE, wanted: wantedIds }, group, index, runFileNames);
   }
 
   /** Waits for the run that is being written, so that the replay cannot get ahead of the disk. */

@@ -71,7 +71,7 @@ interface AuditOptions {
  */
 export async function* auditLog({ files, group, segments }: AuditOptions): AsyncGenerator<LogItem, void, undefined> {
   let end: LogBoundary | undefined;
-  let expected: number | undefined;
+  let expectedIndex: number | undefined;
   for (let i = 0; i < segments.length; i++) {
     const segment = segments[i]!;
     const file = await files.open(segment.path, 'read');
@@ -79,7 +79,7 @@ export async function* auditLog({ files, group, segments }: AuditOptions): Async
       const header = await auditSegmentHeader(file, segment, group);
       if ('kind' in header) yield header;
       const boundary = 'kind' in header ? boundaryFor(segment, end) : header.before;
-      const chainFinding = checkHashChain(segment, boundary, end, expected);
+      const chainFinding = checkHashChain(segment, boundary, end, expectedIndex);
       if (chainFinding) yield chainFinding;
       yield { kind: 'segment', path: segment.path, before: boundary };
       const audit = new SegmentAudit({
@@ -93,7 +93,7 @@ export async function* auditLog({ files, group, segments }: AuditOptions): Async
       });
       yield* audit.items();
       end = audit.end;
-      expected = segments[i + 1]?.firstIndex;
+      expectedIndex = segments[i + 1]?.firstIndex;
     } finally {
       await file.close();
     }
@@ -103,11 +103,11 @@ export async function* auditLog({ files, group, segments }: AuditOptions): Async
 /** Returns the highest commit index recorded in the last segment that contains any batches. */
 export async function findCommitIndex({ files, group, segments }: AuditOptions): Promise<number> {
   for (let i = segments.length - 1; i >= 0; i--) {
-    let commit: number | undefined;
+    let highestCommitIndex: number | undefined;
     for await (const item of auditLog({ files, group, segments: [segments[i]!] })) {
-      if (item.kind === 'batch') commit = Math.max(commit ?? 0, item.header.commitIndex);
+      if (item.kind === 'batch') highestCommitIndex = Math.max(highestCommitIndex ?? 0, item.header.commitIndex);
     }
-    if (commit !== undefined) return commit;
+    if (highestCommitIndex !== undefined) return highestCommitIndex;
   }
   return 0;
 }
@@ -153,9 +153,9 @@ function checkHashChain(
   segment: SegmentFileInfo,
   before: LogBoundary | undefined,
   end: LogBoundary | undefined,
-  expected: number | undefined,
+  expectedIndex: number | undefined,
 ): Finding | undefined {
-  if (!before || !end || end.index !== before.index || expected !== segment.firstIndex) return undefined;
+  if (!before || !end || end.index !== before.index || expectedIndex !== segment.firstIndex) return undefined;
   if (end.hash.equals(before.hash) && end.nextOffset === before.nextOffset && end.term === before.term)
     return undefined;
   const description = `The segment does not continue the hash chain of the previous segment after entry ${before.index}.`;

@@ -158,15 +158,15 @@ class GroupWriter {
       clusterId: this.options.clusterId,
       group: this.group,
     });
-    const incoming = join(this.folder, INCOMING_SNAPSHOT_FILE);
+    const incomingSnapshotPath = join(this.folder, INCOMING_SNAPSHOT_FILE);
     if (!source.header.snapshot) return undefined;
-    await this.receiveSnapshotFiles(incoming);
-    const reader = await SnapshotReader.open(files, incoming);
+    await this.receiveSnapshotFiles(incomingSnapshotPath);
+    const reader = await SnapshotReader.open(files, incomingSnapshotPath);
     try {
       return await store.write(reader.meta, reader.chunks());
     } finally {
       await reader.close();
-      await files.unlink(incoming);
+      await files.unlink(incomingSnapshotPath);
     }
   }
 
@@ -211,7 +211,7 @@ class GroupWriter {
 
   private async copyEntries(log: SegmentedLog, outcomes: OutcomeStore): Promise<LogBoundary> {
     let end = this.options.source.header.before;
-    let unsynced = 0;
+    let unsyncedBytes = 0;
     for await (const { batches, outcomes: rows } of this.options.source.entries()) {
       const first = end.nextOffset;
       for (const batch of batches) {
@@ -219,11 +219,11 @@ class GroupWriter {
         log.append(batch);
         writeOutcomes(outcomes, header, rows, first);
         end = boundaryAfter(header);
-        unsynced += batch.length;
+        unsyncedBytes += batch.length;
         this.options.onBytes(batch.length);
       }
-      if (unsynced < SYNC_EVERY_BYTES) continue;
-      unsynced = 0;
+      if (unsyncedBytes < SYNC_EVERY_BYTES) continue;
+      unsyncedBytes = 0;
       await log.sync();
       await outcomes.sync();
     }

@@ -20,34 +20,35 @@ export async function groupDirectories(
   otherDirs: readonly string[],
 ): Promise<ReadonlyMap<number, string>> {
   const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
-  const found = new Map([[FIRST_GROUP, dataDir]]);
+  const directoryByGroup = new Map([[FIRST_GROUP, dataDir]]);
   for (const directory of [dataDir, ...otherDirs]) {
     // Findings are ignored here, because they are reported when a group is read.
     const stable = await auditStable(files, directory, FIRST_GROUP, () => undefined);
     if (stable.identity?.clusterId !== identity?.clusterId)
       throw new StartupError(`${directory} does not belong to the same cluster as ${dataDir}`, 1);
     for (const group of await groupsWithLog(files, directory, stable.groups)) {
-      const earlier = found.get(group);
+      const earlierDirectory = directoryByGroup.get(group);
       const isPreferred =
-        earlier === undefined || (group !== FIRST_GROUP && (await isNewer(files, group, directory, earlier)));
-      if (isPreferred) found.set(group, directory);
+        earlierDirectory === undefined ||
+        (group !== FIRST_GROUP && (await isNewer(files, group, directory, earlierDirectory)));
+      if (isPreferred) directoryByGroup.set(group, directory);
     }
   }
-  const missing = Array.from({ length: identity?.partitions ?? 0 }, (_, group) => group).filter(
-    (group) => !found.has(group),
+  const missingPartitions = Array.from({ length: identity?.partitions ?? 0 }, (_, group) => group).filter(
+    (group) => !directoryByGroup.has(group),
   );
-  if (missing.length > 0) {
-    const description = `these partitions of the ledger are not in ${[dataDir, ...otherDirs].join(' or ')}: ${missing.join(', ')}`;
+  if (missingPartitions.length > 0) {
+    const description = `these partitions of the ledger are not in ${[dataDir, ...otherDirs].join(' or ')}: ${missingPartitions.join(', ')}`;
     throw new StartupError(`${description}. Add the directories of nodes that hold them, with --partitions-from`, 1);
   }
-  return new Map([...found].sort(([a], [b]) => a - b));
+  return new Map([...directoryByGroup].sort(([a], [b]) => a - b));
 }
 
 /** Returns the partitions of the ledger that have no log in this directory. */
 export async function partitionsElsewhere(files: FileSystem, dataDir: string, partitions: number): Promise<number[]> {
-  const all = Array.from({ length: partitions }, (_, group) => group);
-  const localPartitions = await groupsWithLog(files, dataDir, all);
-  return all.filter((group) => group !== FIRST_GROUP && !localPartitions.includes(group));
+  const allPartitions = Array.from({ length: partitions }, (_, group) => group);
+  const localPartitions = await groupsWithLog(files, dataDir, allPartitions);
+  return allPartitions.filter((group) => group !== FIRST_GROUP && !localPartitions.includes(group));
 }
 
 /**

@@ -18,7 +18,7 @@ import { ReadOnlyFiles } from './read-only-files';
  */
 export class ProjectionLog implements ProjectionSource {
   private readonly items: AsyncGenerator<LogItem, void, undefined>;
-  private next = 1;
+  private nextIndex = 1;
   private doneBytes = 0;
   private readonly totalBytes: number;
   private readonly firstLocalIndex: number;
@@ -67,15 +67,16 @@ export class ProjectionLog implements ProjectionSource {
 
   /** Returns the next batches. Entries must be fetched in order, and each only once. */
   async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
-    if (fromIndex !== this.next) throw new Error(`Entry ${fromIndex} was requested, but the next one is ${this.next}.`);
+    if (fromIndex !== this.nextIndex)
+      throw new Error(`Entry ${fromIndex} was requested, but the next one is ${this.nextIndex}.`);
     if (fromIndex < this.firstLocalIndex) return this.fetchArchived(maxBytes);
     const batches: FetchedBatch[] = [];
-    for (let bytes = 0; bytes < maxBytes && this.next <= this.committed;) {
+    for (let bytes = 0; bytes < maxBytes && this.nextIndex <= this.committed;) {
       const batch = await this.nextBatch();
       if (batch === undefined) break;
       batches.push(batch);
       bytes += batch.batch.length;
-      this.next++;
+      this.nextIndex++;
     }
     return { batches, commitIndex: this.committed, nextOffset: 0 };
   }
@@ -86,12 +87,15 @@ export class ProjectionLog implements ProjectionSource {
   }
 
   private async fetchArchived(maxBytes: number): Promise<FetchResult> {
-    const archived = (await this.history?.batches(this.next, maxBytes)) ?? [];
-    if (archived.length === 0) {
-      throw new StartupError(`The archive does not have entry ${this.next}, so the projection cannot be rebuilt`, 1);
+    const archivedBatches = (await this.history?.batches(this.nextIndex, maxBytes)) ?? [];
+    if (archivedBatches.length === 0) {
+      throw new StartupError(
+        `The archive does not have entry ${this.nextIndex}, so the projection cannot be rebuilt`,
+        1,
+      );
     }
-    const batches = archived.slice(0, this.firstLocalIndex - this.next);
-    this.next += batches.length;
+    const batches = archivedBatches.slice(0, this.firstLocalIndex - this.nextIndex);
+    this.nextIndex += batches.length;
     return { batches, commitIndex: this.committed, nextOffset: 0 };
   }
 
@@ -115,12 +119,12 @@ export class ProjectionLog implements ProjectionSource {
   private async readOutcomes(batch: Buffer, baseOffset: number, count: number): Promise<Buffer> {
     if (count === 0) return Buffer.alloc(0);
     const rows = (await this.outcomes.read(batch)) ?? Buffer.alloc(count * OUTCOME_ROW_BYTES);
-    const firstDamaged = firstCorruptOutcome(rows, baseOffset);
-    const firstInvalid = firstDamaged >= 0 ? firstDamaged : firstMissingOutcome(batch, rows);
-    if (firstInvalid < 0) return rows;
-    const { file, position } = this.outcomes.locate(baseOffset + firstInvalid);
+    const firstDamagedRow = firstCorruptOutcome(rows, baseOffset);
+    const firstInvalidRow = firstDamagedRow >= 0 ? firstDamagedRow : firstMissingOutcome(batch, rows);
+    if (firstInvalidRow < 0) return rows;
+    const { file, position } = this.outcomes.locate(baseOffset + firstInvalidRow);
     throw new StartupError(
-      `${file}: the outcome of the record at offset ${baseOffset + firstInvalid} (byte ${position}) is missing or damaged. Start the node and stop it again, which restores it`,
+      `${file}: the outcome of the record at offset ${baseOffset + firstInvalidRow} (byte ${position}) is missing or damaged. Start the node and stop it again, which restores it`,
       1,
     );
   }

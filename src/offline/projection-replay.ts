@@ -48,21 +48,21 @@ export class ProjectionReplay {
     const { group } = options;
     const folder = groupFolder(options.dataDir, group);
     const { segments } = await listSegments(files, join(folder, 'log'));
-    const startingWith = (machine: Machine, appliedIndex: number): ProjectionReplay =>
+    const createReplay = (machine: Machine, appliedIndex: number): ProjectionReplay =>
       new ProjectionReplay(files, group, segments, targetIndex, options.onProgress, machine, appliedIndex);
     const first = segments[0]?.firstIndex ?? 1;
-    const snapshots = join(folder, 'snapshots');
-    const snapshotFiles = first === 1 && start === 'oldest' ? [] : await listSnapshotFiles(files, snapshots);
-    const usable = snapshotFiles.filter(
+    const snapshotDirectory = join(folder, 'snapshots');
+    const snapshotFiles = first === 1 && start === 'oldest' ? [] : await listSnapshotFiles(files, snapshotDirectory);
+    const usableSnapshots = snapshotFiles.filter(
       ({ index }) => index <= targetIndex && (start === 'newest' || index >= first - 1),
     );
-    for (const snapshotFile of start === 'newest' ? usable.reverse() : usable) {
+    for (const snapshotFile of start === 'newest' ? usableSnapshots.reverse() : usableSnapshots) {
       const owner = { clusterId: undefined, group };
       const snapshot = await auditSnapshot(files, snapshotFile, owner, () => undefined);
       if (!snapshot) continue;
-      return startingWith(await restoreMachine(files, snapshot.path), snapshot.meta.index);
+      return createReplay(await restoreMachine(files, snapshot.path), snapshot.meta.index);
     }
-    return startingWith(scratchMachine(files, snapshots, group), 0);
+    return createReplay(scratchMachine(files, snapshotDirectory, group), 0);
   }
 
   /**

@@ -47,9 +47,9 @@ export interface ProjectionOptions {
 export async function rebuildProjection(options: ProjectionOptions, archive?: Archive): Promise<RebuildResult> {
   const { dataDir, files, onProgress } = options;
   const { clusterId, nodeName, partitions } = await readIdentity(files, dataDir);
-  const elsewhere = await partitionsElsewhere(files, dataDir, partitions);
-  if (elsewhere.length > 0) {
-    const description = `these partitions of the ledger are not in ${dataDir}: ${elsewhere.join(', ')}`;
+  const missingPartitions = await partitionsElsewhere(files, dataDir, partitions);
+  if (missingPartitions.length > 0) {
+    const description = `these partitions of the ledger are not in ${dataDir}: ${missingPartitions.join(', ')}`;
     throw new StartupError(
       `${description}. Start the node with an empty database instead, which it fills from the other nodes`,
       1,
@@ -111,14 +111,14 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
   if (!database) return undefined;
   try {
     const reports: ProjectionReport[] = [];
-    const elsewhere = await partitionsElsewhere(options.files, options.dataDir, partitions);
+    const missingPartitions = await partitionsElsewhere(options.files, options.dataDir, partitions);
     for (let group = 0; group < partitions; group++) {
-      if (elsewhere.includes(group)) {
+      if (missingPartitions.includes(group)) {
         reports.push({ index: 0, comparedFrom: 0, accounts: 0, transfers: 0, differences: [], found: 0 });
         continue;
       }
-      const inSchema = new NamedSchema(database, schemaOf(group, partitions));
-      const report = await comparePartition(inSchema, { ...options, clusterId, group, partitions });
+      const partitionDatabase = new NamedSchema(database, schemaOf(group, partitions));
+      const report = await comparePartition(partitionDatabase, { ...options, clusterId, group, partitions });
       if (!report && group === 0) return undefined;
       reports.push(report ?? singleDifferenceReport('The tables are missing.', 0));
     }

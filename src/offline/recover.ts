@@ -6,7 +6,7 @@ import type { BackupHeader } from '../raft/backup';
 import { DirectorySource } from './directory-source';
 import type { OnFinding, OnProgress } from './finding';
 import { withDirectoryLocks } from './locked-directory';
-import { createVerifiedDirectory, type Restored } from './restore';
+import { createVerifiedDirectory, type RestoreResult } from './restore';
 
 export interface RecoverOptions {
   readonly dataDir: string;
@@ -21,7 +21,7 @@ export interface RecoverOptions {
   readonly confirm: (header: BackupHeader) => Promise<boolean>;
 }
 
-interface Recovered extends Restored {
+interface RecoveryResult extends RestoreResult {
   readonly oldClusterId: string;
   /** The new path of the old directory. */
   readonly keptAs: string;
@@ -37,7 +37,7 @@ const OLD_DIRECTORY_SUFFIX = '.before-recovery';
  * name.
  * @returns undefined if the recovery was not confirmed
  */
-export async function recover(options: RecoverOptions): Promise<Recovered | undefined> {
+export async function recover(options: RecoverOptions): Promise<RecoveryResult | undefined> {
   const { dataDir, files, onFinding, onProgress, partitionsFrom = [] } = options;
   const directory = resolve(dataDir);
   const keptAs = directory + OLD_DIRECTORY_SUFFIX;

@@ -128,10 +128,10 @@ export class Replay {
     if (!this.started) this.previousIndex = index;
     this.started = true;
     if (!hadState) return;
-    const continuation = snapshot
+    const continuationNote = snapshot
       ? `continues from the snapshot at entry ${this.at}`
       : 'ends there, since no snapshot covers them';
-    this.reportNote(`Entries ${this.previousIndex + 1} to ${index} are missing; the replay ${continuation}.`);
+    this.reportNote(`Entries ${this.previousIndex + 1} to ${index} are missing; the replay ${continuationNote}.`);
   }
 
   private async apply(bytes: Buffer, header: BatchHeader, position: number): Promise<Buffer | undefined> {
@@ -158,21 +158,21 @@ export class Replay {
   private async compareOutcomes({ header, bytes, position }: AuditedBatch, derived: Buffer): Promise<void> {
     if (header.kind !== BatchKind.Records || header.count === 0) return;
     const { outcomes, snapshots } = this.options;
-    const stored = await outcomes.read(bytes);
-    if (!stored || stored.equals(derived)) return;
+    const storedRows = await outcomes.read(bytes);
+    if (!storedRows || storedRows.equals(derived)) return;
     const isDurable = header.index <= (snapshots.at(-1)?.meta.index ?? 0);
     for (let row = 0; row < header.count; row++) {
       const at = row * OUTCOME_ROW_BYTES;
       const end = at + OUTCOME_ROW_BYTES;
-      if (stored.compare(derived, at, end, at, end) === 0) continue;
+      if (storedRows.compare(derived, at, end, at, end) === 0) continue;
       // After a crash, the outcomes that follow the newest snapshot can be missing. The node restores them on its next
       // start.
-      if (!isDurable && isAllZero(stored, at, end)) continue;
+      if (!isDurable && isAllZero(storedRows, at, end)) continue;
       const offset = header.baseOffset + row;
-      const missing = countMissingRows(stored, derived, at);
-      const laterRowsNote = missing > 1 ? `, like those of the next ${missing - 1}` : '';
-      const description = missing > 0 ? `is missing${laterRowsNote}` : 'differs from a replay of the log';
-      row += Math.max(0, missing - 1);
+      const missingRowCount = countMissingRows(storedRows, derived, at);
+      const laterRowsNote = missingRowCount > 1 ? `, like those of the next ${missingRowCount - 1}` : '';
+      const description = missingRowCount > 0 ? `is missing${laterRowsNote}` : 'differs from a replay of the log';
+      row += Math.max(0, missingRowCount - 1);
       this.options.report({
         kind: 'damage',
         ...outcomes.locate(offset),
@@ -217,9 +217,13 @@ export class Replay {
  * an outcome in `derived`. Missing rows are reported together, because one lost row on disk can represent thousands of
  * records.
  */
-function countMissingRows(stored: Buffer, derived: Buffer, at: number): number {
+function countMissingRows(storedRows: Buffer, derived: Buffer, at: number): number {
   let end = at;
-  while (end < stored.length && isOutcomeRowSet(derived, end) && isAllZero(stored, end, end + OUTCOME_ROW_BYTES)) {
+  while (
+    end < storedRows.length &&
+    isOutcomeRowSet(derived, end) &&
+    isAllZero(storedRows, end, end + OUTCOME_ROW_BYTES)
+  ) {
     end += OUTCOME_ROW_BYTES;
   }
   return (end - at) / OUTCOME_ROW_BYTES;

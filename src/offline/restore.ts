@@ -20,7 +20,7 @@ export interface RestoreOptions {
   readonly check?: (verified: VerifyReport) => void;
 }
 
-export interface Restored extends NewDirectory {
+export interface RestoreResult extends NewDirectory {
   readonly nodeName: string;
   readonly verified: VerifyReport;
 }
@@ -32,7 +32,7 @@ const TEMPORARY_SUFFIX = '.restoring';
  * a replay, and only then renamed. A failed restore therefore leaves no directory in which a node could start.
  * @throws StartupError, BackupError
  */
-export async function restore(options: RestoreOptions): Promise<Restored> {
+export async function restore(options: RestoreOptions): Promise<RestoreResult> {
   const { dataDir, files } = options;
   if ((await listIfExists(files, dataDir)).length > 0) {
     throw new StartupError(`${dataDir} already exists and is not empty: restore into another directory`, 2);
@@ -47,7 +47,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
 }
 
 /** Creates and verifies a data directory at `directory`, after removing anything that an earlier attempt left there. */
-export async function createVerifiedDirectory(options: RestoreOptions, directory: string): Promise<Restored> {
+export async function createVerifiedDirectory(options: RestoreOptions, directory: string): Promise<RestoreResult> {
   const { source, files, nodeName, onProgress, expectedBytes } = options;
   await rm(directory, { recursive: true, force: true });
   let bytes = 0;

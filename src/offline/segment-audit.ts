@@ -200,8 +200,8 @@ export class SegmentAudit {
   ): Promise<{ finding: Finding; continues: boolean }> {
     const { segment, expectedIndex } = this;
     const from = defect === undefined ? this.position : this.position + ALIGNMENT;
-    const intact = await this.search.intactBatchFrom(Math.min(from, segment.size), expectedIndex);
-    if (!intact) {
+    const nextIntactBatch = await this.search.intactBatchFrom(Math.min(from, segment.size), expectedIndex);
+    if (!nextIntactBatch) {
       const last =
         segment.nextFirstIndex === undefined ? expectedIndex : Math.max(expectedIndex, segment.nextFirstIndex - 1);
       const hasGap = segment.nextFirstIndex !== undefined && expectedIndex < segment.nextFirstIndex;
@@ -218,7 +218,7 @@ export class SegmentAudit {
         continues: false,
       };
     }
-    const { header, position } = intact;
+    const { header, position } = nextIntactBatch;
     const description = defect ?? 'A flush mark cannot be read.';
     const finding =
       header.index > expectedIndex

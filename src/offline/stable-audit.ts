@@ -53,14 +53,14 @@ export async function auditStable(
 ): Promise<StableRecords> {
   await auditDatabaseFiles(files, join(dataDir, STABLE_DIRECTORY), report);
   const voteFile = join(groupFolder(dataDir, group), 'vote');
-  const copy = await mkdtemp(join(tmpdir(), 'ledger-stable-'));
+  const copyDirectory = await mkdtemp(join(tmpdir(), 'ledger-stable-'));
   try {
-    await copyStable(files, dataDir, copy, voteFile);
-    const records = await readCopy(dataDir, copy, group, report);
+    await copyStableStore(files, dataDir, copyDirectory, voteFile);
+    const records = await readCopy(dataDir, copyDirectory, group, report);
     await auditVote(files, voteFile, records.vote, report);
     return records;
   } finally {
-    await rm(copy, { recursive: true, force: true });
+    await rm(copyDirectory, { recursive: true, force: true });
   }
 }
 
@@ -73,25 +73,35 @@ async function auditDatabaseFiles(files: FileSystem, directory: string, report: 
   }
 }
 
-async function copyStable(files: FileSystem, dataDir: string, copy: string, voteFile: string): Promise<void> {
+async function copyStableStore(
+  files: FileSystem,
+  dataDir: string,
+  copyDirectory: string,
+  voteFile: string,
+): Promise<void> {
   const from = join(dataDir, STABLE_DIRECTORY);
-  await mkdir(join(copy, STABLE_DIRECTORY));
+  await mkdir(join(copyDirectory, STABLE_DIRECTORY));
   for (const name of await listIfExists(files, from)) {
-    if (name !== LEVEL_LOCK) await copyFile(join(from, name), join(copy, STABLE_DIRECTORY, name));
+    if (name !== LEVEL_LOCK) await copyFile(join(from, name), join(copyDirectory, STABLE_DIRECTORY, name));
   }
-  const target = join(copy, voteFile.slice(dataDir.length));
+  const target = join(copyDirectory, voteFile.slice(dataDir.length));
   await mkdir(dirname(target), { recursive: true });
   if (await files.exists(voteFile)) await copyFile(voteFile, target);
 }
 
-async function readCopy(dataDir: string, copy: string, group: number, report: OnFinding): Promise<StableRecords> {
+async function readCopy(
+  dataDir: string,
+  copyDirectory: string,
+  group: number,
+  report: OnFinding,
+): Promise<StableRecords> {
   const file = join(dataDir, STABLE_DIRECTORY);
   let store: LevelStableStore;
   try {
-    store = await LevelStableStore.open({ dataDir: copy, files: new NodeFiles() });
+    store = await LevelStableStore.open({ dataDir: copyDirectory, files: new NodeFiles() });
   } catch (error) {
     if (!(error instanceof StableStoreError) || error.code === 'NEWER_FORMAT') throw error;
-    report({ kind: 'damage', file, position: 0, what: error.message.replaceAll(copy, dataDir) });
+    report({ kind: 'damage', file, position: 0, what: error.message.replaceAll(copyDirectory, dataDir) });
     return NO_RECORDS;
   }
   try {
@@ -154,7 +164,7 @@ export async function groupsWithLog(
   dataDir: string,
   groups: readonly number[],
 ): Promise<readonly number[]> {
-  const found: number[] = [];
-  for (const group of groups) if (await files.exists(join(groupFolder(dataDir, group), 'log'))) found.push(group);
-  return found;
+  const groupsFound: number[] = [];
+  for (const group of groups) if (await files.exists(join(groupFolder(dataDir, group), 'log'))) groupsFound.push(group);
+  return groupsFound;
 }

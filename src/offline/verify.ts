@@ -58,11 +58,11 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
   const { dataDir, onFinding } = options;
   const counts: Record<FindingKind, number> = { damage: 0, torn: 0, note: 0 };
   // The stable store is audited again for each group, so its findings must be deduplicated.
-  const reported = new Set<string>();
+  const reportedFindings = new Set<string>();
   const report: OnFinding = (finding) => {
     const key = JSON.stringify(finding);
-    if (reported.has(key)) return;
-    reported.add(key);
+    if (reportedFindings.has(key)) return;
+    reportedFindings.add(key);
     counts[finding.kind] += 1;
     onFinding(finding);
   };
@@ -161,19 +161,19 @@ class GroupVerifier {
     snapshotFiles: readonly SnapshotFileInfo[],
     { identity }: StableRecords,
   ): Promise<VerifiedSnapshot[]> {
-    const verified: VerifiedSnapshot[] = [];
+    const verifiedSnapshots: VerifiedSnapshot[] = [];
     const owner = { clusterId: identity?.clusterId, group: this.group };
     for (const place of snapshotFiles) {
       const targetMachine = place.index === this.start?.index ? this.start.machine : undefined;
       const snapshot = await auditSnapshot(this.files, place, owner, (finding) => this.report(finding), targetMachine);
-      if (snapshot) verified.push(snapshot);
+      if (snapshot) verifiedSnapshots.push(snapshot);
       else if (targetMachine) {
         await targetMachine.close();
         this.start = undefined;
       }
       this.reportProgress(place.bytes, 'snapshots');
     }
-    return verified;
+    return verifiedSnapshots;
   }
 
   private checkPointer(
@@ -255,8 +255,8 @@ class GroupVerifier {
   private checkBeginning(snapshots: readonly VerifiedSnapshot[], segments: readonly SegmentFileInfo[]): void {
     const first = segments[0];
     if (!first || first.firstIndex === 1) return;
-    const newest = snapshots.at(-1)?.meta.index ?? 0;
-    if (newest >= first.firstIndex - 1) return;
+    const newestSnapshotIndex = snapshots.at(-1)?.meta.index ?? 0;
+    if (newestSnapshotIndex >= first.firstIndex - 1) return;
     const description = `The log begins with entry ${first.firstIndex}, and no readable snapshot covers what comes before it.`;
     this.report({ kind: 'damage', file: first.path, position: 0, what: description });
   }

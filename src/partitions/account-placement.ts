@@ -9,7 +9,7 @@ import { partitionOfKey, partitionOfRange } from './key-partition';
 const HANDLES_PER_PARTITION = 0x1_0000_0000;
 /** Name prefix of the in-transit accounts, through which money passes from one partition to another. */
 export const IN_TRANSIT_PREFIX = 'in-transit:';
-const IN_TRANSIT = /^in-transit:(\d{1,4}):/;
+const IN_TRANSIT_NAME_PATTERN = /^in-transit:(\d{1,4}):/;
 
 /** The rule that maps account names to partitions. It is fixed when a cluster is created. */
 export interface Placement {
@@ -32,9 +32,9 @@ export const SINGLE_PARTITION: Placement = { partitions: 1, hasKeys: false };
  * const partition = partitionOfKey(placementKeyOf('{shop-7}:cash'), 4);
  */
 export function placementKeyOf(name: string): string {
-  const open = name.indexOf('{');
-  const close = open < 0 ? -1 : name.indexOf('}', open);
-  return close > open + 1 ? name.slice(open + 1, close) : name;
+  const openBraceAt = name.indexOf('{');
+  const closeBraceAt = openBraceAt < 0 ? -1 : name.indexOf('}', openBraceAt);
+  return closeBraceAt > openBraceAt + 1 ? name.slice(openBraceAt + 1, closeBraceAt) : name;
 }
 
 /**
@@ -43,10 +43,12 @@ export function placementKeyOf(name: string): string {
  */
 export function partitionOfAccount(name: string, { partitions: count, hasKeys, skipsFirst }: Placement): number {
   if (count === 1) return 0;
-  const transitPartition = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
+  const transitPartition = name.startsWith(IN_TRANSIT_PREFIX)
+    ? Number(IN_TRANSIT_NAME_PATTERN.exec(name)?.[1] ?? count)
+    : count;
   if (transitPartition < count) return transitPartition;
-  const first = skipsFirst ? 1 : 0;
-  return first + partitionOfKey(hasKeys ? placementKeyOf(name) : name, count - first);
+  const firstPartition = skipsFirst ? 1 : 0;
+  return firstPartition + partitionOfKey(hasKeys ? placementKeyOf(name) : name, count - firstPartition);
 }
 
 /** Like `partitionOfAccount`, for a name that is encoded in `bytes`. Returns -1 if the name is reserved. */
@@ -55,8 +57,8 @@ export function partitionOfEncodedName(bytes: Buffer, start: number, end: number
     const name = bytes.toString('utf8', start, end);
     return isReservedName(name) ? -1 : partitionOfAccount(name, placement);
   }
-  const first = placement.skipsFirst ? 1 : 0;
-  return first + partitionOfRange(bytes, start, end, placement.partitions - first);
+  const firstPartition = placement.skipsFirst ? 1 : 0;
+  return firstPartition + partitionOfRange(bytes, start, end, placement.partitions - firstPartition);
 }
 
 export function isReservedName(name: string): boolean {

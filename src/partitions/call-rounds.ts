@@ -25,14 +25,14 @@ export interface RoutedUnit extends Unit {
  * Used in place of a partition number for a unit that takes more than one write to decide. If a later unit uses or
  * refers to an id of such a unit, the later unit must wait for the next round.
  */
-const NOT_FINAL = -1;
+const NO_SINGLE_DECIDER = -1;
 
 export function unitsOf(commands: readonly Command[]): Unit[] {
   const units: Unit[] = [];
   for (let first = 0; first < commands.length;) {
-    const size = Math.max(1, unitSize(commands[first]));
-    units.push({ first, commands: commands.slice(first, first + size) });
-    first += size;
+    const commandCount = Math.max(1, unitSize(commands[first]));
+    units.push({ first, commands: commands.slice(first, first + commandCount) });
+    first += commandCount;
   }
   return units;
 }
@@ -44,7 +44,11 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
   const deciders = new Map<string, number>();
   for (const unit of units) {
     const { first, commands } = unit;
-    if (commands.some((command) => command.kind === 'refer' && deciders.get(idKey(command.to, false)) === NOT_FINAL))
+    if (
+      commands.some(
+        (command) => command.kind === 'refer' && deciders.get(idKey(command.to, false)) === NO_SINGLE_DECIDER,
+      )
+    )
       break;
     const routes = router.routesOf(commands);
     const ids = idsOf(routes);
@@ -53,9 +57,13 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
     const decider = deciderOf(routes);
     // On a local route, the partition looks up the referenced transfer itself. On any other route the router does the
     // lookup, so the referenced transfer must be written in an earlier round.
-    if (decider === NOT_FINAL && commands.some((one) => one.kind === 'refer' && deciders.has(idKey(one.to, false))))
+    if (
+      decider === NO_SINGLE_DECIDER &&
+      commands.some((one) => one.kind === 'refer' && deciders.has(idKey(one.to, false)))
+    )
       break;
-    if (keys.some((key) => deciders.has(key) && (decider === NOT_FINAL || deciders.get(key) !== decider))) break;
+    if (keys.some((key) => deciders.has(key) && (decider === NO_SINGLE_DECIDER || deciders.get(key) !== decider)))
+      break;
     for (const key of keys) deciders.set(key, decider);
     round.push({ first, commands, routes, ids });
   }
@@ -67,8 +75,10 @@ export function idKey(id: TransferId, isTransaction: boolean): string {
 }
 
 function deciderOf([first]: readonly Routed[]): number {
-  if (first === undefined || !isRoute(first)) return NOT_FINAL;
-  return first.command.kind === 'start_crossing' || first.command.kind === 'split' ? NOT_FINAL : first.partition;
+  if (first === undefined || !isRoute(first)) return NO_SINGLE_DECIDER;
+  return first.command.kind === 'start_crossing' || first.command.kind === 'split'
+    ? NO_SINGLE_DECIDER
+    : first.partition;
 }
 
 /**

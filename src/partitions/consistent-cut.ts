@@ -43,9 +43,9 @@ export function consistentCut(logs: readonly PartitionLog[]): readonly Partition
     hasChanged = false;
     for (const [partition, { dependents }] of logs.entries()) {
       const { lastIndex } = ends[partition] as PartitionEnd;
-      const unsatisfied = dependents.find(({ index, seen }) => index <= lastIndex && !seen.every(isIncluded));
-      if (!unsatisfied) continue;
-      ends[partition] = { lastIndex: unsatisfied.index - 1, nextOffset: unsatisfied.baseOffset };
+      const firstUnsatisfiedEntry = dependents.find(({ index, seen }) => index <= lastIndex && !seen.every(isIncluded));
+      if (!firstUnsatisfiedEntry) continue;
+      ends[partition] = { lastIndex: firstUnsatisfiedEntry.index - 1, nextOffset: firstUnsatisfiedEntry.baseOffset };
       hasChanged = true;
     }
   }

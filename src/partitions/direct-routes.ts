@@ -10,7 +10,7 @@ import { type AccountFields, IdKind, TransferFields } from '../ledger/commands/t
 import { WireReader, WireWriter } from '../ledger/commands/wire';
 import { word } from '../ledger/commands/words';
 import { partitionOfEncodedName, type Placement } from './account-placement';
-import { HOME_BYTE } from './id-placement';
+import { HOME_PARTITION_BYTE_AT } from './id-placement';
 import { type LedgerRoutes, type Parties } from './ledger-routes';
 
 const LENGTH_BYTES = 4;
@@ -38,7 +38,7 @@ export interface DirectCrossTransfer extends Parties {
 const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
 
 export class DirectRoutes {
-  private readonly byPartition: (DirectPart | undefined)[] = [];
+  private readonly partsByPartition: (DirectPart | undefined)[] = [];
   /** The position of each transfer's id in `records`. */
   private readonly idPositions: number[] = [];
   /**
@@ -66,7 +66,7 @@ export class DirectRoutes {
   }
 
   get parts(): readonly DirectPart[] {
-    return this.byPartition.filter((part) => part !== undefined);
+    return this.partsByPartition.filter((part) => part !== undefined);
   }
 
   /**
@@ -101,7 +101,7 @@ export class DirectRoutes {
     // The upper bits are dropped, because a Set is faster with small integers.
     const fingerprint = (word(fields.id.words, 3) & 0x3fff_ffff) ^ (word(fields.id.words, 2) >>> 2);
     if (from !== this.homeOfIdAt(range.start + ID_AT) || to < 0 || this.fingerprints.has(fingerprint)) return false;
-    const part = (this.byPartition[from] ??= this.newPart(from));
+    const part = (this.partsByPartition[from] ??= this.newPart(from));
     if (from === to) part.records.rawRange(records, at, end - at);
     else {
       this.fingerprints.add(fingerprint);
@@ -122,7 +122,7 @@ export class DirectRoutes {
   }
 
   private homeOfIdAt(at: number): number {
-    return (this.records[at + HOME_BYTE] as number) % this.placement.partitions;
+    return (this.records[at + HOME_PARTITION_BYTE_AT] as number) % this.placement.partitions;
   }
 }
 

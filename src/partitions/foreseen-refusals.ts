@@ -22,7 +22,7 @@ const MAX_TRANSFERS = 1_000;
 const MAX_WAIT_MS = 3_000;
 
 /** The results that the real attempt has to find out, because they are temporary or come with further details. */
-const NOT_FORESEEN: ReadonlySet<ResultCode> = new Set([
+const UNFORESEEABLE_RESULTS: ReadonlySet<ResultCode> = new Set([
   ResultCode.TRANSFER_UNDER_WAY,
   ResultCode.PARTITION_UNAVAILABLE,
   ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
@@ -72,10 +72,10 @@ export class ForeseenRefusals {
     const commands = units.flatMap((unit) => unit.commands);
     const dryRun = (): (RoutedUnit | undefined)[] => {
       const outcomes = this.ledger.dryRun(commands, (all) => all);
-      let next = 0;
+      let nextOutcomeIndex = 0;
       return units.map((unit) => {
-        const own = outcomes.slice(next, (next += unit.commands.length));
-        return opensEarly(unit) ? this.refusalOf(unit, own) : undefined;
+        const unitOutcomes = outcomes.slice(nextOutcomeIndex, (nextOutcomeIndex += unit.commands.length));
+        return opensEarly(unit) ? this.refusalOf(unit, unitOutcomes) : undefined;
       });
     };
     try {
@@ -89,10 +89,11 @@ export class ForeseenRefusals {
 
   /** Returns the first units that fit into one dry run. */
   private portionOf(round: readonly RoutedUnit[]): readonly RoutedUnit[] {
-    let room = this.partitions.holdsAll ? MAX_TRANSFERS : MAX_REMOTE_CROSS_TRANSFERS;
+    let remainingCommands = this.partitions.holdsAll ? MAX_TRANSFERS : MAX_REMOTE_CROSS_TRANSFERS;
     const end = round.findIndex(
       ({ commands }) =>
-        (room -= commands.length) < 0 || commands.some(({ kind }) => kind !== 'transfer' && kind !== 'refer'),
+        (remainingCommands -= commands.length) < 0 ||
+        commands.some(({ kind }) => kind !== 'transfer' && kind !== 'refer'),
     );
     return end < 0 ? round : round.slice(0, end);
   }
@@ -101,7 +102,7 @@ export class ForeseenRefusals {
     const rows = outcomes.filter((outcome): outcome is OutcomeRow => 'result' in outcome);
     const at = rows.findIndex(({ result }) => result !== ResultCode.OK && result !== ResultCode.LINKED_TRANSFER_FAILED);
     const row = rows[at];
-    if (rows.length < outcomes.length || !row || NOT_FORESEEN.has(row.result)) return undefined;
+    if (rows.length < outcomes.length || !row || UNFORESEEABLE_RESULTS.has(row.result)) return undefined;
     const routes = unit.routes as readonly Route[];
     const starts = routes.map(({ command }) => command as StartCrossTransferCommand);
     if (this.dependsOnTransfersInFlight(starts.slice(0, at + 1), row.result)) return undefined;

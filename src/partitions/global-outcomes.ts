@@ -28,31 +28,44 @@ export function withGlobalHandles(
 ): OutcomeRow {
   const command =
     split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
-  if (command.kind === 'start_crossing') return ofCrossTransfer(command.from, command.transfer, row, reader);
-  return ofLocalTransfer(partition, row);
+  if (command.kind === 'start_crossing')
+    return globalOutcomeOfCrossTransfer(command.from, command.transfer, row, reader);
+  return globalOutcomeOfLocalTransfer(partition, row);
 }
 
 /** Like `withGlobalHandles`, but converts all outcomes of one `DirectPart`. */
 export function outcomesOfDirectPart(part: DirectPart, rows: Buffer, reader: LedgerReader): readonly OutcomeRow[] {
   const { partition, callIndexes, crossTransfers } = part;
-  const outcomes = callIndexes.map((_, i) => ofLocalTransfer(partition, decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES)));
+  const outcomes = callIndexes.map((_, i) =>
+    globalOutcomeOfLocalTransfer(partition, decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES)),
+  );
   for (const transfer of crossTransfers) {
     const { index, payeeHandle } = transfer;
     const row: WritableRow = outcomes[index] as OutcomeRow;
     if (row.result === ResultCode.OK && payeeHandle !== undefined) row.creditHandle = payeeHandle;
     else
-      outcomes[index] = ofCrossTransfer(partition, transfer, decodeOutcomeRow(rows, index * OUTCOME_ROW_BYTES), reader);
+      outcomes[index] = globalOutcomeOfCrossTransfer(
+        partition,
+        transfer,
+        decodeOutcomeRow(rows, index * OUTCOME_ROW_BYTES),
+        reader,
+      );
   }
   return outcomes;
 }
 
-function ofLocalTransfer(partition: number, row: WritableRow): OutcomeRow {
+function globalOutcomeOfLocalTransfer(partition: number, row: WritableRow): OutcomeRow {
   row.debitHandle = globalHandle(partition, row.debitHandle);
   row.creditHandle = globalHandle(partition, row.creditHandle);
   return row;
 }
 
-function ofCrossTransfer(from: number, transfer: Parties, row: OutcomeRow, reader: LedgerReader): OutcomeRow {
+function globalOutcomeOfCrossTransfer(
+  from: number,
+  transfer: Parties,
+  row: OutcomeRow,
+  reader: LedgerReader,
+): OutcomeRow {
   if (TRANSACTION_LEVEL_RESULTS.has(row.result))
     return { ...row, debitHandle: 0, creditHandle: 0, ledgerNumber: 0, scale: 0 };
   const accountOf = (ref: AccountRef): AccountView | undefined =>

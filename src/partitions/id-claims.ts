@@ -98,14 +98,14 @@ export class IdClaims {
     used: readonly WantedId[] = [],
   ): Promise<ReadonlyMap<WantedId, Denial>> {
     const denials = new Map<WantedId, Denial>();
-    const follow = (wanted: WantedId, from: number, generation: number): Step[] => {
+    const claimStepsFor = (wanted: WantedId, from: number, generation: number): Step[] => {
       const { id, isTransaction, partition: to } = wanted;
       return from === to && !isRetry
         ? []
         : [{ wanted, command: { kind: 'claim_id', id, isTransaction, from, to, generation } }];
     };
-    let steps = ids.flatMap((wanted) => follow(wanted, homeOfId(wanted.id, this.partitions.count), 0));
-    steps.push(...used.flatMap((wanted) => follow(wanted, wanted.partition, 0)));
+    let steps = ids.flatMap((wanted) => claimStepsFor(wanted, homeOfId(wanted.id, this.partitions.count), 0));
+    steps.push(...used.flatMap((wanted) => claimStepsFor(wanted, wanted.partition, 0)));
     for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
       steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {
         if (outcome.result !== ResultCode.OK) {
@@ -113,7 +113,7 @@ export class IdClaims {
           return [];
         }
         const { debitHandle: owner, creditHandle: generation } = outcome;
-        return owner === command.from ? [] : follow(wanted, owner, generation);
+        return owner === command.from ? [] : claimStepsFor(wanted, owner, generation);
       });
     }
     for (const { wanted } of steps) denials.set(wanted, { kind: 'refused', result: ResultCode.PARTITION_UNAVAILABLE });
@@ -127,7 +127,7 @@ export class IdClaims {
         const claimBatch = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
         const submitted = this.batcherFor(partition).submit(claimBatch.map(({ command }) => encodeCommand(command)));
         const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
-        if (!applied) throw notClaimed(partition);
+        if (!applied) throw notClaimedError(partition);
         return applied.map(({ outcome }, at) => [claimBatch[at] as Step, decodeOutcomeRow(outcome)] as const);
       });
     });
@@ -140,8 +140,8 @@ export class IdClaims {
    */
   private batcherFor(partition: number): CrossTransferBatcher {
     const { partitions } = this;
-    const known = this.batchers.get(partition);
-    if (known) return known;
+    const existingBatcher = this.batchers.get(partition);
+    if (existingBatcher) return existingBatcher;
     const target = (): CrossTransferPartition => partitionOf(partitions.port(partition), 'system');
     const batcher = new CrossTransferBatcher(partition, target, undefined, partitions.time, LINGER_MS);
     this.batchers.set(partition, batcher);
@@ -149,7 +149,7 @@ export class IdClaims {
   }
 }
 
-function notClaimed(partition: number): NodeError {
+function notClaimedError(partition: number): NodeError {
   const message = `Partition ${partition}, which has an id of this write, did not respond in time. The write was not done; try again.`;
   return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
 }

@@ -2,7 +2,7 @@ import { type TransferId } from '../ledger/commands/identifiers';
 import { partitionOfKey } from './key-partition';
 
 /** Index of the byte of a UUID that selects its home partition. */
-export const HOME_BYTE = 15;
+export const HOME_PARTITION_BYTE_AT = 15;
 
 /**
  * Returns the home of an id: the partition that owns the id until another partition claims it. For a UUID, the home is
@@ -10,5 +10,5 @@ export const HOME_BYTE = 15;
  * partition.
  */
 export function homeOfId(id: TransferId, count: number): number {
-  return id.kind === 'uuid' ? (id.bytes[HOME_BYTE] as number) % count : partitionOfKey(id.text, count);
+  return id.kind === 'uuid' ? (id.bytes[HOME_PARTITION_BYTE_AT] as number) % count : partitionOfKey(id.text, count);
 }

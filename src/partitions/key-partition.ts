@@ -4,8 +4,8 @@
  * of the Kafka client Sarama, so programs in other languages can compute the same partition.
  */
 
-const OFFSET_BASIS = 0x811c9dc5;
-const PRIME = 0x01000193;
+const FNV_OFFSET_BASIS = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
 const NOT_ASCII = /[\u0080-\uffff]/;
 
 /**
@@ -20,15 +20,15 @@ export function partitionOfKey(key: string | Uint8Array, count: number): number 
   }
   if (typeof key !== 'string') return partitionOfRange(key, 0, key.length, count);
   if (NOT_ASCII.test(key)) return partitionOfKey(Buffer.from(key, 'utf8'), count);
-  let hash = OFFSET_BASIS;
+  let hash = FNV_OFFSET_BASIS;
   // Every routed transfer hashes its account names several times, so avoid encoding the names as UTF-8.
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), PRIME);
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), FNV_PRIME);
   return Math.abs((hash | 0) % count);
 }
 
 /** Like `partitionOfKey`, for a key that is a part of `bytes`. */
 export function partitionOfRange(bytes: Uint8Array, start: number, end: number, count: number): number {
-  let hash = OFFSET_BASIS | 0;
-  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), PRIME);
+  let hash = FNV_OFFSET_BASIS | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), FNV_PRIME);
   return Math.abs(hash % count);
 }

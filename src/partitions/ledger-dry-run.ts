@@ -18,10 +18,10 @@ import { nextRound, unitsOf } from './call-rounds';
 import { withGlobalHandles } from './global-outcomes';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
-export type Apply = (chunk: Buffer) => Buffer;
+export type ApplyChunk = (chunk: Buffer) => Buffer;
 
 export interface DryRunPartition {
-  readonly apply: Apply;
+  readonly apply: ApplyChunk;
   readonly reader: LedgerReader;
 }
 
@@ -41,9 +41,9 @@ export function dryRunCommands(
     const round = nextRound(pending, new LedgerRoutes(partitions.length, reader));
     const routed = round.flatMap(({ routes }) => routes);
     const rows = run.run(routed.filter(isRoute));
-    let next = 0;
+    let nextRowIndex = 0;
     for (const route of routed)
-      outcomes.push(isRoute(route) ? withGlobalHandles(route, rows[next++] as OutcomeRow, reader) : route);
+      outcomes.push(isRoute(route) ? withGlobalHandles(route, rows[nextRowIndex++] as OutcomeRow, reader) : route);
     pending = pending.slice(round.length);
   }
   return outcomes;
@@ -60,7 +60,7 @@ export class LedgerDryRun {
   run(routes: readonly Route[]): readonly OutcomeRow[] {
     const outcomes: OutcomeRow[] = [];
     while (outcomes.length < routes.length) {
-      const run = runFrom(routes, outcomes.length);
+      const run = routeRunStartingAt(routes, outcomes.length);
       const rows = this.applyRun(run);
       for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) outcomes.push(decodeOutcomeRow(rows, at));
     }
@@ -70,32 +70,32 @@ export class LedgerDryRun {
   private applyRun(run: readonly Route[]): Buffer {
     const [first] = run as [Route];
     const rows = Buffer.from(
-      this.applyIn(
+      this.applyInPartition(
         first.partition,
         run.map(({ command }) => command),
       ),
     );
     if (!crossesPartitions(first)) return rows;
     // A split may leave some of its records unused.
-    const size = first.split ? (decodeOutcomeRow(rows).leg?.size ?? 0) : run.length;
-    const started = this.startedBy(first.partition, rows);
+    const transferCount = first.split ? (decodeOutcomeRow(rows).leg?.size ?? 0) : run.length;
+    const started = this.crossTransfersStartedBy(first.partition, rows);
     if (started[0]?.kind === 'proposal') return this.runMultiPayer(first.partition, started as readonly Proposal[]);
     const referenceTo = (start: number): TransferReference => ({ from: first.partition, start, oldest: 0 });
     const { supportsClaims } = this.partition(first.partition).reader.inFlight;
     const results = this.runSteps(resultsToDecide(started, referenceTo, supportsClaims));
     const decisions = started.map((crossTransfer, i): CrossTransferCommand => {
-      const finishes = settlesAtOnce(crossTransfer);
+      const finishesAtOnce = settlesAtOnce(crossTransfer);
       const namesTransaction = supportsClaims && crossTransfer.group !== undefined;
       return {
         kind: 'decide_crossing',
         start: crossTransfer.start,
         result: results[i] as ResultCode,
-        finishes,
+        finishes: finishesAtOnce,
         namesTransaction,
         countsOnce: supportsClaims,
       };
     });
-    const decided = decisions.length > 0 ? Buffer.from(this.applyIn(first.partition, decisions)) : rows;
+    const decided = decisions.length > 0 ? Buffer.from(this.applyInPartition(first.partition, decisions)) : rows;
     const posts = results.every((result) => result === ResultCode.OK);
     for (const [i, crossTransfer] of started.entries()) {
       if (!settlesAtOnce(crossTransfer)) this.settle(first.partition, crossTransfer, posts);
@@ -107,12 +107,12 @@ export class LedgerDryRun {
       );
       writeFinalOutcome(row, finalOutcome, openedDebit ? OutcomeFlag.OPENED_DEBIT : 0);
     }
-    if (size > 1) linkOutcomes(rows.subarray(0, size * OUTCOME_ROW_BYTES));
+    if (transferCount > 1) linkOutcomes(rows.subarray(0, transferCount * OUTCOME_ROW_BYTES));
     return rows;
   }
 
   /** Returns the transfers that this dry run has started. Real transfers that are in flight are not included. */
-  private startedBy(partition: number, rows: Buffer): readonly CrossTransferView[] {
+  private crossTransfersStartedBy(partition: number, rows: Buffer): readonly CrossTransferView[] {
     const { reader } = this.partition(partition);
     const started: CrossTransferView[] = [];
     for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
@@ -135,7 +135,7 @@ export class LedgerDryRun {
   }
 
   private runSteps<T>(sequence: StepSequence<T>): T {
-    return dryRunSequence(sequence, (partition, records) => this.applyIn(partition, records));
+    return dryRunSequence(sequence, (partition, records) => this.applyInPartition(partition, records));
   }
 
   private settle(from: number, crossTransfer: CrossTransferView, posts: boolean): void {
@@ -146,11 +146,11 @@ export class LedgerDryRun {
       posts,
       this.partition(from).reader.inFlight.supportsClaims,
     );
-    if (record) this.applyIn(to, [record]);
-    this.applyIn(from, [{ kind: 'finish_crossings', starts: [start] }]);
+    if (record) this.applyInPartition(to, [record]);
+    this.applyInPartition(from, [{ kind: 'finish_crossings', starts: [start] }]);
   }
 
-  private applyIn(partition: number, commands: readonly (Command | EncodedStep)[]): Buffer {
+  private applyInPartition(partition: number, commands: readonly (Command | EncodedStep)[]): Buffer {
     return this.partition(partition).apply(encodeValues(RecordType.Ledger, commands.map(encodeCommand)));
   }
 }
@@ -159,7 +159,7 @@ export class LedgerDryRun {
  * Returns the next commands that can be applied together. These are either a cross-partition transfer and the rest of
  * its transaction, or a run of other commands that all go to the same partition.
  */
-function runFrom(routes: readonly Route[], from: number): readonly Route[] {
+function routeRunStartingAt(routes: readonly Route[], from: number): readonly Route[] {
   const first = routes[from] as Route;
   if (first.command.kind === 'start_crossing') {
     return routes.slice(from, from + (first.command.transfer.group?.size ?? 1));

@@ -97,8 +97,8 @@ export class PartitionedLedger implements Ledger {
 
   ofAccounts(names: readonly string[]): WatchPort {
     const distinct = new Set(names.map((name) => this.partitionOf(name)));
-    const ascending = [...distinct].sort((a, b) => a - b);
-    return new AccountsPort(this.partitions, ascending, names);
+    const sortedPartitions = [...distinct].sort((a, b) => a - b);
+    return new AccountsPort(this.partitions, sortedPartitions, names);
   }
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
@@ -123,13 +123,15 @@ export class PartitionedLedger implements Ledger {
     if (attempts) checkRemoteDryRun(commands, partitions.combinedReader);
     // Each recursive call of `dryRunIn` adds one more partition to the dry run, and rolls that partition back before
     // returning.
-    const dryRunIn = (begun: readonly DryRunPartition[]): T => {
+    const beginRemainingDryRuns = (begun: readonly DryRunPartition[]): T => {
       const partition = begun.length;
       if (partition === partitions.count) return inspect(dryRunCommands(commands, begun, partitions.combinedReader));
       const port = attempts?.partition(partition) ?? partitions.port(partition);
       if (!port.runDryRun) throw new Error(`Partition ${partition} does not support dry runs outside a read.`);
-      return port.runDryRun((apply) => dryRunIn([...begun, { apply, reader: partitions.reader(partition) }]));
+      return port.runDryRun((apply) =>
+        beginRemainingDryRuns([...begun, { apply, reader: partitions.reader(partition) }]),
+      );
     };
-    return dryRunIn([]);
+    return beginRemainingDryRuns([]);
   }
 }

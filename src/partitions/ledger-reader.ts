@@ -131,7 +131,7 @@ export class PartitionedReader implements LedgerReader {
 
   accountByHandle(handle: number): AccountView | undefined {
     const partition = partitionOfHandle(handle);
-    const account = this.has(partition) ? this.at(partition).accountByHandle(localHandle(handle)) : undefined;
+    const account = this.hasPartition(partition) ? this.at(partition).accountByHandle(localHandle(handle)) : undefined;
     return account && toGlobalAccount(partition, account);
   }
 
@@ -148,7 +148,7 @@ export class PartitionedReader implements LedgerReader {
 
   balance(handle: number): BalanceView | undefined {
     const partition = partitionOfHandle(handle);
-    const balance = this.has(partition) ? this.at(partition).balance(localHandle(handle)) : undefined;
+    const balance = this.hasPartition(partition) ? this.at(partition).balance(localHandle(handle)) : undefined;
     return balance && { ...balance, handle };
   }
 
@@ -216,8 +216,8 @@ export class PartitionedReader implements LedgerReader {
   }
 
   nextExpiry(): number | undefined {
-    const next = this.partitions().flatMap((partition) => this.at(partition).nextExpiry() ?? []);
-    return next.length === 0 ? undefined : Math.min(...next);
+    const nextExpiries = this.partitions().flatMap((partition) => this.at(partition).nextExpiry() ?? []);
+    return nextExpiries.length === 0 ? undefined : Math.min(...nextExpiries);
   }
 
   countExpiredHolds(time: number, limit: number): number {
@@ -286,7 +286,7 @@ export class PartitionedReader implements LedgerReader {
     return Array.from({ length: this.count }, (_, partition) => partition);
   }
 
-  private has(partition: number): boolean {
+  private hasPartition(partition: number): boolean {
     return partition >= 0 && partition < this.count;
   }
 
@@ -303,13 +303,13 @@ export class PartitionedReader implements LedgerReader {
     };
     const { crossTransfer, id, reversedBy } = view;
     // Reversals start in the payee's partition, so that is where they are recorded.
-    const arrived =
+    const arrivedTransfer =
       crossTransfer && this.at(crossTransfer.partition).incomingTransfer(partition, crossTransfer.start, id);
     return {
       ...view,
       debitHandle: handleOf(view.debitHandle, view.debitAccount),
       creditHandle: handleOf(view.creditHandle, view.creditAccount),
-      reversedBy: arrived?.reversedBy ?? reversedBy,
+      reversedBy: arrivedTransfer?.reversedBy ?? reversedBy,
     };
   }
 }

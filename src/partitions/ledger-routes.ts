@@ -10,7 +10,7 @@ import {
   type UpdateAccountCommand,
 } from '../ledger/commands/commands';
 import { withParties } from '../ledger/commands/command-codec';
-import { areWithinLimits, hasLabels, inheritedFrom } from '../ledger/labels/labels';
+import { areWithinLimits, hasLabels, inheritedLabelsOf } from '../ledger/labels/labels';
 import { kindOf } from '../ledger/tables/cross-transfer-table';
 import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
@@ -47,7 +47,7 @@ type Start = StartCrossTransferCommand;
  * The transfer that a command refers to. This is either a stored transfer or an earlier transfer in the same
  * transaction.
  */
-interface Referenced extends Pick<
+interface ReferencedTransfer extends Pick<
   TransferView,
   'result' | 'kind' | 'moved' | 'debitAccount' | 'creditAccount' | 'labels' | 'crossTransfer'
 > {
@@ -82,7 +82,7 @@ export class LedgerRoutes {
    * The accounts that earlier commands of this call may open. Such an account must not be treated as missing just
    * because this node does not have it yet.
    */
-  private readonly mayBeOpened = new Map<string, TransferCommand | OpenAccountCommand>();
+  private readonly possibleOpeners = new Map<string, TransferCommand | OpenAccountCommand>();
 
   /**
    * Creates a router for the current state.
@@ -139,7 +139,7 @@ export class LedgerRoutes {
    * If a partition other than the expected partition has already used the command's id, routes the command there. That
    * partition then compares the command with the original transfer, as for any retry.
    */
-  private toIdOwner(
+  private routeToIdOwner(
     command: TransferCommand | ReferringCommand,
     ...expected: readonly number[]
   ): { readonly partition: number; readonly command: AnyTransfer } | undefined {
@@ -162,15 +162,15 @@ export class LedgerRoutes {
     const payee = this.accountOf(credit);
     const payeeLedger = this.ledgerOf(credit, group);
     if (payeeLedger === undefined) {
-      const opener = 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
+      const opener = 'name' in credit ? this.possibleOpeners.get(credit.name) : undefined;
       // An earlier command may open the payee. A transfer that names its ledger can still be checked below, because the
       // ledger's settings say whether transfers may open that account.
       const isEarlierTransfer = opener?.kind === 'transfer' && !isSameTransaction(opener.group, group);
       if (opener?.kind === 'open_account' || (isEarlierTransfer && ledger === '')) return undefined;
       return this.opensByTransfer(ledger, credit) ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     }
-    const expected = ledger === '' ? (this.ledgerOf(debit, group) ?? payeeLedger) : ledger;
-    if (payeeLedger !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    const expectedLedger = ledger === '' ? (this.ledgerOf(debit, group) ?? payeeLedger) : ledger;
+    if (payeeLedger !== expectedLedger) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
     return payee?.closed === true ? ResultCode.CREDIT_ACCOUNT_CLOSED : undefined;
   }
 
@@ -180,7 +180,7 @@ export class LedgerRoutes {
    */
   private ledgerOf(ref: AccountRef, group: Parties['group']): string | undefined {
     const code = this.accountOf(ref)?.ledger.code;
-    const opener = code === undefined && group && 'name' in ref ? this.mayBeOpened.get(ref.name) : undefined;
+    const opener = code === undefined && group && 'name' in ref ? this.possibleOpeners.get(ref.name) : undefined;
     if (opener?.kind !== 'transfer' || !opener.group || !isSameTransaction(opener.group, group)) return code;
     return opener.group.index < (group?.index ?? 0) ? opener.ledger : undefined;
   }
@@ -275,7 +275,7 @@ export class LedgerRoutes {
    * Routes a label change to the payer's partition. If `origin` is set, routes the change to the payee's partition
    * instead, because that partition has its own copy of the transfer.
    */
-  private label(command: LabelTransferCommand): Route {
+  private routeLabel(command: LabelTransferCommand): Route {
     const [payer = 0] = this.reader.partitionsWith(command.id);
     const payee = command.origin && this.reader.transferIn(payer, command.id)?.crossTransfer?.partition;
     return { partition: payee ?? payer, command };
@@ -289,21 +289,21 @@ export class LedgerRoutes {
       case 'seal_period':
         return { partition: 0, command };
       case 'open_account':
-        this.mayBeOpened.set(command.name, command);
+        this.possibleOpeners.set(command.name, command);
         return isReservedName(command.name)
           ? VALIDATION_ERRORS.account_name_invalid
           : { partition: this.reader.partitionOf(command.name), command };
       case 'update_account':
-        return this.update(command);
+        return this.routeUpdate(command);
       case 'transfer': {
         const route = this.transfer(command);
         this.recordPossibleOpenings(command);
         return route;
       }
       case 'refer':
-        return this.refer(command);
+        return this.routeReferring(command);
       case 'label_transfer':
-        return this.label(command);
+        return this.routeLabel(command);
       default:
         throw new Error(`A command of the kind ${command.kind} has no partition.`);
     }
@@ -314,10 +314,10 @@ export class LedgerRoutes {
     const { debit, credit, ledger } = command;
     if (ledger === '') return;
     for (const ref of [debit, credit])
-      if ('name' in ref && !this.mayBeOpened.has(ref.name)) this.mayBeOpened.set(ref.name, command);
+      if ('name' in ref && !this.possibleOpeners.has(ref.name)) this.possibleOpeners.set(ref.name, command);
   }
 
-  private update(command: UpdateAccountCommand): Routed {
+  private routeUpdate(command: UpdateAccountCommand): Routed {
     const { account } = command;
     if (this.isReserved(account)) return VALIDATION_ERRORS.account_name_invalid;
     const partition = this.partitionOf(account);
@@ -334,7 +334,7 @@ export class LedgerRoutes {
     if (this.isReserved(credit))
       return 'name' in credit ? VALIDATION_ERRORS.credit_account_invalid : resultInfo(CREDIT_ACCOUNT_CLOSED);
     const [partition, payee] = [this.partitionOf(debit), this.partitionOf(credit)];
-    const retry = this.toIdOwner(command, partition);
+    const retry = this.routeToIdOwner(command, partition);
     if (retry) return retry;
     const crosses = partition !== payee;
     this.routedPartitions.set(mapKeyOf(command.id), crosses ? undefined : partition);
@@ -374,7 +374,7 @@ export class LedgerRoutes {
   }
 
   /** Routes a post, void or reversal according to the transfer that it refers to. */
-  private refer(command: ReferringCommand): Routed {
+  private routeReferring(command: ReferringCommand): Routed {
     const { debit, credit, to } = command;
     const id = mapKeyOf(to);
     const stored = this.partitionsOf(command);
@@ -388,13 +388,15 @@ export class LedgerRoutes {
     const other = isNew ? undefined : this.reader.transferIn(partition, to);
 
     const from = payerPartitionOf(command, partition, other);
-    const missing = this.partitionReportingMissing(command);
-    const retry = this.toIdOwner(command, missing ?? from);
+    const reportingPartition = this.partitionReportingMissing(command);
+    const retry = this.routeToIdOwner(command, reportingPartition ?? from);
     if (retry) return retry;
-    if (missing !== undefined) {
-      const refusal = this.startOfMissing(command, missing);
-      const needsLedger = refusal.payeeLedger !== undefined && this.hasNewRules(missing);
-      return needsLedger ? { partition: missing, command: refusal } : localRoute(missing, command);
+    if (reportingPartition !== undefined) {
+      const refusal = this.startForMissingReference(command, reportingPartition);
+      const needsLedger = refusal.payeeLedger !== undefined && this.hasNewRules(reportingPartition);
+      return needsLedger
+        ? { partition: reportingPartition, command: refusal }
+        : localRoute(reportingPartition, command);
     }
     const crosses = isReferable(command, other) && other.crossTransfer !== undefined;
     if (!crosses && [debit, credit].every((ref) => !ref || this.partitionOf(ref) === partition)) {
@@ -403,7 +405,7 @@ export class LedgerRoutes {
     }
     const start = this.startOfReference(command, partition, other);
     if (start.isLocal === true && !this.hasNewRules(from))
-      return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
+      return this.routeToIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
     this.routedPartitions.set(mapKeyOf(command.id), undefined);
     return { partition: from, command: start };
   }
@@ -412,7 +414,7 @@ export class LedgerRoutes {
   private partitionReportingMissing({ debit, credit }: ReferringCommand): number | undefined {
     const givenAccounts = [debit, credit].filter((ref) => ref !== undefined);
     const isMissing = (ref: AccountRef): boolean =>
-      !this.accountOf(ref) && !('name' in ref && this.mayBeOpened.has(ref.name));
+      !this.accountOf(ref) && !('name' in ref && this.possibleOpeners.has(ref.name));
     return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
   }
 
@@ -420,7 +422,7 @@ export class LedgerRoutes {
    * Builds the step that reports a missing account. If the payer does not exist, the ledger can be determined only from
    * the payee's account.
    */
-  private startOfMissing(command: ReferringCommand, partition: number): Start {
+  private startForMissingReference(command: ReferringCommand, partition: number): Start {
     const { debit, credit } = command;
     const start = localStart(partition, localRoute(partition, command).command);
     const payeeLedger = debit && credit && !this.accountOf(debit) ? this.accountOf(credit)?.ledger.number : undefined;
@@ -432,7 +434,10 @@ export class LedgerRoutes {
    * Returns the refusal for a command that does not match the referenced transfer `other`. Either `other` cannot be
    * posted, voided or reversed, or the command names different accounts.
    */
-  private mismatchOf({ action, debit, credit, ledger }: ReferringCommand, other: Referenced | undefined): ResultCode {
+  private mismatchOf(
+    { action, debit, credit, ledger }: ReferringCommand,
+    other: ReferencedTransfer | undefined,
+  ): ResultCode {
     const ledgers = [debit, credit].flatMap((ref) => (ref && this.accountOf(ref)?.ledger.code) ?? []);
     if (ledger !== '') ledgers.push(ledger);
     if (new Set(ledgers).size > 1 || (ledger !== '' && !this.reader.ledger(ledger)))
@@ -463,7 +468,7 @@ export class LedgerRoutes {
     return named.length === 0 ? known : named;
   }
 
-  private namesPartiesOf(command: ReferringCommand, { debitAccount, creditAccount }: Referenced): boolean {
+  private namesPartiesOf(command: ReferringCommand, { debitAccount, creditAccount }: ReferencedTransfer): boolean {
     const isReversal = command.action === 'reverse';
     const [debit, credit] = isReversal ? [creditAccount, debitAccount] : [debitAccount, creditAccount];
     const matches = (ref: AccountRef | undefined, name: string): boolean =>
@@ -477,7 +482,7 @@ export class LedgerRoutes {
    * the referenced transfer, because the target partition may not be able to look up that transfer by id.
    * @param partition the partition of the referenced transfer's payer
    */
-  private startOfReference(command: ReferringCommand, partition: number, other: Referenced | undefined): Start {
+  private startOfReference(command: ReferringCommand, partition: number, other: ReferencedTransfer | undefined): Start {
     const from = payerPartitionOf(command, partition, other);
     if (!isReferable(command, other) || !this.namesPartiesOf(command, other))
       return { payeeRefusal: this.mismatchOf(command, other), ...localStart(from, localRoute(from, command).command) };
@@ -511,14 +516,17 @@ export class LedgerRoutes {
   private routeTransaction(commands: readonly AnyTransfer[], routes: readonly Routed[]): readonly Routed[] {
     // Ignore `partitions_must_be_same`. Here that refusal only means that the transfer refers to an earlier transfer in
     // the same transaction.
-    const refused = routes.findIndex((route) => !isRoute(route) && route !== VALIDATION_ERRORS.partitions_must_be_same);
-    if (refused >= 0) return refuseTransaction(routes, refused, routes[refused] as ResultInfo);
+    const firstRefusedIndex = routes.findIndex(
+      (route) => !isRoute(route) && route !== VALIDATION_ERRORS.partitions_must_be_same,
+    );
+    if (firstRefusedIndex >= 0)
+      return refuseTransaction(routes, firstRefusedIndex, routes[firstRefusedIndex] as ResultInfo);
     const [first] = routes;
     const id = commands[0]?.group?.id as TransferId;
     const isRetry = commands.length > 1 && this.takesAlternative?.(id) === true;
-    const staysIn = (partition: number) => (route: Routed) =>
+    const staysInPartition = (partition: number) => (route: Routed) =>
       isRoute(route) && route.partition === partition && route.command.kind !== 'start_crossing';
-    if (isRetry || !first || !isRoute(first) || !routes.every(staysIn(first.partition)))
+    if (isRetry || !first || !isRoute(first) || !routes.every(staysInPartition(first.partition)))
       return this.routeAcrossPartitions(commands, id, isRetry);
     if (this.otherOwner(id, true, first.partition) !== undefined) return refuseAsDifferent(commands);
     const mayHaveCrossed =
@@ -561,7 +569,7 @@ export class LedgerRoutes {
       const duplicate = earlier.get(mapKeyOf(command.id));
       if (!duplicate) earlier.set(mapKeyOf(command.id), start);
       // The partition that has already used the id compares this transfer with the original.
-      const retry = this.toIdOwner(command, start.from);
+      const retry = this.routeToIdOwner(command, start.from);
       if (retry) return localStart(retry.partition, retry.command);
       const repeatsEarlier = duplicate !== undefined && !this.isUsedIn(command.id, false, start.from);
       return repeatsEarlier ? localStart(duplicate.from, start.transfer) : start;
@@ -578,8 +586,8 @@ export class LedgerRoutes {
 
   /** @param earlier the earlier transfers of the transaction, by id */
   private startOfMember(command: ReferringCommand, earlier: ReadonlyMap<string, Start>): Start {
-    const missing = this.partitionReportingMissing(command);
-    if (missing !== undefined) return this.startOfMissing(command, missing);
+    const reportingPartition = this.partitionReportingMissing(command);
+    if (reportingPartition !== undefined) return this.startForMissingReference(command, reportingPartition);
     const [stored] = this.partitionsOf(command);
     const own = stored === undefined ? earlier.get(mapKeyOf(command.to)) : undefined;
     const payer = payerOf(command);
@@ -587,7 +595,7 @@ export class LedgerRoutes {
     const other = own ? ownReference(own) : this.reader.transferIn(partition, command.to);
     const start = this.startOfReference(command, partition, other);
     // The payee's partition gets the transfer as it was proposed, so the proposal has to contain the inherited labels.
-    const inheritedLabels = inheritedFrom(other?.labels ?? {}, command.labels ?? {});
+    const inheritedLabels = inheritedLabelsOf(other?.labels ?? {}, command.labels ?? {});
     if (!hasLabels(inheritedLabels) || (start.isLocal === true && start.payeeRefusal !== undefined)) return start;
     if (areWithinLimits({ ...inheritedLabels, ...command.labels }))
       return { ...start, transfer: { ...start.transfer, inheritedLabels } };
@@ -628,12 +636,12 @@ function localRoute(partition: number, command: ReferringCommand): Route & { rea
 }
 
 /** Whether the referenced transfer `other` is of a kind that the command can post, void or reverse. */
-function isReferable({ action }: ReferringCommand, other: Referenced | undefined): other is Referenced {
+function isReferable({ action }: ReferringCommand, other: ReferencedTransfer | undefined): other is ReferencedTransfer {
   return other?.result === ResultCode.OK && (action === 'reverse' ? other.moved > 0n : other.kind === 'pending');
 }
 
 /** @param partition the partition of the referenced transfer's payer */
-function payerPartitionOf(command: ReferringCommand, partition: number, other: Referenced | undefined): number {
+function payerPartitionOf(command: ReferringCommand, partition: number, other: ReferencedTransfer | undefined): number {
   const isReversal = command.action === 'reverse' && isReferable(command, other);
   return isReversal ? (other.crossTransfer?.partition ?? partition) : partition;
 }
@@ -642,7 +650,7 @@ function payerPartitionOf(command: ReferringCommand, partition: number, other: R
  * Describes an earlier transfer of the transaction. Returns undefined if that transfer lacks an account, because such a
  * transfer will fail.
  */
-function ownReference({ transfer, to }: Start): Referenced | undefined {
+function ownReference({ transfer, to }: Start): ReferencedTransfer | undefined {
   const [kind, debitAccount, creditAccount] = [kindOf(transfer), nameOf(transfer.debit), nameOf(transfer.credit)];
   if (debitAccount === '' || creditAccount === '') return undefined;
   return {

@@ -73,13 +73,13 @@ export async function copyLedgers(
 function missingAccountingCommands(partitionZero: LedgerReader, partition: LedgerReader): AccountingCommand[] {
   return partitionZero.ledgers().flatMap(({ code: ledger }): AccountingCommand[] => {
     const [{ chart, periods }, copy] = [partitionZero.books(ledger), partition.books(ledger)];
-    const closes = periods
+    const periodCloseCommands = periods
       .slice(copy.periods.length)
       .map(({ before, salt }) => ({ kind: 'close_period', ledger, before, salt }) as const);
-    if (!chart || chart.revision <= (copy.chart?.revision ?? 0)) return closes;
+    if (!chart || chart.revision <= (copy.chart?.revision ?? 0)) return periodCloseCommands;
     return [
       { kind: 'set_chart', ledger, strict: chart.strict, entries: chart.entries, revision: chart.revision },
-      ...closes,
+      ...periodCloseCommands,
     ];
   });
 }

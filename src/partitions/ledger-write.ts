@@ -17,7 +17,7 @@ import { type CommandResults, type Outcome, type PackedResult, type RecordResult
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
 import { asRow, placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
-import { touchRouted } from './reads/routed-data';
+import { touchRoutingData } from './reads/routed-data';
 import { type PartitionSet } from './partition-set';
 import { outcomesOfDirectPart, withGlobalHandles } from './global-outcomes';
 import { type DirectPart, DirectRoutes } from './direct-routes';
@@ -42,11 +42,11 @@ export class LedgerWrite {
   /** Maps each id of this call (see `idKey`) to the partition that has used the id, as learned from claims. */
   private readonly idOwners = new Map<string, number>();
   /** The transactions (by `idKey`) that are being retried on their alternative route. */
-  private readonly rerouted = new Set<string>();
+  private readonly reroutedIds = new Set<string>();
   private chunks = 0;
   private baseOffset = -1;
   private time = 0;
-  private last = { callIndex: -1, offset: -1 };
+  private lastWritten = { callIndex: -1, offset: -1 };
 
   constructor(
     private readonly partitions: PartitionSet,
@@ -61,7 +61,7 @@ export class LedgerWrite {
     const outcomes = await this.flagPartialWrite(
       this.partitions.count === 1 ? this.writeUnrouted(commands) : this.writeRouted(commands),
     );
-    return { outcomes, offset: this.last.offset, ...this.summary() };
+    return { outcomes, offset: this.lastWritten.offset, ...this.summary() };
   }
 
   async submitRecords(records: readonly Buffer[], count: number): Promise<RecordResults> {
@@ -90,7 +90,7 @@ export class LedgerWrite {
   /** Writes to a ledger with one partition, which needs no routing, no claims and no second round. */
   private async writeUnrouted(commands: readonly Command[]): Promise<readonly Outcome[]> {
     const { outcomes, baseOffset } = await this.commit(0, this.encode(commands), commands.length);
-    this.last = { callIndex: commands.length - 1, offset: baseOffset + commands.length - 1 };
+    this.lastWritten = { callIndex: commands.length - 1, offset: baseOffset + commands.length - 1 };
     return commands.map((_, i) => decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES));
   }
 
@@ -109,21 +109,25 @@ export class LedgerWrite {
       const written = await this.writeInRounds(commands, isRetry, await this.prepare(true));
       rowIndexes.forEach((rowIndex, i) => writeOutcome(outcomes, rowIndex, written[i] as Outcome));
     };
-    const writePacked = async (own: readonly number[], partition: number): Promise<void> => {
-      const ids = own.map((rowIndex): WantedId => ({ id: rowId(rows, rowIndex), isTransaction: false, partition }));
+    const writePacked = async (partitionRowIndexes: readonly number[], partition: number): Promise<void> => {
+      const ids = partitionRowIndexes.map((rowIndex): WantedId => ({
+        id: rowId(rows, rowIndex),
+        isTransaction: false,
+        partition,
+      }));
       const isFree = (router: LedgerRoutes, { id }: WantedId): boolean =>
         router.otherOwner(id, false, partition) === undefined;
-      const free = new Set(await this.route([], (router) => ids.filter((wanted) => isFree(router, wanted))));
-      const denials = usesClaims ? await claims.claim([...free], false, () => this.remainingMs()) : undefined;
-      for (const wanted of denials?.keys() ?? []) free.delete(wanted);
-      const rowIndexes = own.filter((_, i) => free.has(ids[i] as WantedId));
+      const freeIds = new Set(await this.route([], (router) => ids.filter((wanted) => isFree(router, wanted))));
+      const denials = usesClaims ? await claims.claim([...freeIds], false, () => this.remainingMs()) : undefined;
+      for (const wanted of denials?.keys() ?? []) freeIds.delete(wanted);
+      const rowIndexes = partitionRowIndexes.filter((_, i) => freeIds.has(ids[i] as WantedId));
       if (rowIndexes.length > 0) {
         const committed = await this.commitRows(partition, rowsOf(rows, rowIndexes, partition));
         placeOutcomes({ partition, rowIndexes }, committed.outcomes, outcomes);
       }
       const mustResubmit = (rowIndex: number, i: number): boolean =>
-        !free.has(ids[i] as WantedId) || mustRepeat(outcomes.readUInt8(rowIndex * OUTCOME_ROW_BYTES));
-      await unpack(own.filter(mustResubmit), true);
+        !freeIds.has(ids[i] as WantedId) || mustRepeat(outcomes.readUInt8(rowIndex * OUTCOME_ROW_BYTES));
+      await unpack(partitionRowIndexes.filter(mustResubmit), true);
     };
     await awaitAllWrites([...localRows.map(writePacked), unpack(crossPartitionRows, false)]);
     return outcomes;
@@ -197,10 +201,10 @@ export class LedgerWrite {
     let pending: readonly Unit[] = unitsOf(commands).filter(({ first }) => isUnfinished(outcomes[first] as Outcome));
     for (let delayMs = 0; pending.length > 0;) {
       const round = await this.refusals.check(await this.nextRound(pending), this.remainingMs());
-      const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
-      await this.writeRoutes(claimed, outcomes);
-      for (const unit of claimed) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
-      for (const unit of claimed) this.rerouteIfUnrecognized(unit, outcomes);
+      const claimedUnits = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
+      await this.writeRoutes(claimedUnits, outcomes);
+      for (const unit of claimedUnits) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
+      for (const unit of claimedUnits) this.rerouteIfUnrecognized(unit, outcomes);
       const unfinished = round.filter((unit) => outcomesOf(unit, outcomes).some(isUnfinished));
       pending = [...unfinished, ...pending.slice(round.length)];
       if (pending.length === 0) break;
@@ -223,8 +227,8 @@ export class LedgerWrite {
     if (!route || !isRoute(route) || route.hasAlternative !== true || !wanted) return;
     const [outcome, key] = [outcomes[first] as Outcome, idKey(wanted.id, true)];
     const isRefused = 'result' in outcome && outcome.result === ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
-    if (!isRefused || this.rerouted.has(key)) return;
-    this.rerouted.add(key);
+    if (!isRefused || this.reroutedIds.has(key)) return;
+    this.reroutedIds.add(key);
     outcomes.fill(NOT_WRITTEN_OUTCOME, first, first + commands.length);
   }
 
@@ -245,7 +249,7 @@ export class LedgerWrite {
   private route<T>(commands: readonly Command[], work: (router: LedgerRoutes) => T): Promise<T> {
     const { partitions } = this;
     return partitions.lookUp(this.remainingMs(), () => {
-      partitions.prefetch((reader) => commands.forEach((command) => touchRouted(command, reader)));
+      partitions.prefetch((reader) => commands.forEach((command) => touchRoutingData(command, reader)));
       return work(this.router());
     });
   }
@@ -276,16 +280,16 @@ export class LedgerWrite {
       !isRetry && homeOfId(id, this.partitions.count) === partition;
     const { unused, shared } = await this.route([], (router) => {
       const ids = round.flatMap((unit) => unit.ids).filter((one) => !isInHomePartition(one));
-      const used = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));
+      const usedIds = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));
       // Every payer's partition has stored the transaction's id, but only the first payer's partition owns the id.
       return {
-        unused: ids.filter((one) => !used.has(one)),
-        shared: [...used].filter((one) => isRetry && one.isTransaction),
+        unused: ids.filter((one) => !usedIds.has(one)),
+        shared: [...usedIds].filter((one) => isRetry && one.isTransaction),
       };
     });
     const denials = await this.claims.claim(unused, isRetry, () => this.remainingMs(), shared);
     if (denials.size === 0) return round;
-    const claimed: RoutedUnit[] = [];
+    const claimedUnits: RoutedUnit[] = [];
     let isWaiting = false;
     for (const unit of round) {
       const unitDenials = unit.ids.flatMap((id) => denials.get(id) ?? []);
@@ -297,9 +301,9 @@ export class LedgerWrite {
       if (refusal?.kind === 'refused')
         outcomes.fill(resultInfo(refusal.result), unit.first, unit.first + unit.commands.length);
       else if (unitDenials.length > 0) isWaiting = true;
-      else if (!isWaiting) claimed.push(unit);
+      else if (!isWaiting) claimedUnits.push(unit);
     }
-    return claimed;
+    return claimedUnits;
   }
 
   private async writeRoutes(round: readonly RoutedUnit[], outcomes: Outcome[]): Promise<void> {
@@ -344,7 +348,7 @@ export class LedgerWrite {
       outcomes[callIndex] = outcomeAfterRetry(rows[i] as OutcomeRow, outcomes[callIndex] as Outcome);
     });
     const callIndex = callIndexes.at(-1) ?? -1;
-    if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: baseOffset + rows.length - 1 };
+    if (callIndex >= this.lastWritten.callIndex) this.lastWritten = { callIndex, offset: baseOffset + rows.length - 1 };
   }
 
   /**
@@ -438,7 +442,7 @@ export class LedgerWrite {
       this.partitions.combinedReader,
       (id, isTransaction) =>
         this.idOwners.size === 0 || isTransaction ? undefined : this.idOwners.get(idKey(id, isTransaction)),
-      (id) => this.rerouted.size > 0 && this.rerouted.has(idKey(id, true)),
+      (id) => this.reroutedIds.size > 0 && this.reroutedIds.has(idKey(id, true)),
     );
   }
 

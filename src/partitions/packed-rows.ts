@@ -13,11 +13,11 @@ import { type TransferId } from '../ledger/commands/identifiers';
  * Byte offsets of the accounts' partitions in a packed row. The partition is the upper half of a handle; see
  * account-placement.ts.
  */
-const DEBIT_PARTITION = 20;
-const CREDIT_PARTITION = 28;
+const DEBIT_PARTITION_AT = 20;
+const CREDIT_PARTITION_AT = 28;
 const ID_BYTES = 16;
 /** Byte offsets of the debit and credit handles in an outcome row. */
-const OUTCOME_HANDLES = [8, 16] as const;
+const OUTCOME_HANDLE_OFFSETS = [8, 16] as const;
 
 interface RowsPart {
   readonly partition: number;
@@ -40,7 +40,7 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
   const rowIndexes = Array.from({ length: count }, (): number[] => []);
   const crossPartitionRows: number[] = [];
   for (let at = 0, rowIndex = 0; at < rows.length; at += PACKED_ROW_BYTES, rowIndex++) {
-    const [debit, credit] = [rows.readUInt32LE(at + DEBIT_PARTITION), rows.readUInt32LE(at + CREDIT_PARTITION)];
+    const [debit, credit] = [rows.readUInt32LE(at + DEBIT_PARTITION_AT), rows.readUInt32LE(at + CREDIT_PARTITION_AT)];
     if (debit !== credit && debit < count && credit < count) crossPartitionRows.push(rowIndex);
     // If a handle names a partition that doesn't exist, any partition can report the unknown account.
     else rowIndexes[debit < count ? debit : 0]?.push(rowIndex);
@@ -55,10 +55,13 @@ export function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: n
     const at = i * PACKED_ROW_BYTES;
     rows.copy(selectedRows, at, rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES);
     if (partition === 0) return;
-    for (const upper of [DEBIT_PARTITION, CREDIT_PARTITION]) {
+    for (const partitionFieldAt of [DEBIT_PARTITION_AT, CREDIT_PARTITION_AT]) {
       // Make this partition's handles local. A handle from another partition gets a nonzero upper half, so that handle
       // matches no account here.
-      selectedRows.writeUInt32LE(selectedRows.readUInt32LE(at + upper) === partition ? 0 : partition, at + upper);
+      selectedRows.writeUInt32LE(
+        selectedRows.readUInt32LE(at + partitionFieldAt) === partition ? 0 : partition,
+        at + partitionFieldAt,
+      );
     }
   });
   return selectedRows;
@@ -72,8 +75,8 @@ export function placeOutcomes({ partition, rowIndexes }: RowsPart, outcomes: Buf
   rowIndexes.forEach((rowIndex, i) => {
     const at = rowIndex * OUTCOME_ROW_BYTES;
     outcomes.copy(batch, at, i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES);
-    for (const handle of OUTCOME_HANDLES) {
-      if (batch.readUInt32LE(at + handle) !== 0) batch.writeUInt32LE(partition, at + handle + 4);
+    for (const handleAt of OUTCOME_HANDLE_OFFSETS) {
+      if (batch.readUInt32LE(at + handleAt) !== 0) batch.writeUInt32LE(partition, at + handleAt + 4);
     }
   });
 }
@@ -121,8 +124,8 @@ export function writeOutcome(batch: Buffer, rowIndex: number, row: OutcomeRow | 
   batch.writeUInt8(row.result, at);
   batch.writeUInt16LE(OutcomeFlag.ROW_IS_SET | (row.replayed ? OutcomeFlag.REPLAYED : 0), at + 2);
   batch.writeUInt32LE(row.ledgerNumber, at + 4);
-  batch.writeBigUInt64LE(BigInt(row.debitHandle), at + OUTCOME_HANDLES[0]);
-  batch.writeBigUInt64LE(BigInt(row.creditHandle), at + OUTCOME_HANDLES[1]);
+  batch.writeBigUInt64LE(BigInt(row.debitHandle), at + OUTCOME_HANDLE_OFFSETS[0]);
+  batch.writeBigUInt64LE(BigInt(row.creditHandle), at + OUTCOME_HANDLE_OFFSETS[1]);
   batch.writeBigInt64LE(BigInt(row.offset), at + 24);
   u128ToBytes(row.amount).copy(batch, at + 32);
   batch.writeBigUInt64LE(BigInt(row.timestamp), at + 48);

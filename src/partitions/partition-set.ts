@@ -1,4 +1,4 @@
-import { decodePositions, encodePositions, tokenInvalid } from '../group/consistency-token';
+import { decodePositions, encodePositions, invalidTokenError } from '../group/consistency-token';
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader, type PartitionStates } from './ledger-reader';
@@ -171,12 +171,12 @@ export class PartitionSet {
   private positionsIn(token: string): readonly GroupPosition[] {
     const positions = decodePositions(this.source.clusterId, token);
     if (typeof positions === 'string') {
-      throw tokenInvalid('consistency.token', `The AT_LEAST read is impossible: ${positions}.`);
+      throw invalidTokenError('consistency.token', `The AT_LEAST read is impossible: ${positions}.`);
     }
-    const foreign = positions.find(({ group }) => group >= this.count);
-    if (!foreign) return positions;
-    const message = `The token belongs to group ${foreign.group}, which is not a partition of the ledger.`;
-    throw tokenInvalid('consistency.token', message);
+    const foreignPosition = positions.find(({ group }) => group >= this.count);
+    if (!foreignPosition) return positions;
+    const message = `The token belongs to group ${foreignPosition.group}, which is not a partition of the ledger.`;
+    throw invalidTokenError('consistency.token', message);
   }
 }
 

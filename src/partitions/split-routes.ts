@@ -11,12 +11,14 @@ import { nameOf } from './cross/reservations';
 import { changesHold } from './cross/transaction-progress';
 import { type PartitionedReader } from './ledger-reader';
 
-function inOtherPartition(message: string): ResultInfo {
+function otherPartitionRefusal(message: string): ResultInfo {
   return { ...VALIDATION_ERRORS.partitions_must_be_same, message };
 }
 
-const SOURCES_SPAN_PARTITIONS = inOtherPartition('The sources of a send must be in the same partition of the ledger.');
-const CONDITION_IN_OTHER_PARTITION = inOtherPartition(
+const SOURCES_SPAN_PARTITIONS = otherPartitionRefusal(
+  'The sources of a send must be in the same partition of the ledger.',
+);
+const CONDITION_IN_OTHER_PARTITION = otherPartitionRefusal(
   "The account of a condition must be in the same partition of the ledger as every payer. If money crosses partitions, a condition cannot test a payee's balance.",
 );
 

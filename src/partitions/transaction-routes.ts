@@ -81,15 +81,15 @@ export function refusalRecords(
   at: number,
   { result, ledgerNumber }: OutcomeRow,
 ): readonly Start[] {
-  const refused = starts.map(({ kind, transfer, from }, i): Start => {
+  const refusedStarts = starts.map(({ kind, transfer, from }, i): Start => {
     const refusal =
       i === at
         ? { payeeRefusal: result, payeeLedger: ledgerNumber }
         : { payeeRefusal: ResultCode.LINKED_TRANSFER_FAILED };
     return { kind, transfer, from, to: from, isLocal: true, ...refusal };
   });
-  if (refused.length > 1) return proposalsOf(refused, requests, { isOrdered: true });
-  return requests[0]?.group ? withDigest(refused) : refused;
+  if (refusedStarts.length > 1) return proposalsOf(refusedStarts, requests, { isOrdered: true });
+  return requests[0]?.group ? withDigest(refusedStarts) : refusedStarts;
 }
 
 /**

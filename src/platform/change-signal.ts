@@ -16,9 +16,9 @@ export class ChangeSignal {
   /** Wakes all waiters. Each waiter must then recheck its own condition. */
   notify(): void {
     if (this.waiters.size === 0) return;
-    const woken = this.waiters;
+    const waitersToWake = this.waiters;
     this.waiters = new Set();
-    for (const wake of woken) wake();
+    for (const wake of waitersToWake) wake();
   }
 
   /** Resolves at the next `notify`, after `ms` milliseconds, or when `signal` is aborted, whichever is first. */

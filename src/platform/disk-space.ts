@@ -78,7 +78,7 @@ const MAX_BACKOFF_CHECKS = 32;
 /**
  * Returns the size of the reserve: enough for two log segments and for {@link FreeSpaceMonitor.cleanupHeadroomBytes}.
  */
-export function reserveFor(segmentBytes: number): number {
+export function reserveBytesFor(segmentBytes: number): number {
   return 2 * segmentBytes + CLEANUP_HEADROOM_BYTES;
 }
 

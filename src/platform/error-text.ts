@@ -2,7 +2,7 @@
 import { types } from 'node:util';
 
 /** Descriptions of error codes from the operating system, DNS resolution and Node.js. */
-const SYSTEM_CODES: Readonly<Record<string, string>> = {
+const TEXT_BY_SYSTEM_CODE: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EADDRINUSE: 'another process already listens there; stop it or choose another port',
   EADDRNOTAVAIL: 'this machine does not have that address',
@@ -49,7 +49,7 @@ export function errorText(error: unknown): string {
 /** Returns the description of the error's code, or undefined if the code is missing or unknown. */
 export function codeText(error: unknown): string | undefined {
   const code = errorCode(error);
-  return code !== undefined && Object.hasOwn(SYSTEM_CODES, code) ? SYSTEM_CODES[code] : undefined;
+  return code !== undefined && Object.hasOwn(TEXT_BY_SYSTEM_CODE, code) ? TEXT_BY_SYSTEM_CODE[code] : undefined;
 }
 
 /** Returns the code of a system error, such as `ENOENT`. */
@@ -83,8 +83,8 @@ const MAX_CHARACTERS = 500;
  * statistics.
  */
 export function extractCrashMessage(stderr: string): string {
-  const fatal = /^FATAL ERROR: (.+)$/m.exec(stderr)?.[1];
-  if (fatal !== undefined) return fatal.slice(0, MAX_CHARACTERS);
+  const fatalErrorText = /^FATAL ERROR: (.+)$/m.exec(stderr)?.[1];
+  if (fatalErrorText !== undefined) return fatalErrorText.slice(0, MAX_CHARACTERS);
   const [beforeTrace = ''] = stderr.split(/\n\s+at /, 1);
   const lines = beforeTrace.trimEnd().split('\n');
   const start = lines.findLastIndex((line) => line.trim() === '') + 1;

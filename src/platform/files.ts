@@ -157,7 +157,7 @@ const ZEROS = Buffer.alloc(128 * 1024);
  * The number of bytes that are written between syncs while a file is filled with zeros. A larger value delays syncs of
  * other files by 20 ms or longer. A smaller value makes the filling take ten times as long.
  */
-const ALLOCATE_BYTES = 4 * 1024 * 1024;
+const ALLOCATION_STEP_BYTES = 4 * 1024 * 1024;
 
 /**
  * Writes zeros from `from` to `to` and syncs the file's length. A later write into this range takes at most half as
@@ -172,18 +172,18 @@ export async function allocate(
   to: number,
   stopped: () => boolean = () => false,
 ): Promise<number> {
-  let syncs = 1;
-  for (let at = from; at < to && !stopped(); at += ALLOCATE_BYTES) {
-    const end = Math.min(at + ALLOCATE_BYTES, to);
+  let syncCount = 1;
+  for (let at = from; at < to && !stopped(); at += ALLOCATION_STEP_BYTES) {
+    const end = Math.min(at + ALLOCATION_STEP_BYTES, to);
     for (let next = at; next < end; next += ZEROS.length) {
       await file.write([ZEROS.subarray(0, Math.min(ZEROS.length, end - next))], next);
     }
     if (end === to) break;
     await file.datasync();
-    syncs += 1;
+    syncCount += 1;
   }
   await file.sync();
-  return syncs;
+  return syncCount;
 }
 
 const REWRITE_BUFFER_BYTES = 1024 * 1024;

@@ -9,7 +9,7 @@ const WINDOW_MS = 10_000;
  */
 export class LogRateLimiter {
   private windowStart = Number.NEGATIVE_INFINITY;
-  private written = 0;
+  private linesWritten = 0;
   private suppressedCount = 0;
 
   constructor(
@@ -23,14 +23,14 @@ export class LogRateLimiter {
       if (this.suppressedCount > 0)
         this.log.warn({ withheld: this.suppressedCount }, 'similar warnings were suppressed');
       this.windowStart = now;
-      this.written = 0;
+      this.linesWritten = 0;
       this.suppressedCount = 0;
     }
-    if (this.written >= MAX_LINES_PER_WINDOW) {
+    if (this.linesWritten >= MAX_LINES_PER_WINDOW) {
       this.suppressedCount += 1;
       return;
     }
-    this.written += 1;
+    this.linesWritten += 1;
     this.log.warn(fields, message);
   }
 }

@@ -19,7 +19,7 @@ const EARLY_RUN_MS = 5;
  */
 export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
   private readonly jobs = new Set<Job>();
-  private cancel: (() => void) | undefined;
+  private cancelTimer: (() => void) | undefined;
   private wakesAt = Infinity;
 
   /**
@@ -46,9 +46,9 @@ export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
     let earliestDueAt = Infinity;
     for (const { dueAt } of this.jobs) earliestDueAt = Math.min(earliestDueAt, dueAt);
     if (earliestDueAt === this.wakesAt) return;
-    this.cancel?.();
+    this.cancelTimer?.();
     this.wakesAt = earliestDueAt;
-    this.cancel =
+    this.cancelTimer =
       earliestDueAt === Infinity ? undefined : this.after(Math.max(1, earliestDueAt - this.now()), () => this.run());
   }
 

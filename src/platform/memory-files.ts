@@ -9,7 +9,7 @@ const ZEROS = Buffer.alloc(PAGE_BYTES);
  * unused end of a log segment, take no memory, but these ranges still count towards the capacity as they do on a disk.
  */
 export class MemoryFiles implements FileSystem {
-  private readonly names = new Map<string, FileContents>();
+  private readonly contentsByPath = new Map<string, FileContents>();
   private readonly folders = new Set<string>();
   private usedBytes = 0;
 
@@ -20,25 +20,25 @@ export class MemoryFiles implements FileSystem {
   constructor(private readonly capacityBytes: number) {}
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
-    const existing = this.names.get(path);
+    const existing = this.contentsByPath.get(path);
     if (mode !== 'create') return new MemoryFile(this, path, existing ?? throwMissing('open', path));
     if (existing) throw new FileSystemError('open', path, 'EEXIST');
     if (!this.folders.has(dirname(path))) throwMissing('open', path);
     const contents = new FileContents();
-    this.names.set(path, contents);
+    this.contentsByPath.set(path, contents);
     return new MemoryFile(this, path, contents);
   }
 
   async list(directory: string): Promise<string[]> {
     if (!this.folders.has(directory)) throwMissing('list', directory);
-    const paths = [...this.names.keys(), ...this.folders].filter(
+    const paths = [...this.contentsByPath.keys(), ...this.folders].filter(
       (path) => dirname(path) === directory && path !== directory,
     );
     return paths.map((path) => basename(path)).sort();
   }
 
   async exists(path: string): Promise<boolean> {
-    return this.names.has(path) || this.folders.has(path);
+    return this.contentsByPath.has(path) || this.folders.has(path);
   }
 
   async makeDirectory(directory: string): Promise<void> {
@@ -50,26 +50,26 @@ export class MemoryFiles implements FileSystem {
   }
 
   readSync(path: string, into: Buffer, position: number): number {
-    return (this.names.get(path) ?? throwMissing('read', path)).read(into, position);
+    return (this.contentsByPath.get(path) ?? throwMissing('read', path)).read(into, position);
   }
 
   async rename(from: string, to: string): Promise<void> {
-    const contents = this.names.get(from) ?? throwMissing('rename', from);
-    const replaced = this.names.get(to);
-    this.names.delete(from);
-    this.names.set(to, contents);
+    const contents = this.contentsByPath.get(from) ?? throwMissing('rename', from);
+    const replaced = this.contentsByPath.get(to);
+    this.contentsByPath.delete(from);
+    this.contentsByPath.set(to, contents);
     if (replaced && replaced !== contents) this.markRemoved(replaced);
   }
 
   async unlink(path: string): Promise<void> {
-    const contents = this.names.get(path) ?? throwMissing('remove', path);
-    this.names.delete(path);
+    const contents = this.contentsByPath.get(path) ?? throwMissing('remove', path);
+    this.contentsByPath.delete(path);
     this.markRemoved(contents);
   }
 
   async removeFolder(directory: string): Promise<void> {
     const isInside = (path: string): boolean => path === directory || path.startsWith(directory + sep);
-    for (const path of [...this.names.keys()].filter(isInside)) await this.unlink(path);
+    for (const path of [...this.contentsByPath.keys()].filter(isInside)) await this.unlink(path);
     for (const folder of [...this.folders].filter(isInside)) this.folders.delete(folder);
   }
 
@@ -80,7 +80,7 @@ export class MemoryFiles implements FileSystem {
 
   /** @internal Whether `contents` is still the file at `path`. */
   isFileAt(path: string, contents: FileContents): boolean {
-    return this.names.get(path) === contents;
+    return this.contentsByPath.get(path) === contents;
   }
 
   /** @internal Changes a file's length. Throws ENOSPC if that would exceed the capacity. */
@@ -125,9 +125,9 @@ class FileContents {
     for (let from = 0; from < bytes.length;) {
       const offsetInPage = (position + from) % PAGE_BYTES;
       const part = bytes.subarray(from, from + PAGE_BYTES - offsetInPage);
-      const number = (position + from - offsetInPage) / PAGE_BYTES;
-      if (this.pages[number] || !part.equals(ZEROS.subarray(0, part.length))) {
-        part.copy((this.pages[number] ??= Buffer.alloc(PAGE_BYTES)), offsetInPage);
+      const pageNumber = (position + from - offsetInPage) / PAGE_BYTES;
+      if (this.pages[pageNumber] || !part.equals(ZEROS.subarray(0, part.length))) {
+        part.copy((this.pages[pageNumber] ??= Buffer.alloc(PAGE_BYTES)), offsetInPage);
       }
       from += part.length;
     }

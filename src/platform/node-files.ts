@@ -32,17 +32,17 @@ export class NodeFiles implements FileSystem {
   private blockBytes: number | undefined;
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
-    const fd = await run<number>('open', path, (done) => fs.open(path, FLAGS[mode], FILE_MODE, done));
+    const fd = await runFileOperation<number>('open', path, (done) => fs.open(path, FLAGS[mode], FILE_MODE, done));
     return new NodeFile(path, fd, this.inlineWrites, this.inlineSyncs, this.directWrites);
   }
 
   async list(directory: string): Promise<string[]> {
-    const names = await run<string[]>('list', directory, (done) => fs.readdir(directory, done));
+    const names = await runFileOperation<string[]>('list', directory, (done) => fs.readdir(directory, done));
     return names.sort();
   }
 
   async exists(path: string): Promise<boolean> {
-    return run<boolean>('look for', path, (done) =>
+    return runFileOperation<boolean>('look for', path, (done) =>
       fs.stat(path, (error) => done(error?.code === 'ENOENT' ? null : error, !error)),
     );
   }
@@ -51,7 +51,7 @@ export class NodeFiles implements FileSystem {
     if (await this.exists(directory)) return;
     const parent = dirname(directory);
     if (parent !== directory) await this.makeDirectory(parent);
-    await run<void>('make folder', directory, (done) =>
+    await runFileOperation<void>('make folder', directory, (done) =>
       fs.mkdir(directory, DIRECTORY_MODE, (error) => done(error?.code === 'EEXIST' ? null : error)),
     );
     await this.syncDirectory(parent);
@@ -60,11 +60,11 @@ export class NodeFiles implements FileSystem {
   async syncDirectory(directory: string): Promise<void> {
     // Windows cannot sync a folder (EPERM). It relies on the file system's journal to make file names durable.
     if (process.platform === 'win32') return;
-    const fd = await run<number>('open folder', directory, (done) => fs.open(directory, 'r', done));
+    const fd = await runFileOperation<number>('open folder', directory, (done) => fs.open(directory, 'r', done));
     try {
-      await run<void>('sync folder', directory, (done) => fs.fsync(fd, done));
+      await runFileOperation<void>('sync folder', directory, (done) => fs.fsync(fd, done));
     } finally {
-      await run<void>('close folder', directory, (done) => fs.close(fd, done));
+      await runFileOperation<void>('close folder', directory, (done) => fs.close(fd, done));
     }
   }
 
@@ -82,15 +82,17 @@ export class NodeFiles implements FileSystem {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await run<void>('rename', from, (done) => fs.rename(from, to, done));
+    await runFileOperation<void>('rename', from, (done) => fs.rename(from, to, done));
   }
 
   async unlink(path: string): Promise<void> {
-    await run<void>('remove', path, (done) => fs.unlink(path, done));
+    await runFileOperation<void>('remove', path, (done) => fs.unlink(path, done));
   }
 
   async removeFolder(directory: string): Promise<void> {
-    await run<void>('remove', directory, (done) => fs.rm(directory, { recursive: true, force: true }, done));
+    await runFileOperation<void>('remove', directory, (done) =>
+      fs.rm(directory, { recursive: true, force: true }, done),
+    );
   }
 
   reserve(path: string, bytes: number): Promise<boolean> {
@@ -98,7 +100,7 @@ export class NodeFiles implements FileSystem {
   }
 
   async freeBytes(directory: string): Promise<number> {
-    const { bavail, bsize } = await run<fs.StatsFs>('measure the disk of', directory, (done) =>
+    const { bavail, bsize } = await runFileOperation<fs.StatsFs>('measure the disk of', directory, (done) =>
       fs.statfs(directory, done),
     );
     this.blockBytes ??= await blockBytes(directory, bsize);
@@ -151,16 +153,16 @@ class NodeFile implements RandomAccessFile {
   }
 
   async read(into: Buffer, position: number): Promise<number> {
-    let filled = 0;
-    while (filled < into.length) {
-      const at = filled;
-      const bytes = await run<number>('read', this.path, (done) =>
+    let filledBytes = 0;
+    while (filledBytes < into.length) {
+      const at = filledBytes;
+      const bytes = await runFileOperation<number>('read', this.path, (done) =>
         fs.read(this.fd, into, at, into.length - at, position + at, done),
       );
       if (bytes === 0) break;
-      filled += bytes;
+      filledBytes += bytes;
     }
-    return filled;
+    return filledBytes;
   }
 
   private writeInline(parts: readonly Buffer[], position: number): number {
@@ -188,9 +190,9 @@ class NodeFile implements RandomAccessFile {
   private async writeLarge(parts: readonly Buffer[], position: number, blocks: Range, fd: number): Promise<void> {
     const leadingBytes = blocks.from - position;
     await this.writeCached(takeBytes(parts, leadingBytes), position);
-    const inBlocks = takeBytes(dropBytes(parts, leadingBytes), blocks.to - blocks.from);
-    const written = await this.directWrites.writeBlocks(inBlocks, blocks.from, (bytes, at) =>
-      run<number>('write', this.path, (done) => fs.write(fd, bytes, 0, bytes.length, at, done)),
+    const blockAlignedParts = takeBytes(dropBytes(parts, leadingBytes), blocks.to - blocks.from);
+    const written = await this.directWrites.writeBlocks(blockAlignedParts, blocks.from, (bytes, at) =>
+      runFileOperation<number>('write', this.path, (done) => fs.write(fd, bytes, 0, bytes.length, at, done)),
     );
     await this.writeCached(dropBytes(parts, leadingBytes + written), blocks.from + written);
   }
@@ -205,7 +207,7 @@ class NodeFile implements RandomAccessFile {
     }
     while (remaining.length > 0) {
       const batch = remaining;
-      const written = await run<number>('write', this.path, (done) => fs.writev(this.fd, batch, at, done));
+      const written = await runFileOperation<number>('write', this.path, (done) => fs.writev(this.fd, batch, at, done));
       if (written === 0) throw new FileSystemError('write', this.path, 'a write of 0 bytes');
       remaining = dropBytes(remaining, written);
       at += written;
@@ -220,7 +222,7 @@ class NodeFile implements RandomAccessFile {
       return;
     }
     await this.inlineSyncs.runInThreadPool(bytes, () =>
-      run<void>('fdatasync', this.path, (done) => fs.fdatasync(this.fd, done)),
+      runFileOperation<void>('fdatasync', this.path, (done) => fs.fdatasync(this.fd, done)),
     );
   }
 
@@ -235,16 +237,16 @@ class NodeFile implements RandomAccessFile {
   async sync(): Promise<void> {
     this.unsyncedBytes = 0;
     await this.inlineSyncs.runInThreadPool(Infinity, () =>
-      run<void>('fsync', this.path, (done) => fs.fsync(this.fd, done)),
+      runFileOperation<void>('fsync', this.path, (done) => fs.fsync(this.fd, done)),
     );
   }
 
   async truncate(length: number): Promise<void> {
-    await run<void>('truncate', this.path, (done) => fs.ftruncate(this.fd, length, done));
+    await runFileOperation<void>('truncate', this.path, (done) => fs.ftruncate(this.fd, length, done));
   }
 
   async size(): Promise<number> {
-    const stats = await run<fs.Stats>('measure', this.path, (done) => fs.fstat(this.fd, done));
+    const stats = await runFileOperation<fs.Stats>('measure', this.path, (done) => fs.fstat(this.fd, done));
     return stats.size;
   }
 
@@ -283,21 +285,22 @@ class NodeFile implements RandomAccessFile {
     // closed, the system may reuse it for another file.
     await Promise.allSettled(this.largeWrites);
     const { directFd } = this;
-    if (typeof directFd === 'number') await run<void>('close', this.path, (done) => fs.close(directFd, done));
-    await run<void>('close', this.path, (done) => fs.close(this.fd, done));
+    if (typeof directFd === 'number')
+      await runFileOperation<void>('close', this.path, (done) => fs.close(directFd, done));
+    await runFileOperation<void>('close', this.path, (done) => fs.close(this.fd, done));
   }
 }
 
 /** The first `bytes` bytes of `parts`. */
 export function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buffer[] {
-  const first: Buffer[] = [];
+  const leadingParts: Buffer[] = [];
   let remaining = bytes;
   for (let i = 0; remaining > 0; i++) {
     const part = parts[i]!.subarray(0, remaining);
-    first.push(part);
+    leadingParts.push(part);
     remaining -= part.length;
   }
-  return first;
+  return leadingParts;
 }
 
 /**
@@ -305,12 +308,12 @@ export function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buf
  * bytes than requested.
  */
 export function dropBytes(parts: readonly Buffer[], written: number): readonly Buffer[] {
-  let skip = written;
+  let bytesToSkip = written;
   let i = 0;
-  while (i < parts.length && skip >= parts[i]!.length) skip -= parts[i++]!.length;
+  while (i < parts.length && bytesToSkip >= parts[i]!.length) bytesToSkip -= parts[i++]!.length;
   if (i === parts.length) return [];
   const rest = parts.slice(i);
-  rest[0] = parts[i]!.subarray(skip);
+  rest[0] = parts[i]!.subarray(bytesToSkip);
   return rest;
 }
 
@@ -324,7 +327,7 @@ function codeOf(error: unknown): string {
  * Runs a file operation and returns a promise. The callback API of `fs` is used, because it takes a third as long as
  * `fs/promises`.
  */
-function run<T>(operation: string, path: string, call: (done: Done<T>) => void): Promise<T> {
+function runFileOperation<T>(operation: string, path: string, call: (done: Done<T>) => void): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     call((error, value) => {
       if (error) reject(new FileSystemError(operation, path, codeOf(error), { cause: error }));

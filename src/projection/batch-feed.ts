@@ -12,7 +12,7 @@ export class BatchFeed {
   private inFlight = false;
   private fetchResult: FetchResult | undefined;
   private failure: Error | undefined;
-  private readonly settled = new ChangeSignal();
+  private readonly fetchSettledSignal = new ChangeSignal();
 
   /** @param maxBytes approximate limit on the total size of the batches in one response */
   constructor(
@@ -28,7 +28,7 @@ export class BatchFeed {
     this.inFlight = true;
     const settle = () => {
       this.inFlight = false;
-      this.settled.notify();
+      this.fetchSettledSignal.notify();
     };
     this.source.fetch(fromIndex, this.maxBytes).then(
       (fetched) => {
@@ -47,7 +47,7 @@ export class BatchFeed {
    * the fetch failed. Must not be called concurrently.
    */
   async take(signal: AbortSignal, waitMs = MAX_WAIT_MS): Promise<FetchResult | undefined> {
-    if (this.inFlight) await this.settled.next(waitMs, signal);
+    if (this.inFlight) await this.fetchSettledSignal.next(waitMs, signal);
     const { fetchResult, failure } = this;
     this.fetchResult = undefined;
     this.failure = undefined;

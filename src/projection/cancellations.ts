@@ -14,10 +14,10 @@ export class Cancellations {
   /** The port to hand to the thread that reads the control pipe. */
   readonly sender: MessagePort;
   private readonly receiver: MessagePort;
-  private readonly running = new Map<number, AbortController>();
+  private readonly runningReads = new Map<number, AbortController>();
   /** Reads whose cancellation arrived before the read itself. */
-  private readonly cancelledEarly = new Set<number>();
-  private newest = 0;
+  private readonly readsCancelledEarly = new Set<number>();
+  private newestReadNumber = 0;
 
   constructor() {
     const { port1, port2 } = new MessageChannel();
@@ -28,7 +28,7 @@ export class Cancellations {
 
   /** The oldest unfinished read. In the embedded Postgres, this is the read that is currently executing. */
   get oldest(): number | undefined {
-    const [number] = this.running.keys();
+    const [number] = this.runningReads.keys();
     return number;
   }
 
@@ -37,13 +37,13 @@ export class Cancellations {
    */
   async run<T>(number: number, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController();
-    this.newest = number;
-    this.running.set(number, controller);
-    if (this.cancelledEarly.delete(number)) controller.abort();
+    this.newestReadNumber = number;
+    this.runningReads.set(number, controller);
+    if (this.readsCancelledEarly.delete(number)) controller.abort();
     try {
       return await read(controller.signal);
     } finally {
-      this.running.delete(number);
+      this.runningReads.delete(number);
     }
   }
 
@@ -55,8 +55,8 @@ export class Cancellations {
   }
 
   private receive(message: ControlPipeMessage): void {
-    if (message === 'closed') for (const controller of this.running.values()) controller.abort();
-    else if (message > this.newest) this.cancelledEarly.add(message);
-    else this.running.get(message)?.abort();
+    if (message === 'closed') for (const controller of this.runningReads.values()) controller.abort();
+    else if (message > this.newestReadNumber) this.readsCancelledEarly.add(message);
+    else this.runningReads.get(message)?.abort();
   }
 }

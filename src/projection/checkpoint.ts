@@ -35,7 +35,7 @@ export class FencedError extends Error {
  * The first key of the projector's advisory lock: `ledg` in ASCII. The key must be unlikely to be used by anyone else,
  * because all applications in a database share the advisory locks.
  */
-const LOCK_CLASS = 0x6c656467;
+const ADVISORY_LOCK_CLASS = 0x6c656467;
 /** Behind a connection pooler, a projector counts as active for this long after it last updated the checkpoint. */
 const LEASE_MS = 10_000;
 
@@ -48,7 +48,7 @@ export async function tryLock(database: Database, { group, projector }: Projecto
   if (database.isPooled) return database.transaction((transaction) => isLeaseAvailable(transaction, group, projector));
   const { rows } = await database.query(
     'SELECT pg_try_advisory_lock($1::text::integer, $2::text::integer)::text AS mine',
-    [String(LOCK_CLASS), String(group)],
+    [String(ADVISORY_LOCK_CLASS), String(group)],
   );
   return rows[0]?.['mine'] === 'true';
 }
@@ -57,7 +57,7 @@ async function isLeaseAvailable(transaction: Transaction, group: number, project
   const { rows } = await transaction.query(
     `SELECT pg_try_advisory_xact_lock($1::text::integer, $2::text::integer)::text AS unlocked,
             to_regclass('ledger.checkpoint')::text AS checkpoint`,
-    [String(LOCK_CLASS), String(group)],
+    [String(ADVISORY_LOCK_CLASS), String(group)],
   );
   // A projector with a direct connection holds the session lock.
   if (rows[0]?.['unlocked'] !== 'true') return false;

@@ -8,7 +8,7 @@ const WASM_PAGE_BYTES = 64 * 1024;
  * The byte offset of the field `state` in the file pg_control, and the value DB_SHUTDOWNED of that field
  * (catalog/pg_control.h).
  */
-const STATE_POSITION = 16;
+const CONTROL_FILE_STATE_AT = 16;
 const STATE_SHUT_DOWN = 1;
 
 /** Global variables of Postgres (miscadmin.h). The module exports the address of each variable. */
@@ -77,7 +77,9 @@ export class EmbeddedBackend {
     this.clearCancel();
     this.pglite.Module._pgl_setPGliteActive(0);
     this.pglite.Module._pgl_run_atexit_funcs();
-    return readFileSync(join(this.dataDir, 'global', 'pg_control')).readInt32LE(STATE_POSITION) === STATE_SHUT_DOWN;
+    return (
+      readFileSync(join(this.dataDir, 'global', 'pg_control')).readInt32LE(CONTROL_FILE_STATE_AT) === STATE_SHUT_DOWN
+    );
   }
 
   private addressOf(variable: PostgresVariable): number {

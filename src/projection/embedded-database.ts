@@ -50,11 +50,11 @@ const textParsers = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) =
 export class EmbeddedDatabase implements Database {
   readonly persistence = 'UNLOGGED';
   readonly isPooled = false;
-  private broken: Error | undefined;
+  private breakingError: Error | undefined;
   private allTypeParsers: typeof textParsers | undefined;
-  readonly query: Queries['query'] = (sql, parameters) => this.statementsOn(this.pglite).query(sql, parameters);
-  readonly table: Queries['table'] = (sql, parameters) => this.statementsOn(this.pglite).table(sql, parameters);
-  readonly script: Queries['script'] = (sql) => this.statementsOn(this.pglite).script(sql);
+  readonly query: Queries['query'] = (sql, parameters) => this.statementRunnerFor(this.pglite).query(sql, parameters);
+  readonly table: Queries['table'] = (sql, parameters) => this.statementRunnerFor(this.pglite).table(sql, parameters);
+  readonly script: Queries['script'] = (sql) => this.statementRunnerFor(this.pglite).script(sql);
 
   private constructor(
     private readonly pglite: PGlite,
@@ -71,7 +71,7 @@ export class EmbeddedDatabase implements Database {
     const folder = await EmbeddedFolder.open(dir);
     const memory = new MemoryLimit();
     try {
-      return new EmbeddedDatabase(await start(folder.dataDir, memory), folder, memory, supervisor);
+      return new EmbeddedDatabase(await startPglite(folder.dataDir, memory), folder, memory, supervisor);
     } catch (error) {
       await folder.leaveDirty();
       throw new DatabaseBrokenError(`The embedded Postgres did not start: ${String(error)}`, { cause: error });
@@ -79,7 +79,7 @@ export class EmbeddedDatabase implements Database {
   }
 
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
-    return this.pglite.transaction((inner) => work(this.statementsOn(inner)));
+    return this.pglite.transaction((inner) => work(this.statementRunnerFor(inner)));
   }
 
   /**
@@ -104,12 +104,12 @@ export class EmbeddedDatabase implements Database {
   }
 
   async close(): Promise<void> {
-    if (this.broken) return this.folder.leaveDirty();
+    if (this.breakingError) return this.folder.leaveDirty();
     await this.pglite.close();
     this.folder.closeCleanly();
   }
 
-  private statementsOn(inner: Pick<PGliteTransaction, 'query' | 'exec'>): Transaction {
+  private statementRunnerFor(inner: Pick<PGliteTransaction, 'query' | 'exec'>): Transaction {
     return {
       query: async (sql, parameters = []) =>
         resultOf(await this.runStatement(() => inner.query<TextRow>(sql, [...parameters]))),
@@ -124,11 +124,11 @@ export class EmbeddedDatabase implements Database {
         const sql = copyStatement(table, columns, `'/dev/blob'`);
         return resultOf(await this.runStatement(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
       },
-      queryBounded: (statement) => this.runStatement(() => this.bounded(statement)),
+      queryBounded: (statement) => this.runStatement(() => this.runBounded(statement)),
     };
   }
 
-  private async bounded(statement: BoundedStatement): Promise<BoundedTable> {
+  private async runBounded(statement: BoundedStatement): Promise<BoundedTable> {
     const { folder, memory, pglite, supervisor } = this;
     const { protocol } = await import('@electric-sql/pglite');
     const backend = new EmbeddedBackend(pglite, folder.dataDir);
@@ -140,13 +140,15 @@ export class EmbeddedDatabase implements Database {
    * then marked as broken.
    */
   private async runStatement<T>(statement: () => Promise<T>): Promise<T> {
-    if (this.broken) throw this.broken;
+    if (this.breakingError) throw this.breakingError;
     try {
       return await statement();
     } catch (error) {
       if (hasSqlState(error)) throw error;
-      this.broken = new DatabaseBrokenError(`The embedded Postgres has failed: ${String(error)}`, { cause: error });
-      throw this.broken;
+      this.breakingError = new DatabaseBrokenError(`The embedded Postgres has failed: ${String(error)}`, {
+        cause: error,
+      });
+      throw this.breakingError;
     }
   }
 }
@@ -155,7 +157,7 @@ function hasSqlState(error: unknown): boolean {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && error.code.length === 5;
 }
 
-async function start(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
+async function startPglite(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
   // Imported lazily, so that a projection into a Postgres server does not load PGlite.
   const { PGlite } = await import('@electric-sql/pglite');
   const isNew = !existsSync(dataDir);

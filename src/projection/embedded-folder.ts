@@ -68,14 +68,14 @@ export class EmbeddedFolder {
       EmbeddedFolder.openDirectories.delete(dir);
       throw error;
     }
-    const data = join(dir, 'data');
+    const dataPath = join(dir, 'data');
     let syncedStates: ReadonlyMap<string, string> = new Map();
     if (await EmbeddedFolder.isClean(dir)) {
-      syncedStates = collectFileStates(data);
+      syncedStates = collectFileStates(dataPath);
       await unlink(join(dir, 'clean'));
     } else {
       await rm(join(dir, 'clean'), { force: true });
-      await rm(data, { recursive: true, force: true });
+      await rm(dataPath, { recursive: true, force: true });
     }
     syncPath(dir);
     return new EmbeddedFolder(dir, syncedStates);

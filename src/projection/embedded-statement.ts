@@ -21,7 +21,7 @@ const SETTINGS = [
 /**
  * After this many interrupts (one second), the projection's status says that the statement is blocking the projection.
  */
-const REPORT_AFTER_INTERRUPTS = 1_000 / INTERRUPT_INTERVAL_MS;
+const INTERRUPTS_BEFORE_REPORT = 1_000 / INTERRUPT_INTERVAL_MS;
 /**
  * Postgres is shut down after it has ignored this many cancel requests. A few Postgres functions never check for cancel
  * requests.
@@ -58,7 +58,7 @@ let timer: Promise<InterruptTimer> | undefined;
 export class EmbeddedStatement {
   private readonly rows: BoundedRows;
   private error: messages.DatabaseError | undefined;
-  private completions = 0;
+  private completionCount = 0;
   private interrupts = 0;
   private cancelRequests = 0;
 
@@ -81,7 +81,7 @@ export class EmbeddedStatement {
       if (this.rows.isTooLarge) backend.requestCancel();
     };
     // PGlite executes the statement synchronously, before it returns the promise.
-    const execute = (): Promise<void> => pglite.execProtocolRawStream(this.request(), { onRawData });
+    const execute = (): Promise<void> => pglite.execProtocolRawStream(this.encodeRequest(), { onRawData });
     memory.maxBytes = MAX_MEMORY_BYTES;
     try {
       await (interrupts ? interrupts.during(execute, () => this.onInterrupt()) : execute());
@@ -93,7 +93,7 @@ export class EmbeddedStatement {
     return this.result();
   }
 
-  private request(): Buffer {
+  private encodeRequest(): Buffer {
     const { serialize } = this.context.protocol;
     const { cursor, maxRows, parameters, sql } = this.statement;
     return Buffer.concat([
@@ -114,14 +114,14 @@ export class EmbeddedStatement {
     } else if (message.name === 'error') {
       this.error ??= message as messages.DatabaseError;
     } else if (message.name === 'commandComplete' || message.name === 'portalSuspended') {
-      this.completions++;
+      this.completionCount++;
     }
   }
 
   private result(): BoundedTable {
     if (this.rows.isTooLarge) return this.rows.table();
     if (this.error?.severity === 'ERROR') throw this.error;
-    if (!this.error && this.completions === (this.statement.cursor === undefined ? 1 : 2)) return this.rows.table();
+    if (!this.error && this.completionCount === (this.statement.cursor === undefined ? 1 : 2)) return this.rows.table();
     // PGlite swallows WebAssembly failures such as a stack overflow. After such a failure, the session is unusable.
     const message =
       this.error?.message ?? 'The statement or one of its values is nested too deeply for the embedded Postgres.';
@@ -133,7 +133,7 @@ export class EmbeddedStatement {
     const { backend, supervisor } = this.context;
     const { deadline, signal } = this.statement;
     supervisor?.pollCancellations();
-    if (++this.interrupts >= REPORT_AFTER_INTERRUPTS) supervisor?.reportBlocked(true);
+    if (++this.interrupts >= INTERRUPTS_BEFORE_REPORT) supervisor?.reportBlocked(true);
     if (!signal.aborted && performance.now() < deadline && !this.rows.isTooLarge) return;
     backend.requestCancel();
     if (++this.cancelRequests > MAX_CANCEL_REQUESTS && backend.canShutDown)

@@ -12,18 +12,18 @@ function interrupt(): void {
     session = new Session();
     session.connectToMainThread();
   }
-  const current = session;
+  const currentSession = session;
   // Schedule the next interrupt only after this one has been handled, so that interrupts never pile up.
-  current.post('Runtime.evaluate', { expression }, () => {
-    if (session === current) timer = setTimeout(interrupt, intervalMs);
+  currentSession.post('Runtime.evaluate', { expression }, () => {
+    if (session === currentSession) timer = setTimeout(interrupt, intervalMs);
   });
 }
 
 parentPort?.on('message', (isEnabled: boolean) => {
   clearTimeout(timer);
-  const ended = session;
+  const endedSession = session;
   session = undefined;
-  ended?.disconnect();
+  endedSession?.disconnect();
   if (isEnabled) timer = setTimeout(interrupt, intervalMs);
 });
 parentPort?.postMessage('ready');

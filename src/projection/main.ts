@@ -40,17 +40,17 @@ type Connect = () => Promise<Database>;
 
 async function main(): Promise<void> {
   lowerPriority();
-  const stop = new AbortController();
+  const stopController = new AbortController();
   let service: ReadService | undefined;
   const notReadyError = new ReadRefusedError('unavailable', 'The projection is being started; try again soon.');
   const link = new NodeLink(
-    () => stop.abort(),
+    () => stopController.abort(),
     (request, signal) => (service ? service.read(request, signal) : Promise.reject(notReadyError)),
   );
   // Ctrl-C and service managers send signals to this process too. Ignore those signals, because the node decides when
   // this process exits.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
-  process.once('disconnect', () => stop.abort());
+  process.once('disconnect', () => stopController.abort());
   // The argument is missing if this process was started by an older node that kept running after this version was
   // installed.
   const [, , controlPipe] = process.argv;
@@ -63,7 +63,7 @@ async function main(): Promise<void> {
   }
 
   const config = await link.configuration;
-  if (stop.signal.aborted) {
+  if (stopController.signal.aborted) {
     link.close();
   } else if (config.target.kind === 'embedded' && !(await EmbeddedFolder.isClean(config.target.dir))) {
     await (await EmbeddedDatabase.open(config.target.dir)).close();
@@ -75,11 +75,11 @@ async function main(): Promise<void> {
       connect = () => PostgresDatabase.connect(target.url);
       service = new ServerReadService(target.url);
     } else {
-      const shared = new DatabaseMultiplexer(() => EmbeddedDatabase.open(target.dir, link));
-      connect = () => shared.connect();
-      service = new EmbeddedReadService(() => shared.current);
+      const sharedDatabase = new DatabaseMultiplexer(() => EmbeddedDatabase.open(target.dir, link));
+      connect = () => sharedDatabase.connect();
+      service = new EmbeddedReadService(() => sharedDatabase.current);
     }
-    await projectAll(config, link, connect, stop.signal);
+    await projectAll(config, link, connect, stopController.signal);
     await service.close();
   }
   if (process.connected) process.disconnect();
@@ -116,8 +116,8 @@ interface PartitionProjection {
 function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: Connect): PartitionProjection {
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
-  const embedded = new EmbeddedHistory();
-  const history = target.kind === 'postgres' ? new ServerHistory(target.url, schema) : embedded;
+  const embeddedHistory = new EmbeddedHistory();
+  const history = target.kind === 'postgres' ? new ServerHistory(target.url, schema) : embeddedHistory;
   const service = new HistoryService(history, config, () => performance.now());
   const connectToSchema: Connect = async () =>
     schema === 'ledger' ? connect() : new NamedSchema(await connect(), schema);
@@ -125,7 +125,7 @@ function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: 
     identity: config,
     openDatabase: async () => {
       const database = await connectToSchema();
-      embedded.use(database);
+      embeddedHistory.use(database);
       return database;
     },
     openExtraConnection: target.kind === 'postgres' ? connectToSchema : undefined,

@@ -43,7 +43,7 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
   private readonly fetches = new Map<number, PendingFetch>();
   private readonly statuses = new Map<number, PartitionStatus>();
   /** Resolves when the last message has been written. */
-  private sent: Promise<void> = Promise.resolve();
+  private lastSend: Promise<void> = Promise.resolve();
   private readonly timer: NodeJS.Timeout;
   private readonly historyHandler: Promise<HistoryHandler>;
   private resolveHistoryHandler!: (historyHandler: HistoryHandler) => void;
@@ -103,7 +103,7 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
 
   flush(): Promise<void> {
     this.report();
-    return this.sent;
+    return this.lastSend;
   }
 
   pollCancellations(): void {
@@ -180,6 +180,6 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
   private send(message: FromChild): void {
     // A closed channel means that the node is gone and this process is about to exit.
     if (!process.connected) return;
-    this.sent = new Promise((resolve) => process.send?.(message, undefined, undefined, () => resolve()));
+    this.lastSend = new Promise((resolve) => process.send?.(message, undefined, undefined, () => resolve()));
   }
 }

@@ -23,11 +23,11 @@ export interface OrphanWatchData {
  * can keep the main thread in an endless loop.
  */
 export function exitWithNode(data: OrphanWatchData): void {
-  const watch = new Worker(join(__dirname, 'orphan-watch-main.js'), {
+  const watchWorker = new Worker(join(__dirname, 'orphan-watch-main.js'), {
     workerData: data,
     transferList: data.cancellations ? [data.cancellations] : [],
     resourceLimits: { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1 },
     name: 'orphan watch',
   });
-  watch.unref();
+  watchWorker.unref();
 }

@@ -17,7 +17,7 @@ export class FetchPacer {
   /** For each partition, the time before which its next fetch is not served. */
   private readonly pausedUntil = new Map<number, number>();
   private unpacedUntil = -Infinity;
-  private readonly resumed = new ChangeSignal();
+  private readonly resumeSignal = new ChangeSignal();
 
   /** @param now a monotonic clock, in milliseconds */
   constructor(
@@ -28,7 +28,7 @@ export class FetchPacer {
   /** Resolves when the partition's next fetch may be served. */
   async wait(partition: number): Promise<void> {
     const ms = (this.pausedUntil.get(partition) ?? -Infinity) - this.now();
-    if (ms > 0) await this.resumed.next(ms);
+    if (ms > 0) await this.resumeSignal.next(ms);
   }
 
   /** Called when a fetch has delivered the newest batches of the partition. */
@@ -41,6 +41,6 @@ export class FetchPacer {
   suspendPacing(): void {
     this.unpacedUntil = this.now() + UNPACED_PERIOD_MS;
     this.pausedUntil.clear();
-    this.resumed.notify();
+    this.resumeSignal.notify();
   }
 }

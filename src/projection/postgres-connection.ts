@@ -169,14 +169,14 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
  */
 function requireChannelBinding({ connection }: Client, abort: (reason: string) => unknown): void {
   let isBindingOffered = false;
-  const check = (): void => {
+  const checkBindingOffered = (): void => {
     if (!isBindingOffered) abort('the server does not offer channel_binding=require');
   };
   connection.on('authenticationSASL', ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
     isBindingOffered = mechanisms.includes('SCRAM-SHA-256-PLUS');
-    check();
+    checkBindingOffered();
   });
-  for (const other of ['authenticationCleartextPassword', 'authenticationMD5Password', 'authenticationOk']) {
-    connection.on(other, check);
+  for (const otherAuthEvent of ['authenticationCleartextPassword', 'authenticationMD5Password', 'authenticationOk']) {
+    connection.on(otherAuthEvent, checkBindingOffered);
   }
 }

@@ -85,8 +85,8 @@ export class PostgresDatabase implements Database {
   ) {
     this.client = client;
     this.isPooled = isPooled;
-    const access = isStandby ? 'READ ONLY' : 'READ WRITE';
-    this.beginSql = `BEGIN ISOLATION LEVEL READ COMMITTED ${access};${isPooled ? setStatements('LOCAL', settings) : ''}`;
+    const accessMode = isStandby ? 'READ ONLY' : 'READ WRITE';
+    this.beginSql = `BEGIN ISOLATION LEVEL READ COMMITTED ${accessMode};${isPooled ? setStatements('LOCAL', settings) : ''}`;
     client.on('error', (error) => (this.connectionError ??= error));
     client.on('end', () => (this.connectionError ??= new Error('the server ended the connection')));
   }
@@ -134,7 +134,7 @@ export class PostgresDatabase implements Database {
 
   /** Like `query`, but for a frequently used statement. On a direct connection, the statement is prepared only once. */
   prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
-    return this.isPooled ? this.query(sql, parameters) : this.runOne(sql, parameters, name);
+    return this.isPooled ? this.query(sql, parameters) : this.runSingleStatement(sql, parameters, name);
   }
 
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
@@ -172,7 +172,7 @@ export class PostgresDatabase implements Database {
   }
 
   private readonly statements: Transaction = {
-    query: (sql, parameters = []) => this.runOne(sql, parameters),
+    query: (sql, parameters = []) => this.runSingleStatement(sql, parameters),
     table: async (sql, parameters = []) => {
       const query = { ...oneStatement(sql, parameters), rowMode: 'array' as const };
       const { fields, rows } = await this.withResponseTimeout(() => this.client.query<(string | null)[]>(query));
@@ -192,7 +192,11 @@ export class PostgresDatabase implements Database {
     await this.withResponseTimeout(() => this.client.query(sql), timeoutMs);
   }
 
-  private async runOne(sql: string, parameters: readonly (string | null)[], name?: string): Promise<QueryResult> {
+  private async runSingleStatement(
+    sql: string,
+    parameters: readonly (string | null)[],
+    name?: string,
+  ): Promise<QueryResult> {
     const query = { ...oneStatement(sql, parameters), ...(name !== undefined && { name }) };
     const { rowCount, rows } = await this.withResponseTimeout(() => this.client.query<TextRow>(query));
     return { rows, affected: rowCount ?? 0 };

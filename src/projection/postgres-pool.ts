@@ -14,7 +14,7 @@ interface IdleConnection {
  * limit.
  */
 export class PostgresPool {
-  private readonly idle: IdleConnection[] = [];
+  private readonly idleConnections: IdleConnection[] = [];
   private isClosed = false;
 
   constructor(
@@ -50,7 +50,7 @@ export class PostgresPool {
   }
 
   private take(): PostgresDatabase | undefined {
-    const pooled = this.idle.pop();
+    const pooled = this.idleConnections.pop();
     clearTimeout(pooled?.expiry);
     return pooled?.database;
   }
@@ -66,11 +66,11 @@ export class PostgresPool {
 
   private release(database: PostgresDatabase): void {
     const expiry = setTimeout(() => {
-      this.idle.splice(this.idle.indexOf(pooled), 1);
+      this.idleConnections.splice(this.idleConnections.indexOf(pooled), 1);
       void database.close();
     }, IDLE_TIMEOUT_MS);
     expiry.unref();
     const pooled = { database, expiry };
-    this.idle.push(pooled);
+    this.idleConnections.push(pooled);
   }
 }

@@ -34,8 +34,8 @@ export async function runOnServer(
 ): Promise<BoundedTable> {
   const { stream } = client.connection;
   const rows = new BoundedRows(statement.maxRows);
-  const wake = new AbortController();
-  const stop = (): void => wake.abort();
+  const wakeController = new AbortController();
+  const stop = (): void => wakeController.abort();
   const countBytes = (bytes: Buffer): void => {
     rows.countReceived(bytes.length);
     if (!rows.isTooLarge) return;
@@ -46,7 +46,7 @@ export async function runOnServer(
   stream.on('data', countBytes);
   statement.signal.addEventListener('abort', stop);
   client.query(query);
-  await sleep(statement.deadline - performance.now(), wake.signal);
+  await sleep(statement.deadline - performance.now(), wakeController.signal);
   statement.signal.removeEventListener('abort', stop);
 
   const wasRunning = !query.ended.aborted;
@@ -68,8 +68,8 @@ export async function runOnServer(
 /** A driver query that streams a limited number of rows to {@link BoundedRows} instead of buffering them. */
 class StreamedQuery implements Submittable {
   error: Error | undefined;
-  private readonly ending = new AbortController();
-  readonly ended = this.ending.signal;
+  private readonly endController = new AbortController();
+  readonly ended = this.endController.signal;
 
   constructor(
     private readonly statement: BoundedStatement,
@@ -103,11 +103,11 @@ class StreamedQuery implements Submittable {
     // Postgres reports a wrong number of parameters as a protocol violation, but the connection stays usable.
     const isAboutParameters = error instanceof DatabaseError && error.routine === 'exec_bind_message';
     this.error = isAboutParameters ? new StatementError(UNDEFINED_PARAMETER_CODE, error.message) : error;
-    this.ending.abort();
+    this.endController.abort();
   }
 
   handleReadyForQuery(): void {
-    this.ending.abort();
+    this.endController.abort();
   }
 
   // The driver requires these handlers. They can be empty, because ReadyForQuery follows each of these messages.

@@ -106,7 +106,7 @@ const IGNORED_PARAMETERS = new Set([
  * @throws PostgresUrlError if the URL is invalid or a certificate file cannot be read
  */
 export function parsePostgresUrl(url: string, environment: Environment = process.env): PostgresSettings {
-  const { authority, user, password, database, query } = split(url);
+  const { authority, user, password, database, query } = splitUrl(url);
   const urlParameters = new Map<string, string>([
     ['user', user],
     ['password', password],
@@ -143,7 +143,7 @@ interface UrlParts {
  * Splits the URL into its parts. Credentials end at the last `@` before the first `/`, so a password may contain `#`,
  * `?`, `:`, `@` and a lone `%` unescaped. Only `/` must be written as `%2F`.
  */
-function split(url: string): UrlParts {
+function splitUrl(url: string): UrlParts {
   if (!SCHEME_PATTERN.test(url)) throw new PostgresUrlError('it does not begin with postgres://');
   const rest = url.replace(SCHEME_PATTERN, '');
   const slash = rest.indexOf('/');
@@ -267,14 +267,14 @@ function tlsOf(mode: SslMode | undefined, value: ParameterLookup): ConnectionOpt
     throw new PostgresUrlError(`sslrootcert=system needs sslmode=verify-full, not ${mode}`);
   }
   const ca = root === undefined || root === 'system' ? undefined : readParameterFile('sslrootcert', root);
-  const checksName = mode === 'verify-full' || (mode === 'verify-ca' && ca === undefined);
+  const checksHostName = mode === 'verify-full' || (mode === 'verify-ca' && ca === undefined);
   return {
-    rejectUnauthorized: checksName || ca !== undefined,
+    rejectUnauthorized: checksHostName || ca !== undefined,
     ...(ca !== undefined && { ca }),
     ...(cert !== undefined && { cert: readParameterFile('sslcert', cert) }),
     ...(key !== undefined && { key: readParameterFile('sslkey', key) }),
     ...(passphrase !== undefined && { passphrase }),
-    ...(!checksName && { checkServerIdentity: () => undefined }),
+    ...(!checksHostName && { checkServerIdentity: () => undefined }),
   };
 }
 

@@ -60,9 +60,9 @@ const HEAP_LIMIT_MIB = 256;
  * A fetch that ends within this many entries of the commit index counts as having reached the end of the log. On a busy
  * node, a few more entries are committed while a fetch is being read.
  */
-const END_OF_LOG_SLACK = 16;
+const END_OF_LOG_SLACK_ENTRIES = 16;
 
-const NOT_STARTED: ProjectionStatus = {
+const NOT_STARTED_STATUS: ProjectionStatus = {
   state: 'paused',
   why: 'it was not started',
   checkpointIndex: 0,
@@ -74,9 +74,9 @@ const NOT_STARTED: ProjectionStatus = {
  * Child processes that were told to stop. If the node exits before the stop timeout expires, the node kills these
  * processes.
  */
-const stopping = new Set<ChildProcess>();
+const stoppingChildren = new Set<ChildProcess>();
 process.once('exit', () => {
-  for (const child of stopping) child.kill('SIGKILL');
+  for (const child of stoppingChildren) child.kill('SIGKILL');
 });
 
 /**
@@ -103,7 +103,7 @@ export class ProjectionProcess {
   private readonly statuses = new Map<number, ProjectionStatus>();
 
   constructor(private readonly options: ProjectionProcessOptions) {
-    for (const partition of projectedPartitions(options.config)) this.statuses.set(partition, NOT_STARTED);
+    for (const partition of projectedPartitions(options.config)) this.statuses.set(partition, NOT_STARTED_STATUS);
   }
 
   status(partition = this.options.config.group): ProjectionStatus {
@@ -189,11 +189,11 @@ export class ProjectionProcess {
       // A running statement would keep the embedded database from closing in time.
       this.reads.failAll('The node is stopping.');
       this.send(child, { type: 'stop' });
-      stopping.add(child);
+      stoppingChildren.add(child);
       const killTimer = setTimeout(() => child.kill('SIGKILL'), this.options.stopTimeoutMs ?? STOP_TIMEOUT_MS);
       await this.exited;
       clearTimeout(killTimer);
-      stopping.delete(child);
+      stoppingChildren.delete(child);
     }
     this.setStateOfAll('paused', 'it was stopped');
   }
@@ -234,14 +234,14 @@ export class ProjectionProcess {
     child.on('message', (message: FromChild) => this.receive(child, message));
     this.exited = new Promise((resolve) => {
       let ended = false;
-      const end = (exitReason: string) => {
+      const onProcessEnd = (exitReason: string) => {
         if (ended) return;
         ended = true;
         this.ended(exitReason);
         resolve();
       };
-      child.once('error', (error) => (child.pid === undefined ? end(error.message) : undefined));
-      child.once('close', (code, signal) => end(signal ?? `code ${code}`));
+      child.once('error', (error) => (child.pid === undefined ? onProcessEnd(error.message) : undefined));
+      child.once('close', (code, signal) => onProcessEnd(signal ?? `code ${code}`));
     });
     this.send(child, { type: 'configure', ...this.options.config });
     this.historyQueries.resendAll((message) => this.send(child, message));
@@ -328,5 +328,5 @@ export class ProjectionProcess {
 /** Whether the fetch reached the end of the log: it returned some batches, but fewer than were requested. */
 function isEndOfLog({ batches, commitIndex }: FetchResult, fromIndex: number, maxBytes: number): boolean {
   const bytes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
-  return bytes > 0 && bytes < maxBytes / 2 && commitIndex - (fromIndex + batches.length) < END_OF_LOG_SLACK;
+  return bytes > 0 && bytes < maxBytes / 2 && commitIndex - (fromIndex + batches.length) < END_OF_LOG_SLACK_ENTRIES;
 }

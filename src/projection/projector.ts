@@ -71,9 +71,9 @@ export class Projector {
 
   private async runSession(signal: AbortSignal): Promise<void> {
     const { identity, openDatabase, ...options } = this.options;
-    const standby = (checkpoint: StoredCheckpoint | undefined): void => this.standBy(checkpoint);
+    const onStandby = (checkpoint: StoredCheckpoint | undefined): void => this.standBy(checkpoint);
     const database = await openDatabase();
-    const session = await ProjectionSession.open(database, identity, signal, standby, options);
+    const session = await ProjectionSession.open(database, identity, signal, onStandby, options);
     if (!session) return;
     try {
       await this.projectLog(session, signal);
@@ -143,12 +143,12 @@ export class Projector {
         const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
         return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
       },
-      committed: (records) => this.committed(session, records),
+      onCommitted: (records) => this.onCommitted(session, records),
     };
     await session.write(await buildChangeSet(first), supplier);
   }
 
-  private committed(session: ProjectionSession, records: number): void {
+  private onCommitted(session: ProjectionSession, records: number): void {
     this.options.backoff.reset();
     const { index, offset } = session.checkpoint;
     const position = { checkpointIndex: index, checkpointOffset: offset };

@@ -20,7 +20,7 @@ export interface ReadService {
 /** Runs reads on a Postgres server. The reads use their own connections, so that they do not block the projector. */
 export class ServerReadService implements ReadService {
   private readonly pool: PostgresPool;
-  private readonly enqueue = readQueue(MAX_CONNECTIONS);
+  private readonly enqueue = createReadQueue(MAX_CONNECTIONS);
 
   constructor(url: string) {
     this.pool = new PostgresPool(url, { name: 'ledger-node reader' });
@@ -38,7 +38,7 @@ export class ServerReadService implements ReadService {
 
 /** Runs reads in the embedded database. Reads take turns with the projector. */
 export class EmbeddedReadService implements ReadService {
-  private readonly enqueue = readQueue(1);
+  private readonly enqueue = createReadQueue(1);
 
   /** @param currentDatabase returns the database, or undefined while it is not open */
   constructor(private readonly currentDatabase: () => Database | undefined) {}
@@ -59,9 +59,16 @@ export class EmbeddedReadService implements ReadService {
 }
 
 /** Limits how many reads run at once. A cancelled read leaves the queue. */
-function readQueue(maxRunning: number): (signal: AbortSignal, read: () => Promise<ReadResult>) => Promise<ReadResult> {
+function createReadQueue(
+  maxRunning: number,
+): (signal: AbortSignal, read: () => Promise<ReadResult>) => Promise<ReadResult> {
   const message = `${MAX_WAITING} reads of the projection are waiting already; try again later.`;
-  const queueFull = (): Error => new ReadRefusedError('busy', message);
-  const slots = new SlotQueue({ maxRunning, maxWaiting: MAX_WAITING, queueFull, abandoned: readCancelledError });
+  const queueFullError = (): Error => new ReadRefusedError('busy', message);
+  const slots = new SlotQueue({
+    maxRunning,
+    maxWaiting: MAX_WAITING,
+    queueFull: queueFullError,
+    abandoned: readCancelledError,
+  });
   return (signal, read) => (signal.aborted ? Promise.reject(readCancelledError()) : slots.run(() => signal, read));
 }

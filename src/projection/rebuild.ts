@@ -68,29 +68,31 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
   const connect = (): Promise<Database> => PostgresDatabase.connect(url, { name: APPLICATION_NAME });
   const schemas = schemasOf(options);
   const allSchemas = [...new Set(['ledger', ...schemas])];
-  const live = await connect();
+  const liveDatabase = await connect();
   try {
-    if (live.isPooled) throw new RebuildRefusedError(POOLER_MESSAGE);
+    if (liveDatabase.isPooled) throw new RebuildRefusedError(POOLER_MESSAGE);
     for (const group of schemas.keys()) {
-      if (await tryLock(live, { ...options.identity, group })) continue;
+      if (await tryLock(liveDatabase, { ...options.identity, group })) continue;
       throw new RebuildRefusedError('A node projects into this database: stop it first.');
     }
-    for (const schema of allSchemas) await assertOwnRows(live, schema, options.identity.clusterId);
-    await assertNoDependentViews(live, allSchemas);
+    for (const schema of allSchemas) await assertOwnRows(liveDatabase, schema, options.identity.clusterId);
+    await assertNoDependentViews(liveDatabase, allSchemas);
     for (const schema of allSchemas)
-      for (const suffix of [SHADOW_SUFFIX, REPLACED_SUFFIX]) await dropSchema(live, schema + suffix);
-    await live.script('SET check_function_bodies = off');
+      for (const suffix of [SHADOW_SUFFIX, REPLACED_SUFFIX]) await dropSchema(liveDatabase, schema + suffix);
+    await liveDatabase.script('SET check_function_bodies = off');
     const results: RebuildResult[] = [];
     for (const [group, schema] of schemas.entries()) {
       const inShadowSchema = (database: Database): Database =>
         new NamedSchema(database, schema + SHADOW_SUFFIX, schema);
-      results.push(await fill(inShadowSchema(live), group, options, async () => inShadowSchema(await connect())));
+      results.push(
+        await projectLogInto(inShadowSchema(liveDatabase), group, options, async () => inShadowSchema(await connect())),
+      );
     }
-    await live.transaction((transaction) => swapSchemas(transaction, schemas));
-    for (const schema of allSchemas) await dropSchema(live, schema + REPLACED_SUFFIX);
+    await liveDatabase.transaction((transaction) => swapSchemas(transaction, schemas));
+    for (const schema of allSchemas) await dropSchema(liveDatabase, schema + REPLACED_SUFFIX);
     return totalOf(results);
   } finally {
-    await live.close();
+    await liveDatabase.close();
   }
 }
 
@@ -122,14 +124,14 @@ function totalOf(results: readonly RebuildResult[]): RebuildResult {
  * Drops the table parts one at a time, because a transaction locks every table and index that it drops, and a server
  * only has capacity for a few thousand locks.
  */
-async function dropSchema(live: Database, schema: string): Promise<void> {
-  const { rows } = await live.query(
+async function dropSchema(liveDatabase: Database, schema: string): Promise<void> {
+  const { rows } = await liveDatabase.query(
     `SELECT i.inhrelid::regclass::text AS part FROM pg_inherits i
        JOIN pg_class t ON t.oid = i.inhparent WHERE t.relnamespace = to_regnamespace($1)`,
     [schema],
   );
-  for (const { part } of rows) await live.script(`DROP TABLE ${part}`);
-  await live.script(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
+  for (const { part } of rows) await liveDatabase.script(`DROP TABLE ${part}`);
+  await liveDatabase.script(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
 }
 
 async function rebuildFolder(options: RebuildOptions, dir: string): Promise<RebuildResult> {
@@ -141,7 +143,7 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   const results: RebuildResult[] = [];
   try {
     for (const [group, schema] of schemas.entries()) {
-      results.push(await fill(new NamedSchema(database, schema), group, options));
+      results.push(await projectLogInto(new NamedSchema(database, schema), group, options));
     }
     if (schemas.length > 1) await createUnionViews(database, schemas.length);
   } finally {
@@ -157,7 +159,7 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
 }
 
 /** Fills an empty schema. The whole log is available, so each table part is loaded first and indexed afterwards. */
-async function fill(
+async function projectLogInto(
   database: Database,
   group: number,
   { identity, source, onProgress, partOffsets }: RebuildOptions,
@@ -168,7 +170,7 @@ async function fill(
   const session = await ProjectionSession.open(database, { ...identity, group }, signal, () => undefined, options);
   if (!session) throw new Error('The projection session did not open, although it was not aborted.');
   let records = 0;
-  const next = async (): Promise<ChangeSet | undefined> => {
+  const nextChangeSet = async (): Promise<ChangeSet | undefined> => {
     const changeSet = session.begin();
     while (!session.isFull(changeSet)) {
       const { batches } = await source.fetch(changeSet.lastIndex + 1, FETCH_BYTES, group);
@@ -178,25 +180,26 @@ async function fill(
     return changeSet.bytes > 0 ? changeSet : undefined;
   };
   const onCommitted = (count: number): void => onProgress((records += count));
-  const first = await next();
-  if (first) await session.write(first, { backlog: () => Infinity, next, committed: onCommitted });
+  const first = await nextChangeSet();
+  if (first) await session.write(first, { backlog: () => Infinity, next: nextChangeSet, onCommitted });
   for (const table of ['accounts', 'balances', 'transfers']) {
     await database.script(`ANALYZE ledger.${table}`, FULL_SCAN_TIMEOUT_MS);
   }
   return { records, index: session.checkpoint.index, offset: session.checkpoint.offset };
 }
 
-async function assertOwnRows(live: Queries, schema: string, clusterId: string): Promise<void> {
-  const [checkpointTable] = (await live.query(`SELECT to_regclass('${schema}.checkpoint')::text AS there`)).rows;
+async function assertOwnRows(liveDatabase: Queries, schema: string, clusterId: string): Promise<void> {
+  const [checkpointTable] = (await liveDatabase.query(`SELECT to_regclass('${schema}.checkpoint')::text AS there`))
+    .rows;
   if (typeof checkpointTable?.['there'] !== 'string') {
-    const [foreign] = (await live.query(`SELECT to_regnamespace('${schema}')::text AS schema`)).rows;
+    const [foreign] = (await liveDatabase.query(`SELECT to_regnamespace('${schema}')::text AS schema`)).rows;
     if (typeof foreign?.['schema'] !== 'string') return;
     throw new RebuildRefusedError(
       `The database has a schema "${schema}" that is not this program's: it is not replaced.`,
     );
   }
   const [other] = (
-    await live.query(`SELECT cluster_id FROM ${schema}.checkpoint WHERE cluster_id <> $1 LIMIT 1`, [clusterId])
+    await liveDatabase.query(`SELECT cluster_id FROM ${schema}.checkpoint WHERE cluster_id <> $1 LIMIT 1`, [clusterId])
   ).rows;
   if (other) {
     throw new RebuildRefusedError(
@@ -205,8 +208,8 @@ async function assertOwnRows(live: Queries, schema: string, clusterId: string): 
   }
 }
 
-async function assertNoDependentViews(live: Queries, schemas: readonly string[]): Promise<void> {
-  const [dependent] = (await live.query(DEPENDENT_VIEWS_SQL, [`{${schemas.join(',')}}`])).rows;
+async function assertNoDependentViews(liveDatabase: Queries, schemas: readonly string[]): Promise<void> {
+  const [dependent] = (await liveDatabase.query(DEPENDENT_VIEWS_SQL, [`{${schemas.join(',')}}`])).rows;
   if (typeof dependent?.['names'] !== 'string') return;
   throw new RebuildRefusedError(
     `These depend on tables that would be replaced: ${dependent['names']}. Drop them, and recreate them afterwards.`,

@@ -29,8 +29,8 @@ const STANDBY_POLL_MS = 1_000;
 /** Interval between lease renewals for a projector behind a connection pooler. */
 const RENEW_INTERVAL_MS = 2_500;
 /** The embedded database is vacuumed after this many transactions or balance updates. */
-const MAINTAIN_AFTER_TRANSACTIONS = 20_000;
-const MAINTAIN_AFTER_BALANCES = 1_000_000;
+const TRANSACTIONS_PER_MAINTENANCE = 20_000;
+const BALANCE_UPDATES_PER_MAINTENANCE = 1_000_000;
 
 /**
  * If the backlog is at least this fraction of a table part, the part is bulk-loaded first and indexed afterwards,
@@ -53,13 +53,13 @@ export interface ChangeSetSupplier {
    */
   next(): Promise<ChangeSet | undefined>;
   /** Called after each commit, when {@link ProjectionSession.checkpoint} has advanced. */
-  committed(records: number): void;
+  onCommitted(records: number): void;
 }
 
 const EMPTY_SUPPLIER: ChangeSetSupplier = {
   backlog: () => 0,
   next: () => Promise.resolve(undefined),
-  committed: () => undefined,
+  onCommitted: () => undefined,
 };
 
 export interface SessionOptions {
@@ -99,7 +99,7 @@ export class ProjectionSession {
   /** The checkpoint that the current transaction has written. */
   private written: Checkpoint;
   /** The position at which the last change set ends and the next change set begins. */
-  private accumulated: Checkpoint;
+  private accumulatedCheckpoint: Checkpoint;
   /** Settles when the last change set has been written. Reads wait for this promise. */
   private writing: Promise<void> = Promise.resolve();
   /**
@@ -118,7 +118,7 @@ export class ProjectionSession {
   ) {
     this.checkpoint = checkpoint;
     this.written = checkpoint;
-    this.accumulated = checkpoint;
+    this.accumulatedCheckpoint = checkpoint;
     this.epoch = epoch;
     this.reader = database;
   }
@@ -149,9 +149,9 @@ export class ProjectionSession {
       await onMigration?.after();
       if (source) await adoptRows(database, identity, source);
       const claim = await database.transaction(async (transaction) => {
-        const claimed = await claimCheckpoint(transaction, identity);
+        const claimedCheckpoint = await claimCheckpoint(transaction, identity);
         await catchUpGroups(transaction, identity.group);
-        return claimed;
+        return claimedCheckpoint;
       });
       const crossTransfers = await loadCrossTransfers(database);
       const caches = { ledgers: await loadLedgers(database), accounts: new AccountCache(), crossTransfers };
@@ -169,7 +169,7 @@ export class ProjectionSession {
    * modify the account cache.
    */
   begin(): ChangeSet {
-    return new ChangeSet(this.accumulated, this.group, this.caches, this.parts.end);
+    return new ChangeSet(this.accumulatedCheckpoint, this.group, this.caches, this.parts.end);
   }
 
   /** Adds batches to a change set, after loading any uncached accounts and holds from the database. */
@@ -178,11 +178,11 @@ export class ProjectionSession {
       await this.writing;
       return this.reader;
     }, batches);
-    let lastYield = changeSet.records;
+    let recordsAtLastYield = changeSet.records;
     for (const { batch, outcomes } of batches) {
       changeSet.add(batch, outcomes);
-      if (changeSet.records - lastYield < RECORDS_PER_YIELD) continue;
-      lastYield = changeSet.records;
+      if (changeSet.records - recordsAtLastYield < RECORDS_PER_YIELD) continue;
+      recordsAtLastYield = changeSet.records;
       await yieldToEventLoop();
     }
   }
@@ -242,7 +242,7 @@ export class ProjectionSession {
         if (changeSet.tentativeIdSpends.length > 0)
           await spendIds(transaction, changeSet.tentativeIdSpends, this.group);
       })
-      .then(() => this.committed(changeSet.records, supplier));
+      .then(() => this.onCommitted(changeSet.records, supplier));
     return runDuringWrite(this.writing, () => supplier.next());
   }
 
@@ -256,13 +256,13 @@ export class ProjectionSession {
     const tentativeIdSpends: number[] = [];
     const balances = new BalanceUpdates();
     let records = 0;
-    let after: ChangeSet | undefined;
+    let changeSetAfterPart: ChangeSet | undefined;
     let isFull = false;
     await this.database.transaction(async (transaction) => {
       this.reader = transaction;
       await part.create(transaction, this.database.persistence);
       let end = part.end;
-      for (let changeSet = first, isLast = false; !isLast; changeSet = after ?? first) {
+      for (let changeSet = first, isLast = false; !isLast; changeSet = changeSetAfterPart ?? first) {
         const to = this.end(changeSet);
         this.writing = this.writeRows(transaction, changeSet, to, part);
         records += changeSet.records;
@@ -270,8 +270,8 @@ export class ProjectionSession {
         balances.add(changeSet.accounts.balances);
         end = Math.max(end, changeSet.lastOffset + 1);
         isFull = changeSet.lastOffset + 1 >= part.end;
-        after = await runDuringWrite(this.writing, () => supplier.next());
-        isLast = !after || isFull;
+        changeSetAfterPart = await runDuringWrite(this.writing, () => supplier.next());
+        isLast = !changeSetAfterPart || isFull;
         if (isLast || this.caches.accounts.needsEviction) await this.updateBalances(transaction, balances);
       }
       this.parts.extendTo(end);
@@ -284,27 +284,30 @@ export class ProjectionSession {
       }
     });
     this.reader = this.database;
-    await this.committed(records, supplier);
+    await this.onCommitted(records, supplier);
     if (isFull) {
       // Index one part at a time, so that the server runs at most one load and one index build.
       await this.indexer?.waitUntilIdle();
       this.indexer?.add(part.name);
     }
-    return after;
+    return changeSetAfterPart;
   }
 
   /** Ends a change set, so that the next one can begin. */
   private end(changeSet: ChangeSet): TransactionEnd {
     const to = changeSet.end();
-    this.accumulated = to;
+    this.accumulatedCheckpoint = to;
     return to;
   }
 
-  private async committed(records: number, supplier: ChangeSetSupplier): Promise<void> {
+  private async onCommitted(records: number, supplier: ChangeSetSupplier): Promise<void> {
     this.checkpoint = this.written;
-    supplier.committed(records);
+    supplier.onCommitted(records);
     this.transactionsSinceMaintenance++;
-    if (this.transactionsSinceMaintenance < MAINTAIN_AFTER_TRANSACTIONS && this.balances < MAINTAIN_AFTER_BALANCES)
+    if (
+      this.transactionsSinceMaintenance < TRANSACTIONS_PER_MAINTENANCE &&
+      this.balances < BALANCE_UPDATES_PER_MAINTENANCE
+    )
       return;
     await this.database.maintain();
     this.transactionsSinceMaintenance = 0;

@@ -7,8 +7,8 @@ interface SlotQueueOptions {
 
 /** Limits how many queries run at once. The other queries wait in the order of their arrival. */
 export class SlotQueue {
-  private readonly waiting = new Set<() => void>();
-  private running = 0;
+  private readonly waiters = new Set<() => void>();
+  private runningCount = 0;
 
   constructor(private readonly options: SlotQueueOptions) {}
 
@@ -17,29 +17,29 @@ export class SlotQueue {
    *   the queue when it is aborted
    */
   async run<T>(createAbortSignal: () => AbortSignal, query: () => Promise<T>): Promise<T> {
-    if (this.running < this.options.maxRunning) this.running++;
+    if (this.runningCount < this.options.maxRunning) this.runningCount++;
     else await this.wait(createAbortSignal());
     try {
       return await query();
     } finally {
-      const [next] = this.waiting;
+      const [next] = this.waiters;
       // The next query inherits this query's slot, so the count does not change.
       if (next) next();
-      else this.running--;
+      else this.runningCount--;
     }
   }
 
   private wait(signal: AbortSignal): Promise<void> {
     const { maxWaiting, queueFull, abandoned } = this.options;
-    if (this.waiting.size >= maxWaiting) throw queueFull();
+    if (this.waiters.size >= maxWaiting) throw queueFull();
     return new Promise((resolve, reject) => {
       const leaveQueue = (): void => {
-        this.waiting.delete(leaveQueue);
+        this.waiters.delete(leaveQueue);
         signal.removeEventListener('abort', leaveQueue);
         if (signal.aborted) reject(abandoned());
         else resolve();
       };
-      this.waiting.add(leaveQueue);
+      this.waiters.add(leaveQueue);
       signal.addEventListener('abort', leaveQueue);
     });
   }

@@ -91,9 +91,9 @@ export function signSeal(seal: SealStatement, privateKey: KeyObject): SignedSeal
  * Verifies a balance proof. Throws ProofError unless the balance is part of a seal that was signed by a node whose key
  * is published.
  */
-export function verifyBalanceProof(proof: BalanceProof, published: PublishedKeys): ProvenBalance {
+export function verifyBalanceProof(proof: BalanceProof, publishedKeys: PublishedKeys): ProvenBalance {
   const { account, balance, salt, index, path, seal } = proof;
-  if (!isSignedWith(publishedKeyOf(seal, published, 'seal'), sealText(seal), seal.signature)) {
+  if (!isSignedWith(publishedKeyOf(seal, publishedKeys, 'seal'), sealText(seal), seal.signature)) {
     throw new ProofError('The signature of the seal is not valid.');
   }
   const minor = /^-?\d{1,40}(\.\d{1,18})?$/.test(balance) ? BigInt(balance.replace('.', '')) : undefined;

@@ -10,7 +10,7 @@ import { rawPublicKey, type Head } from './signed-head';
 import { ProofError } from './transfer-proof';
 
 /** The signature type of Ed25519 in c2sp.org/signed-note. */
-const ED25519 = Buffer.of(1);
+const ED25519_KEY_TYPE = Buffer.of(1);
 const KEY_ID_BYTES = 4;
 /** Maximum number of hashes that a witness accepts with a checkpoint. */
 const MAX_PATH_HASHES = 63;
@@ -31,12 +31,12 @@ export function signCheckpoint(head: CheckpointHead, privateKey: KeyObject): str
 
 /** Returns the key that a witness uses to verify a node's signatures, in the "vkey" format of c2sp.org/signed-note. */
 export function verifierKey(origin: string, publicKey: Buffer): string {
-  const key = Buffer.concat([ED25519, publicKey]).toString('base64');
+  const key = Buffer.concat([ED25519_KEY_TYPE, publicKey]).toString('base64');
   return `${origin}+${keyId(origin, publicKey).toString('hex')}+${key}`;
 }
 
 function keyId(origin: string, publicKey: Buffer): Buffer {
-  return sha256(Buffer.concat([Buffer.from(`${origin}\n`), ED25519, publicKey])).subarray(0, KEY_ID_BYTES);
+  return sha256(Buffer.concat([Buffer.from(`${origin}\n`), ED25519_KEY_TYPE, publicKey])).subarray(0, KEY_ID_BYTES);
 }
 
 /** The number of entries that a checkpoint covers. Throws ProofError if the text is not a checkpoint. */

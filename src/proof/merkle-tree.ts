@@ -7,7 +7,7 @@
 import { hash as digest } from 'node:crypto';
 import { BatchKind, type BatchHeader } from '../log/batch';
 
-export const BLOCK_LEAVES = 128;
+export const LEAVES_PER_BLOCK = 128;
 
 export const HASH_BYTES = 32;
 
@@ -21,7 +21,7 @@ const NODE_PREFIX = Buffer.of(1);
 /** The root of an empty tree is the hash of the empty string. */
 const EMPTY_ROOT: Buffer = sha256(Buffer.alloc(0));
 
-const NO_OUTCOMES = sha256(Buffer.alloc(0));
+const EMPTY_OUTCOMES_HASH = sha256(Buffer.alloc(0));
 
 export function sha256(bytes: Buffer): Buffer {
   // A one-shot call takes half as long as a hash object and creates less garbage.
@@ -48,7 +48,7 @@ export function nodeHash(left: Buffer, right: Buffer): Buffer {
  */
 export function leafOf(header: Pick<BatchHeader, 'kind' | 'count' | 'hash'>, outcomes: Buffer): Buffer {
   const hasRecords = header.kind === BatchKind.Records && header.count > 0;
-  return leafHash(header.hash, hasRecords ? sha256(outcomes) : NO_OUTCOMES);
+  return leafHash(header.hash, hasRecords ? sha256(outcomes) : EMPTY_OUTCOMES_HASH);
 }
 
 /**
@@ -70,11 +70,11 @@ export class MerkleTree {
   /** Level 0 has the roots of complete blocks, and level n has the roots of subtrees with 2^n blocks. */
   private readonly levels: HashList[] = [new HashList()];
   /** Leaves of the last, incomplete block. */
-  private openBlock: Buffer[] = [];
+  private unfinishedBlock: Buffer[] = [];
 
   /** Number of entries. */
   get size(): number {
-    return this.blocks * BLOCK_LEAVES + this.openBlock.length;
+    return this.blocks * LEAVES_PER_BLOCK + this.unfinishedBlock.length;
   }
 
   /** Number of complete blocks. */
@@ -87,10 +87,10 @@ export class MerkleTree {
    * @param leaf must not be changed afterwards
    */
   append(leaf: Buffer): void {
-    this.openBlock.push(leaf);
-    if (this.openBlock.length < BLOCK_LEAVES) return;
-    const root = rootOf(this.openBlock);
-    this.openBlock = [];
+    this.unfinishedBlock.push(leaf);
+    if (this.unfinishedBlock.length < LEAVES_PER_BLOCK) return;
+    const root = rootOf(this.unfinishedBlock);
+    this.unfinishedBlock = [];
     this.addBlock(root);
   }
 
@@ -106,8 +106,8 @@ export class MerkleTree {
    */
   path(leaf: number, block: readonly Buffer[] | undefined): Buffer[] {
     if (leaf < 0 || leaf >= this.size) throw new RangeError(`There is no leaf ${leaf} in a tree of ${this.size}.`);
-    const blocks: LeavesOfBlocks = new Map(block && [[Math.floor(leaf / BLOCK_LEAVES), block]]);
-    this.leavesOf(Math.floor(leaf / BLOCK_LEAVES), blocks);
+    const blocks: LeavesOfBlocks = new Map(block && [[Math.floor(leaf / LEAVES_PER_BLOCK), block]]);
+    this.leavesOf(Math.floor(leaf / LEAVES_PER_BLOCK), blocks);
     const path: Buffer[] = [];
     for (let [lo, hi] = [0, this.size]; hi - lo > 1;) {
       const middle = lo + splitPoint(hi - lo);
@@ -155,8 +155,8 @@ export class MerkleTree {
    */
   blocksSplitBy(...sizes: readonly number[]): ReadonlySet<number> {
     const partialBlocks = sizes
-      .filter((size) => size % BLOCK_LEAVES !== 0)
-      .map((size) => Math.floor(size / BLOCK_LEAVES));
+      .filter((size) => size % LEAVES_PER_BLOCK !== 0)
+      .map((size) => Math.floor(size / LEAVES_PER_BLOCK));
     return new Set(partialBlocks.filter((block) => block < this.blocks));
   }
 
@@ -165,14 +165,14 @@ export class MerkleTree {
    * stores those leaves.
    */
   leavesNeeded(leaf: number): { readonly first: number; readonly last: number } | undefined {
-    const block = Math.floor(leaf / BLOCK_LEAVES);
+    const block = Math.floor(leaf / LEAVES_PER_BLOCK);
     if (block >= this.blocks) return undefined;
-    return { first: block * BLOCK_LEAVES + 1, last: (block + 1) * BLOCK_LEAVES };
+    return { first: block * LEAVES_PER_BLOCK + 1, last: (block + 1) * LEAVES_PER_BLOCK };
   }
 
   /** Whether `leaves` are the leaves of the complete block with this number. */
   isBlock(number: number, leaves: readonly Buffer[]): boolean {
-    return leaves.length === BLOCK_LEAVES && rootOf(leaves).equals((this.levels[0] as HashList).at(number));
+    return leaves.length === LEAVES_PER_BLOCK && rootOf(leaves).equals((this.levels[0] as HashList).at(number));
   }
 
   /**
@@ -181,18 +181,18 @@ export class MerkleTree {
    */
   capture(): { readonly size: number; readonly hashes: Iterable<Buffer> } {
     const { size, blocks } = this;
-    const column = this.levels[0] as HashList;
-    const openBlock = this.openBlock.slice();
+    const levelHashes = this.levels[0] as HashList;
+    const unfinishedBlock = this.unfinishedBlock.slice();
     function* hashes(): Generator<Buffer> {
-      yield* column.read(blocks);
-      yield* openBlock;
+      yield* levelHashes.read(blocks);
+      yield* unfinishedBlock;
     }
     return { size, hashes: hashes() };
   }
 
   /** The number of hashes that `capture` returns for a tree of this size. */
   static capturedHashCount(size: number): number {
-    return Math.floor(size / BLOCK_LEAVES) + (size % BLOCK_LEAVES);
+    return Math.floor(size / LEAVES_PER_BLOCK) + (size % LEAVES_PER_BLOCK);
   }
 
   /**
@@ -204,11 +204,11 @@ export class MerkleTree {
       throw new RangeError(`A tree of ${size} leaves cannot be restored from ${hashes.length} bytes.`);
     }
     const tree = new MerkleTree();
-    const blocks = Math.floor(size / BLOCK_LEAVES);
+    const blocks = Math.floor(size / LEAVES_PER_BLOCK);
     for (let at = 0; at * HASH_BYTES < hashes.length; at++) {
       const hash = Buffer.from(hashes.subarray(at * HASH_BYTES, (at + 1) * HASH_BYTES));
       if (at < blocks) tree.addBlock(hash);
-      else tree.openBlock.push(hash);
+      else tree.unfinishedBlock.push(hash);
     }
     return tree;
   }
@@ -216,11 +216,11 @@ export class MerkleTree {
   private addBlock(root: Buffer): void {
     let hash = root;
     for (let level = 0; ; level++) {
-      const column = (this.levels[level] ??= new HashList());
-      column.push(hash);
+      const levelHashes = (this.levels[level] ??= new HashList());
+      levelHashes.push(hash);
       // A hash that completes a pair also determines the pair's parent, which is added on the next level.
-      if (column.length % 2 === 1) return;
-      hash = nodeHash(column.at(column.length - 2), column.at(column.length - 1));
+      if (levelHashes.length % 2 === 1) return;
+      hash = nodeHash(levelHashes.at(levelHashes.length - 2), levelHashes.at(levelHashes.length - 1));
     }
   }
 
@@ -230,19 +230,19 @@ export class MerkleTree {
    */
   private rangeRoot(lo: number, hi: number, blocks: LeavesOfBlocks = NO_BLOCKS): Buffer {
     const size = hi - lo;
-    if (size < BLOCK_LEAVES) {
-      const block = Math.floor(lo / BLOCK_LEAVES);
-      const from = block * BLOCK_LEAVES;
+    if (size < LEAVES_PER_BLOCK) {
+      const block = Math.floor(lo / LEAVES_PER_BLOCK);
+      const from = block * LEAVES_PER_BLOCK;
       return rootOf(this.leavesOf(block, blocks).slice(lo - from, hi - from));
     }
-    const level = Math.log2(size / BLOCK_LEAVES);
+    const level = Math.log2(size / LEAVES_PER_BLOCK);
     if (Number.isInteger(level)) return (this.levels[level] as HashList).at(lo / size);
     const middle = lo + splitPoint(size);
     return nodeHash(this.rangeRoot(lo, middle), this.rangeRoot(middle, hi, blocks));
   }
 
   private leavesOf(block: number, blocks: LeavesOfBlocks): readonly Buffer[] {
-    const leaves = block === this.blocks ? this.openBlock : blocks.get(block);
+    const leaves = block === this.blocks ? this.unfinishedBlock : blocks.get(block);
     if (leaves === undefined) throw new RangeError(`The leaves of block ${block} are needed for a proof.`);
     return leaves;
   }
@@ -265,28 +265,29 @@ const PAGE_BYTES = HASHES_PER_PAGE * HASH_BYTES;
  */
 class HashList {
   private readonly pages: Buffer[] = [];
-  private used = 0;
+  private usedHashCount = 0;
 
   get length(): number {
-    return this.used;
+    return this.usedHashCount;
   }
 
   push(hash: Buffer): void {
-    const at = this.used % HASHES_PER_PAGE;
+    const at = this.usedHashCount % HASHES_PER_PAGE;
     if (at === 0) this.pages.push(Buffer.allocUnsafeSlow(PAGE_BYTES));
     hash.copy(this.pages[this.pages.length - 1] as Buffer, at * HASH_BYTES);
-    this.used++;
+    this.usedHashCount++;
   }
 
   /** Returns a view of the hash, not a copy. */
   at(number: number): Buffer {
-    if (number < 0 || number >= this.used) throw new RangeError(`There is no hash ${number} among ${this.used}.`);
+    if (number < 0 || number >= this.usedHashCount)
+      throw new RangeError(`There is no hash ${number} among ${this.usedHashCount}.`);
     const from = (number % HASHES_PER_PAGE) * HASH_BYTES;
     return (this.pages[Math.floor(number / HASHES_PER_PAGE)] as Buffer).subarray(from, from + HASH_BYTES);
   }
 
   /** Returns the first `length` hashes as views, page by page. */
-  *read(length = this.used): Generator<Buffer> {
+  *read(length = this.usedHashCount): Generator<Buffer> {
     for (let page = 0; page * HASHES_PER_PAGE < length; page++) {
       const hashes = Math.min(HASHES_PER_PAGE, length - page * HASHES_PER_PAGE);
       yield (this.pages[page] as Buffer).subarray(0, hashes * HASH_BYTES);

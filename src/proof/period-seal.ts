@@ -10,9 +10,9 @@
 import { createHmac } from 'node:crypto';
 import { type Seal } from '../ledger/accounting/accounting-commands';
 import { ACCOUNT_TYPES, type Chart } from '../ledger/accounting/chart';
-import { BLOCK_LEAVES, HASH_BYTES, MerkleTree, sha256 } from './merkle-tree';
+import { LEAVES_PER_BLOCK, HASH_BYTES, MerkleTree, sha256 } from './merkle-tree';
 
-const ZERO = Buffer.of(0);
+const ZERO_BYTE = Buffer.of(0);
 
 /** The inputs of a seal other than the balances. */
 export interface SealParameters {
@@ -29,7 +29,7 @@ export function totalsSalt({ salt }: Pick<SealParameters, 'salt'>): Buffer {
 }
 
 export function balanceLeaf(salt: Buffer, name: string, balance: bigint): Buffer {
-  return sha256(Buffer.concat([ZERO, salt, Buffer.from(`${name}\0${balance}`, 'utf8')]));
+  return sha256(Buffer.concat([ZERO_BYTE, salt, Buffer.from(`${name}\0${balance}`, 'utf8')]));
 }
 
 /**
@@ -65,9 +65,9 @@ export class SealTree {
     }
     this.lastName = name;
     const leaf = balanceLeaf(accountSalt(this.parameters, name), name, balance);
-    const inBlock = this.tree.size % BLOCK_LEAVES;
-    if (inBlock === 0) this.blocks.push(Buffer.alloc(BLOCK_LEAVES * HASH_BYTES));
-    leaf.copy(this.blocks.at(-1) as Buffer, inBlock * HASH_BYTES);
+    const indexInBlock = this.tree.size % LEAVES_PER_BLOCK;
+    if (indexInBlock === 0) this.blocks.push(Buffer.alloc(LEAVES_PER_BLOCK * HASH_BYTES));
+    leaf.copy(this.blocks.at(-1) as Buffer, indexInBlock * HASH_BYTES);
     this.tree.append(leaf);
     const type = this.parameters.chart?.entryOf(name)?.type;
     const index = type ? ACCOUNT_TYPES.indexOf(type) + 1 : 0;
@@ -83,8 +83,8 @@ export class SealTree {
     for (const [number, block] of this.blocks.entries()) {
       const at = block.indexOf(leaf);
       if (at < 0) continue;
-      const index = number * BLOCK_LEAVES + at / HASH_BYTES;
-      const leaves = Array.from({ length: BLOCK_LEAVES }, (_, i) =>
+      const index = number * LEAVES_PER_BLOCK + at / HASH_BYTES;
+      const leaves = Array.from({ length: LEAVES_PER_BLOCK }, (_, i) =>
         block.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES),
       );
       return { index, path: this.tree.path(index, leaves) };

@@ -80,12 +80,12 @@ export function parseKeys(text: string): PublishedKeys {
 }
 
 /** Throws ProofError with the reason if the proof is not valid. */
-export function verifyProof(proof: TransferProof, published: PublishedKeys): ProvenTransfer {
-  checkSignature(proof.head, published);
+export function verifyProof(proof: TransferProof, publishedKeys: PublishedKeys): ProvenTransfer {
+  checkSignature(proof.head, publishedKeys);
   const parts = splitProof(proof);
   if (!parts) {
-    const logged = recordOf(proof);
-    return toProvenTransfer(proof, logged, transferOf(proof, logged));
+    const loggedRecord = recordOf(proof);
+    return toProvenTransfer(proof, loggedRecord, transferOf(proof, loggedRecord));
   }
   if (isExcerpt(parts.start.batch) !== isExcerpt(parts.decision.batch)) {
     throw new ProofError('The start and the decision must both be batches, or both be excerpts.');
@@ -101,14 +101,14 @@ function recordOf(proof: TransferProof): LoggedRecord {
 /**
  * Returns the transfer in a record whose outcome is final. Throws ProofError unless the transfer has the proof's id.
  */
-function transferOf({ id, record }: TransferProof, logged: LoggedRecord): Command {
-  const command = decodeLogRecord(logged.command)?.command;
+function transferOf({ id, record }: TransferProof, loggedRecord: LoggedRecord): Command {
+  const command = decodeLogRecord(loggedRecord.command)?.command;
   // The payer's partition can refuse a cross-partition transfer in its first step.
   const transfer = command?.kind === 'start_crossing' ? command.transfer : command;
   if ((transfer?.kind !== 'transfer' && transfer?.kind !== 'refer') || formatId(transfer.id) !== id) {
     throw wrongTransferError(record, id);
   }
-  if (outcomeOf(logged, record).result === ResultCode.TRANSFER_UNDER_WAY) {
+  if (outcomeOf(loggedRecord, record).result === ResultCode.TRANSFER_UNDER_WAY) {
     throw new ProofError(`Record ${record} only starts the transfer, and the proof does not have its decision.`);
   }
   return transfer;
@@ -119,20 +119,21 @@ function transferOf({ id, record }: TransferProof, logged: LoggedRecord): Comman
  * is the decision for that transfer.
  */
 function decidedTransfer({ id, record }: TransferProof, start: LoggedRecord, decision: LoggedRecord): Command {
-  const started = decodeLogRecord(start.command)?.command;
-  if (started?.kind !== 'start_crossing' || formatId(started.transfer.id) !== id) throw wrongTransferError(record, id);
-  const decided = decodeLogRecord(decision.command)?.command;
+  const startCommand = decodeLogRecord(start.command)?.command;
+  if (startCommand?.kind !== 'start_crossing' || formatId(startCommand.transfer.id) !== id)
+    throw wrongTransferError(record, id);
+  const decisionCommand = decodeLogRecord(decision.command)?.command;
   // An outcome without a payer belongs to a proposal, or to a late decision that found nothing to decide.
   if (
-    decided?.kind !== 'decide_crossing' ||
-    decided.start !== start.offset ||
+    decisionCommand?.kind !== 'decide_crossing' ||
+    decisionCommand.start !== start.offset ||
     outcomeOf(decision, record).debitHandle === 0
   ) {
     throw new ProofError(
       `The record at offset ${decision.offset} does not decide the transfer at offset ${start.offset}.`,
     );
   }
-  return started.transfer;
+  return startCommand.transfer;
 }
 
 function outcomeOf({ outcome }: LoggedRecord, record: number): OutcomeRow {
@@ -166,12 +167,17 @@ function recordOfExcerpt({ batch, record, outcomes, path, head }: TransferProof)
   if (record !== 0 || path.length > 0 || outcomes.length !== OUTCOME_ROW_BYTES) {
     throw new ProofError('An excerpt must have record 0, exactly one outcome and an empty path.');
   }
-  const logged = openExcerpt(batch, outcomes, head);
-  if (logged === undefined) throw new ProofError('The signature of the excerpt is not valid.');
-  if (logged.entry < 1 || logged.entry > head.size || logged.offset < 0 || logged.offset >= head.nextOffset) {
-    throw new ProofError(`The head does not cover offset ${logged.offset} in entry ${logged.entry}.`);
+  const loggedRecord = openExcerpt(batch, outcomes, head);
+  if (loggedRecord === undefined) throw new ProofError('The signature of the excerpt is not valid.');
+  if (
+    loggedRecord.entry < 1 ||
+    loggedRecord.entry > head.size ||
+    loggedRecord.offset < 0 ||
+    loggedRecord.offset >= head.nextOffset
+  ) {
+    throw new ProofError(`The head does not cover offset ${loggedRecord.offset} in entry ${loggedRecord.entry}.`);
   }
-  return logged;
+  return loggedRecord;
 }
 
 /** Returns the published key of the node that claims to have signed a head or a seal. Throws ProofError if there is none. */
@@ -189,8 +195,8 @@ export function publishedKeyOf(
 }
 
 /** Throws ProofError unless the head was signed by the node that is named in the head. */
-export function checkSignature(head: SignedHead, published: PublishedKeys): void {
-  const key = publishedKeyOf(head, published, 'head');
+export function checkSignature(head: SignedHead, publishedKeys: PublishedKeys): void {
+  const key = publishedKeyOf(head, publishedKeys, 'head');
   if (!key.equals(head.publicKey))
     throw new ProofError(`The head was not signed with the published key of node ${head.nodeId}.`);
   if (!isSignedByItsKey(head)) throw new ProofError('The signature of the head is not valid.');
@@ -205,21 +211,21 @@ function batchHeader(batch: Buffer): BatchHeader {
   }
 }
 
-function toProvenTransfer(proof: TransferProof, logged: LoggedRecord, command: Command): ProvenTransfer {
+function toProvenTransfer(proof: TransferProof, loggedRecord: LoggedRecord, command: Command): ProvenTransfer {
   const { id, record, head } = proof;
-  const row = outcomeOf(logged, record);
+  const row = outcomeOf(loggedRecord, record);
   const { timestamp, debitHandle, creditHandle } = row;
   return {
     kind: proofKind(proof),
     id,
-    offset: logged.offset,
+    offset: loggedRecord.offset,
     result: resultName(row.result),
     amount: formatMinor(row.replayed ? 0n : row.amountMoved, row.scale),
     timestamp,
     debitHandle,
     creditHandle,
     command,
-    entry: logged.entry,
+    entry: loggedRecord.entry,
     size: head.size,
     nodeId: head.nodeId,
     signedAt: head.time,
@@ -227,7 +233,7 @@ function toProvenTransfer(proof: TransferProof, logged: LoggedRecord, command: C
 }
 
 /** If this record of the batch decides a cross-partition transfer, returns the offset of the record that started it. */
-export function startDecidedAt(place: RecordInBatch): number | undefined {
+export function decidedStartOffset(place: RecordInBatch): number | undefined {
   const value = commandAt(place);
   const command = value && decodeLogRecord(value)?.command;
   return command?.kind === 'decide_crossing' ? command.start : undefined;

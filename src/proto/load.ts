@@ -10,12 +10,17 @@ import { type ClusterDefinition, type Messages as ClusterMessages } from './clus
 import { withCompiledCodecs } from './codec/service-codecs';
 import { type AccountingDefinition, type LedgerDefinition, type Messages as LedgerMessages } from './ledger-v1';
 import { type LogDefinition, type Messages as LogMessages } from './log-v1';
-import { Malformed } from './malformed';
-import { Oversized } from './oversized';
+import { MalformedRequest } from './malformed';
+import { OversizedRequest } from './oversized';
 import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
 import { messageOf } from '../platform/error-text';
 
-const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'ledger/v1/accounting.proto', 'cluster/v1/cluster.proto'];
+const PROTO_FILES = [
+  'log/v1/log.proto',
+  'ledger/v1/ledger.proto',
+  'ledger/v1/accounting.proto',
+  'cluster/v1/cluster.proto',
+];
 
 interface Services {
   'log.v1.Log': LogDefinition;
@@ -34,23 +39,23 @@ type PublishedPackage = PackageDefinition & Services & Messages;
 /** Returns the folder that contains log/v1, ledger/v1 and cluster/v1. Throws if the folder is missing. */
 export function protoFolder(): string {
   const folder = join(__dirname, '..', '..', 'proto');
-  if (!existsSync(join(folder, FILES[0]!))) {
+  if (!existsSync(join(folder, PROTO_FILES[0]!))) {
     throw new Error(`The .proto files are missing: expected them in ${folder}. Install the package again.`);
   }
   return folder;
 }
 
-let loaded: PublishedPackage | undefined;
+let loadedPackage: PublishedPackage | undefined;
 
 /**
  * Returns all definitions in the published files, in the form that server reflection needs. 64-bit integers are decimal
  * strings, so no precision is lost. Enums are numbers, and field names are spelled as in the files.
  */
 export function publishedPackage(): PublishedPackage {
-  loaded ??= withCompiledCodecs(
-    loadSync(FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true }),
+  loadedPackage ??= withCompiledCodecs(
+    loadSync(PROTO_FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true }),
   ) as PublishedPackage;
-  return loaded;
+  return loadedPackage;
 }
 
 /** A client's definition of one service. */
@@ -79,22 +84,22 @@ type LoadedMethod = MethodDefinition<object, object> & { requestType: MessageTyp
 function strictDecoder(method: LoadedMethod, definitions: PackageDefinition): (bytes: Buffer) => object {
   const scope = method.path.slice(1, method.path.lastIndexOf('.'));
   const shape = compileShape(method.requestType.type as MessageType, scope, (name) => {
-    const found = definitions[name];
-    return found === undefined ? undefined : (found as MessageTypeDefinition<object, object>).type;
+    const foundDefinition = definitions[name];
+    return foundDefinition === undefined ? undefined : (foundDefinition as MessageTypeDefinition<object, object>).type;
   });
   const decodeRest = (bytes: Buffer, field: string): object | undefined => {
     const remainingBytes = withoutLists(bytes, shape, field);
     const rest = remainingBytes && decode(remainingBytes);
-    return rest instanceof Malformed ? undefined : rest;
+    return rest instanceof MalformedRequest ? undefined : rest;
   };
   const decode = (bytes: Buffer): object => {
     const violation = checkWire(bytes, shape);
-    if (typeof violation === 'string') return new Malformed(violation);
-    if (violation !== undefined) return new Oversized(violation, () => decodeRest(bytes, violation.field));
+    if (typeof violation === 'string') return new MalformedRequest(violation);
+    if (violation !== undefined) return new OversizedRequest(violation, () => decodeRest(bytes, violation.field));
     try {
       return method.requestDeserialize(bytes);
     } catch (error) {
-      return new Malformed(messageOf(error));
+      return new MalformedRequest(messageOf(error));
     }
   };
   return decode;

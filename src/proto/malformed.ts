@@ -1,5 +1,5 @@
 /** The result of decoding a request that is not a valid encoding of its message type. */
-export class Malformed {
+export class MalformedRequest {
   constructor(
     /** A clause that says what is wrong and in which field. */
     readonly reason: string,

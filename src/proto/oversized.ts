@@ -1,8 +1,8 @@
-import { Malformed } from './malformed';
+import { MalformedRequest } from './malformed';
 import { type ExceededLimit } from './wire-check';
 
 /** A request that was not decoded because one of its fields is too large. */
-export class Oversized extends Malformed {
+export class OversizedRequest extends MalformedRequest {
   /**
    * Describes one oversized request.
    * @param decodeRest decodes the request without its lists and without the oversized field, or returns undefined if

@@ -90,26 +90,29 @@ function packDetail<Name extends keyof Messages>(name: Name, message: Messages[N
 }
 
 function unpackDetails<Name extends keyof Messages>(name: Name, details: readonly Detail[]): Messages[Name][] {
-  const matching = details.filter((detail) => detail.type_url === TYPE_URL_PREFIX + name);
-  return matching.map(({ value }) => codec(name).deserialize(value));
+  const matchingDetails = details.filter((detail) => detail.type_url === TYPE_URL_PREFIX + name);
+  return matchingDetails.map(({ value }) => codec(name).deserialize(value));
 }
 
 export function encodeRpcStatus({ code, message, errorInfo, fieldViolations = [], retryAfterMs }: RpcStatus): Buffer {
   const details: Detail[] = [];
   if (errorInfo !== undefined) {
-    const metadata = Object.entries(errorInfo.metadata).map(([key, value]) => ({ key, value: wellFormed(value) }));
+    const metadata = Object.entries(errorInfo.metadata).map(([key, value]) => ({
+      key,
+      value: toWellFormedText(value),
+    }));
     details.push(packDetail('ErrorInfo', { ...errorInfo, metadata }));
   }
   const violations = fieldViolations.map(({ field, description }) => ({
-    field: wellFormed(field),
-    description: wellFormed(description),
+    field: toWellFormedText(field),
+    description: toWellFormedText(description),
   }));
   if (violations.length > 0) details.push(packDetail('BadRequest', { field_violations: violations }));
   if (retryAfterMs !== undefined) {
     const delay = { seconds: Math.floor(retryAfterMs / 1000), nanos: Math.round((retryAfterMs % 1000) * 1e6) };
     details.push(packDetail('RetryInfo', { retry_delay: delay }));
   }
-  return codec('Status').serialize({ code, message: wellFormed(message), details });
+  return codec('Status').serialize({ code, message: toWellFormedText(message), details });
 }
 
 /** Returns the status in a failed call's trailers, or undefined if the server sent none or it cannot be decoded. */
@@ -140,6 +143,6 @@ export function decodeRpcStatus(bytes: Buffer): RpcStatus | undefined {
 }
 
 /** Replaces unpaired surrogates, which the library would write as invalid UTF-8. */
-function wellFormed(text: string): string {
+function toWellFormedText(text: string): string {
   return text.replace(/\p{Surrogate}/gu, '\ufffd');
 }

@@ -86,9 +86,10 @@ export function compileShape(
     const name = path + field.name;
     let message: WireShape | undefined;
     if (field.type === 'TYPE_MESSAGE') {
-      const found = lookUp(`${scope}.${field.typeName}`) ?? lookUp(field.typeName);
-      if (found === undefined) throw new Error(`The message type ${field.typeName} of ${field.name} is not defined.`);
-      message = compileShape(found as MessageType, scope, lookUp, depth + 1, `${name}.`);
+      const foundType = lookUp(`${scope}.${field.typeName}`) ?? lookUp(field.typeName);
+      if (foundType === undefined)
+        throw new Error(`The message type ${field.typeName} of ${field.name} is not defined.`);
+      message = compileShape(foundType as MessageType, scope, lookUp, depth + 1, `${name}.`);
     }
     const repeated = field.label === 'LABEL_REPEATED';
     const packable = repeated && wire !== LENGTH_DELIMITED;
@@ -139,11 +140,13 @@ export function checkWire(bytes: Buffer, shape: WireShape): string | ExceededLim
  * Returns undefined if the message is malformed.
  */
 export function withoutLists(bytes: Buffer, shape: WireShape, path: string): Buffer | undefined {
-  const kept = new Map<FieldShape, [number, number]>();
+  const keptFieldRanges = new Map<FieldShape, [number, number]>();
   const isWellFormed = new WireWalker(bytes).visitTopLevel(shape, (field, start, end) => {
-    if (!field.repeated && !`${path}.`.startsWith(field.path)) kept.set(field, [start, end]);
+    if (!field.repeated && !`${path}.`.startsWith(field.path)) keptFieldRanges.set(field, [start, end]);
   });
-  return isWellFormed ? Buffer.concat([...kept.values()].map(([start, end]) => bytes.subarray(start, end))) : undefined;
+  return isWellFormed
+    ? Buffer.concat([...keptFieldRanges.values()].map(([start, end]) => bytes.subarray(start, end)))
+    : undefined;
 }
 
 /** Counts the items of a top-level list for an error message. Returns undefined for nested or packable lists. */
@@ -177,7 +180,7 @@ class WireWalker {
    * How often each list or message field has occurred. The first such field has its own counter, so that no map has to
    * be allocated for a plain batch.
    */
-  private counted: FieldShape | undefined;
+  private countedField: FieldShape | undefined;
   private count = 0;
   private otherCounts: Map<FieldShape, number> | undefined;
 
@@ -189,7 +192,7 @@ class WireWalker {
     try {
       while (this.at < end) {
         const start = this.at;
-        const tag = this.varint(end, '');
+        const tag = this.readVarint(end, '');
         this.value(tag % 8, undefined, end, '');
         const field = shape[Math.floor(tag / 8)];
         if (field) visit(field, start, this.at);
@@ -203,7 +206,7 @@ class WireWalker {
 
   message(shape: WireShape, end: number, path: string): void {
     while (this.at < end) {
-      const tag = this.varint(end, path);
+      const tag = this.readVarint(end, path);
       const number = tag >>> 3;
       const wire = tag & 7;
       if (number === 0 || tag > 0xffffffff)
@@ -213,7 +216,7 @@ class WireWalker {
       const field = shape[number];
       const name = field === undefined ? `${path}field ${number}` : field.name;
       if (field?.packable === true && wire === LENGTH_DELIMITED) {
-        this.packed(field, end, name);
+        this.checkPackedList(field, end, name);
         continue;
       }
       if (field !== undefined && field.wire !== wire) {
@@ -225,9 +228,9 @@ class WireWalker {
   }
 
   private countItem(field: FieldShape): void {
-    this.counted ??= field;
+    this.countedField ??= field;
     let count: number;
-    if (field === this.counted) count = ++this.count;
+    if (field === this.countedField) count = ++this.count;
     else {
       this.otherCounts ??= new Map();
       count = (this.otherCounts.get(field) ?? 0) + 1;
@@ -237,11 +240,11 @@ class WireWalker {
   }
 
   private value(wire: number, field: FieldShape | undefined, end: number, name: string): void {
-    if (wire === VARINT) this.varint(end, name);
+    if (wire === VARINT) this.readVarint(end, name);
     else if (wire === FIXED64) this.skip(8, end, name);
     else if (wire === FIXED32) this.skip(4, end, name);
     else if (wire === LENGTH_DELIMITED) {
-      const length = this.varint(end, name);
+      const length = this.readVarint(end, name);
       const start = this.at;
       if (field?.message !== undefined && length <= end - start) {
         this.message(field.message, start + length, field.path);
@@ -253,12 +256,12 @@ class WireWalker {
     } else throw new WireFormatError(`${name} has wire type ${wire}, which proto3 does not use`);
   }
 
-  private packed(field: FieldShape, end: number, name: string): void {
-    const length = this.varint(end, name);
+  private checkPackedList(field: FieldShape, end: number, name: string): void {
+    const length = this.readVarint(end, name);
     if (length > end - this.at) this.skip(length, end, name);
-    for (const last = this.at + length; this.at < last;) {
+    for (const packedEnd = this.at + length; this.at < packedEnd;) {
       this.countItem(field);
-      this.value(field.wire, undefined, last, name);
+      this.value(field.wire, undefined, packedEnd, name);
     }
   }
 
@@ -279,7 +282,7 @@ class WireWalker {
    * Reads a varint of at most ten bytes. It is exact up to 2^53, far above any valid tag or length. For larger values,
    * only the magnitude matters.
    */
-  private varint(end: number, name: string): number {
+  private readVarint(end: number, name: string): number {
     if (this.at < end && this.bytes[this.at]! < 0x80) return this.bytes[this.at++]!;
     let value = 0;
     let scale = 1;

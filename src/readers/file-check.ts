@@ -21,7 +21,7 @@ const MAX_CHECKSUMS = 16_000_000;
 /** Matches scientific notation, which Excel uses to shorten long numbers. */
 const SCIENTIFIC_NOTATION = /^\d(?:[.,]\d+)?E\+\d+$/;
 
-export interface NamedRow {
+export interface TransferAtLine {
   readonly line: number;
   readonly transfer: NamedTransfer;
 }
@@ -30,7 +30,7 @@ export class FileCheck {
   private readonly ids = new SeenTexts();
   private readonly transactions = new SeenTexts();
   /** The first row that mentions each account. */
-  readonly accounts = new Map<string, NamedRow>();
+  readonly accounts = new Map<string, TransferAtLine>();
   /** Row checksums by line number, used to distinguish a duplicated row from a reused id. */
   private checksums = new Uint32Array(1024);
   private currentTransaction = '';
@@ -91,9 +91,9 @@ export class FileCheck {
     const { separator = ',' } = this.options.table?.layout ?? {};
     const [first = '', ...laterLines] = bytes.toString('utf8').split('\n');
     const countColumns = (text: string): number => text.split(separator).length;
-    const isOneRow =
+    const isSingleRecord =
       rowError === undefined && countColumns(first) + countColumns(laterLines.at(-1) ?? '') - 1 === columns;
-    if (isOneRow) return;
+    if (isSingleRecord) return;
     const looksJoined = laterLines.every(
       (text) => countColumns(text) > 1 && countColumns(text) === countColumns(first),
     );

@@ -1,4 +1,4 @@
-import { Refused } from '../errors/command-errors';
+import { CommandRefusedError } from '../errors/command-errors';
 import { type ImportFile } from './import-input';
 import { type ImportRow } from './import-row';
 import { type InputRecord } from './input-records';
@@ -51,6 +51,6 @@ export class FilePasses {
   }
 }
 
-export function interruptedError(): Refused {
-  return new Refused('interrupted', 'stopped while the file was checked; nothing was done');
+export function interruptedError(): CommandRefusedError {
+  return new CommandRefusedError('interrupted', 'stopped while the file was checked; nothing was done');
 }

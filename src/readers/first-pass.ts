@@ -36,9 +36,10 @@ export async function scanFile(first: FilePasses, context: ScanContext): Promise
   await check.read(first.records(), profile.quotes === undefined && !isResumed);
   if (table) await decideFormats(context, table);
   if (table?.statement) return scanStatement(first, { profile, folder, isRefusedRowsFile: check.isRefusedRowsFile });
-  const checksTotals = profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
+  const shouldCheckTotals =
+    profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
   const totals =
-    table && check.hasTotals ? await computeTotals(first, table, checksTotals ? errors : undefined) : undefined;
+    table && check.hasTotals ? await computeTotals(first, table, shouldCheckTotals ? errors : undefined) : undefined;
   return {
     passes: table && totals ? first.with({ ...first.file, table: { ...table, dataLines: totals.dataLines } }) : first,
     skipped: check.skipped - (totals?.dataLines.size ?? 0),

@@ -34,7 +34,7 @@ export interface ImportFile {
   open(): ImportInput;
 }
 
-export interface GivenProfile {
+export interface ProfileAndFlags {
   /** The profile named by `--profile`. */
   readonly baseProfile: ImportProfile;
   readonly flags: ImportProfile;
@@ -52,7 +52,7 @@ export interface DetectOptions {
 
 export async function detectFileFormat(
   path: string,
-  overrides: GivenProfile,
+  overrides: ProfileAndFlags,
   form: DetectOptions,
 ): Promise<ImportFile> {
   const { isSheet } = form;
@@ -64,11 +64,11 @@ export async function detectFileFormat(
   const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
   const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
-  if (bankFormat !== undefined) return bankFile(bankFormat, open, overrides, form);
+  if (bankFormat !== undefined) return prepareBankFile(bankFormat, open, overrides, form);
   const exportColumns = exportColumnsOf(text);
   // If any parsing options are given, an export is treated like any other table.
   if (exportColumns && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
-    return exportFile(exportColumns, open, form);
+    return prepareExportFile(exportColumns, open, form);
   const format = formatOf(head, form.format);
   if (format === 'ndjson') rejectTableOptions(profile);
   if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
@@ -85,7 +85,7 @@ export async function detectFileFormat(
 /** Options that don't affect how the CSV output of `ledger transfers` or `ledger account list` is parsed. */
 const EXPORT_COMPATIBLE_OPTIONS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
 
-async function exportFile(
+async function prepareExportFile(
   columns: readonly string[],
   open: () => ImportInput,
   form: DetectOptions,
@@ -97,10 +97,10 @@ async function exportFile(
   return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, open: openJson };
 }
 
-async function bankFile(
+async function prepareBankFile(
   format: BankFormat,
   open: () => ImportInput,
-  { baseProfile, flags }: GivenProfile,
+  { baseProfile, flags }: ProfileAndFlags,
   { folder, signal }: DetectOptions,
 ): Promise<ImportFile> {
   const profile = profileForBankFile(BANK_TABLE_PROFILE, baseProfile, flags);

@@ -23,7 +23,7 @@ export interface NamedTransfer {
 }
 
 /** The account fields that the columns of a file can set. They match the client's `AccountInput`. */
-export interface NamedAccount {
+export interface ImportedAccountFields {
   readonly name: string;
   readonly ledger: string;
   readonly minBalance?: string | null;
@@ -54,7 +54,7 @@ export interface ImportRow {
   readonly transfer?: NamedTransfer;
   /** Fee transfer, applied atomically with `transfer`. */
   readonly fee?: NamedTransfer;
-  readonly account?: NamedAccount;
+  readonly account?: ImportedAccountFields;
   readonly parseError?: string;
   /**
    * The line number of the record. For a row from a file of refused rows, this is the row's line number in the original

@@ -48,7 +48,7 @@ type ScanState = 'start' | 'bare' | 'quoted' | 'behind';
 
 /** Splits a byte stream into records: CSV (RFC 4180), or one JSON document per line. */
 export class RecordSplitter implements RecordSource {
-  private rest: Buffer = Buffer.alloc(0);
+  private unconsumedBytes: Buffer = Buffer.alloc(0);
   private line = 1;
   private readonly separator: number;
 
@@ -66,30 +66,30 @@ export class RecordSplitter implements RecordSource {
   }
 
   push(part: Buffer): InputRecord[] {
-    this.rest = this.rest.length === 0 ? part : Buffer.concat([this.rest, part]);
-    const { rest } = this;
+    this.unconsumedBytes = this.unconsumedBytes.length === 0 ? part : Buffer.concat([this.unconsumedBytes, part]);
+    const { unconsumedBytes } = this;
     const records: InputRecord[] = [];
     let start = 0;
     let lines = 0;
     let lineStart = 0;
     let state: ScanState = 'start';
-    let quote = this.hasQuotes ? rest.indexOf(QUOTE) : -1;
-    for (let end = rest.indexOf(LINE_FEED); end >= 0; end = rest.indexOf(LINE_FEED, end + 1)) {
+    let quote = this.hasQuotes ? unconsumedBytes.indexOf(QUOTE) : -1;
+    for (let end = unconsumedBytes.indexOf(LINE_FEED); end >= 0; end = unconsumedBytes.indexOf(LINE_FEED, end + 1)) {
       lines++;
       if (quote >= 0 && quote < end) {
         state = this.scan(lineStart, end, state);
-        quote = rest.indexOf(QUOTE, end);
+        quote = unconsumedBytes.indexOf(QUOTE, end);
       }
       lineStart = end + 1;
       if (state === 'quoted') continue;
       state = 'start';
-      records.push(recordOf(this.line, rest.subarray(start, end + 1)));
+      records.push(recordOf(this.line, unconsumedBytes.subarray(start, end + 1)));
       this.line += this.countsRows ? 1 : lines;
       lines = 0;
       start = end + 1;
     }
-    this.rest = rest.subarray(start);
-    if (this.rest.length > MAX_RECORD_BYTES) {
+    this.unconsumedBytes = unconsumedBytes.subarray(start);
+    if (this.unconsumedBytes.length > MAX_RECORD_BYTES) {
       const hint = this.hasQuotes ? ': maybe a quote is not closed' : '';
       throw new UsageError(`import: the row at line ${this.line} has more than ${MAX_RECORD_BYTES} bytes${hint}`);
     }
@@ -97,10 +97,10 @@ export class RecordSplitter implements RecordSource {
   }
 
   private scan(from: number, to: number, initialState: ScanState): ScanState {
-    const { rest, separator } = this;
+    const { unconsumedBytes, separator } = this;
     let state = initialState;
     for (let i = from; i < to; i++) {
-      const byte = rest[i];
+      const byte = unconsumedBytes[i];
       if (state === 'quoted') {
         if (byte === QUOTE) state = 'behind';
       } else if (byte === separator) state = 'start';
@@ -111,7 +111,7 @@ export class RecordSplitter implements RecordSource {
   }
 
   end(): InputRecord[] {
-    return this.rest.length === 0 ? [] : [recordOf(this.line, this.rest)];
+    return this.unconsumedBytes.length === 0 ? [] : [recordOf(this.line, this.unconsumedBytes)];
   }
 }
 

@@ -7,8 +7,8 @@ import { areWithinLimits, type Labels } from '../ledger/labels/labels';
 
 export type ImportKind = 'accounts' | 'transfers';
 
-const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+const TRANSFER_KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
+const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 const MAX_U64 = 2n ** 64n - 1n;
 
 function readAmount(value: unknown): string {
@@ -43,7 +43,7 @@ function readUint64(value: unknown): bigint {
 }
 
 function readBase64(value: unknown): Buffer {
-  if (typeof value === 'string' && BASE64.test(value)) return Buffer.from(value, 'base64');
+  if (typeof value === 'string' && BASE64_PATTERN.test(value)) return Buffer.from(value, 'base64');
   throw new RowError('must be base64');
 }
 
@@ -61,8 +61,8 @@ function readTimeValue(value: unknown): number {
 }
 
 function readKind(value: unknown): string {
-  if (KINDS.includes(value)) return value as string;
-  throw new RowError(`must be ${KINDS.join(', ')}`);
+  if (TRANSFER_KINDS.includes(value)) return value as string;
+  throw new RowError(`must be ${TRANSFER_KINDS.join(', ')}`);
 }
 
 function readLimit(value: unknown): string | null {

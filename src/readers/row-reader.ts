@@ -5,7 +5,7 @@ import { type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/col
 import { csvFields } from './formats/csv-fields';
 import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
-import { type ImportRow, type NamedAccount, type NamedTransfer, type VerbatimIds } from './import-row';
+import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
 import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { ledgerOf } from './row-ledger';
@@ -13,7 +13,7 @@ import { RowError } from './row-values';
 import { type EarlierMatcher, type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './formats/table-options';
 import { hasTotalLabel, type TotalRow } from './formats/table-totals';
-import { ID_COLUMNS, verbatimIdsIn } from './ids/verbatim-ids';
+import { ID_COLUMNS, extractVerbatimIds } from './ids/verbatim-ids';
 
 export type ImportFormat = 'csv' | 'ndjson';
 
@@ -115,7 +115,7 @@ export class RowReader {
       typeof rawValue === 'number' && row !== undefined && REFUSED_ROW_COLUMNS.every((name) => name in value);
     if (isRefused) return this.readJson(record, typeof row === 'string' ? parseJson(row) : row, rawValue);
     const entries = Object.entries(value);
-    return this.rowOf(record, line, entries, verbatimIdsIn(entries));
+    return this.rowOf(record, line, entries, extractVerbatimIds(entries));
   }
 
   private readCsv(record: InputRecord, text: string): ImportRow | undefined {
@@ -165,7 +165,7 @@ export class RowReader {
     }
     this.hasRows = true;
     header.checkShape(cells);
-    const verbatim = verbatimIdsIn(header.rawEntriesOf(cells, ID_COLUMNS));
+    const verbatim = extractVerbatimIds(header.rawEntriesOf(cells, ID_COLUMNS));
     return this.rowOf(record, header.lineIn(cells) ?? record.line, header.entriesOf(cells), verbatim);
   }
 
@@ -195,9 +195,9 @@ export class RowReader {
     }
   }
 
-  private accountOf(values: Record<string, unknown>): NamedAccount {
+  private accountOf(values: Record<string, unknown>): ImportedAccountFields {
     if (values['name'] === undefined) throw new RowError('name is missing');
-    return { ledger: this.options.ledger ?? 'USD', ...values } as unknown as NamedAccount;
+    return { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
   }
 
   private transferOf(values: Record<string, unknown>, line: number): NamedTransfer {

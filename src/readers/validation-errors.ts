@@ -1,17 +1,17 @@
-import { Refused } from '../errors/command-errors';
+import { CommandRefusedError } from '../errors/command-errors';
 
 const MAX_KEPT_ERRORS = 1000;
 const MAX_SHOWN_ERRORS = 20;
 
 /** Collects the errors found in a file before anything is sent. */
 export class ValidationErrors {
-  private readonly kept: { readonly line: number; readonly message: string }[] = [];
+  private readonly keptErrors: { readonly line: number; readonly message: string }[] = [];
   private count = 0;
   /** Describes the first balance or total in the file that does not add up. */
   firstMismatch: string | undefined;
 
   add(line: number, message: string): void {
-    if (this.count++ < MAX_KEPT_ERRORS) this.kept.push({ line, message });
+    if (this.count++ < MAX_KEPT_ERRORS) this.keptErrors.push({ line, message });
   }
 
   addMismatch(line: number, message: string): void {
@@ -21,11 +21,11 @@ export class ValidationErrors {
 
   /** Lists the first `maxShown` errors, each on a new line. Returns an empty string if there are no errors. */
   list(maxShown: number): string {
-    const shown = this.kept
+    const shownErrors = this.keptErrors
       .sort((a, b) => a.line - b.line)
       .slice(0, maxShown)
       .map(({ line, message }) => `\n  line ${line}: ${message}`);
-    return shown.join('') + (this.count > maxShown ? `\n  and ${this.count - maxShown} more` : '');
+    return shownErrors.join('') + (this.count > maxShown ? `\n  and ${this.count - maxShown} more` : '');
   }
 
   throwIfAny(): void {
@@ -34,7 +34,7 @@ export class ValidationErrors {
       this.firstMismatch === undefined
         ? '--row-by-row imports the other rows anyway'
         : 'The file does not add up; --ignore-balances imports it anyway';
-    throw new Refused(
+    throw new CommandRefusedError(
       'file_has_mistakes',
       `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}`,
     );

@@ -41,13 +41,13 @@ export interface AccessOptions {
 export class Access {
   private isAuthorized = false;
   /** The policy that was in force when the handler first asked for permissions. */
-  private authorizedUnder: unknown;
+  private policyAtAuthorization: unknown;
   /**
    * Checks that have passed, keyed by the action and object that they cover. Each check must pass again after a policy
    * change.
    */
   private checks: Map<string, () => void> | undefined;
-  private checksPassedUnder: unknown;
+  private policyAtLastCheck: unknown;
   private lastReadRefusal: string | undefined;
 
   constructor(
@@ -70,7 +70,7 @@ export class Access {
     if (hasObjects && !this.isAuthorized) throw new Error('The handler did not check the permissions for its objects.');
     if (!isRead) return;
     revalidate();
-    if (!this.isAuthorized || this.authorizedUnder === policy()) return;
+    if (!this.isAuthorized || this.policyAtAuthorization === policy()) return;
     // The data that was read may be newer than the policy that permitted it.
     throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
   }
@@ -79,7 +79,7 @@ export class Access {
   markAuthorized(): void {
     if (this.isAuthorized) return;
     this.isAuthorized = true;
-    this.authorizedUnder = this.options.policy();
+    this.policyAtAuthorization = this.options.policy();
   }
 
   get grants(): Grants {
@@ -108,9 +108,9 @@ export class Access {
   revalidate(): void {
     this.options.revalidate();
     const policy = this.checks && this.options.policy();
-    if (!this.checks || policy === this.checksPassedUnder) return;
+    if (!this.checks || policy === this.policyAtLastCheck) return;
     for (const check of this.checks.values()) check();
-    this.checksPassedUnder = policy;
+    this.policyAtLastCheck = policy;
   }
 
   /**

@@ -2,7 +2,7 @@
 import { type Clock, type EventLog } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
 import { Access, fullAccess, notPermitted } from './access';
-import { type Authenticated, Authentication, type Credentials } from './authentication';
+import { type AuthenticatedCaller, Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
@@ -35,7 +35,7 @@ export function unrestrictedAdmission(options: Pick<AdmissionOptions, 'clock' | 
 
 export class Admission {
   private readonly warnings: LogRateLimiter;
-  private readonly refusals = new Map<string, number>();
+  private readonly refusalCounts = new Map<string, number>();
 
   constructor(private readonly options: AdmissionOptions) {
     this.warnings = new LogRateLimiter(options.clock, options.log);
@@ -78,7 +78,7 @@ export class Admission {
 
   /** Counts of refused calls, keyed by reason. */
   refused(): ReadonlyMap<string, number> {
-    return this.refusals;
+    return this.refusalCounts;
   }
 
   /**
@@ -87,7 +87,7 @@ export class Admission {
    * @returns the caller's permissions. Throws or rejects with a RefusedError.
    */
   admit(call: string, credentials: Credentials, permission = permissionOfMethod(call)): Access | Promise<Access> {
-    if (!permission) throw noPermissionDefined(call);
+    if (!permission) throw noPermissionDefinedError(call);
     const refuse = (error: unknown): never => {
       if (error instanceof RefusedError) this.recordRefusal(call, credentials.connection, error);
       throw error;
@@ -126,7 +126,7 @@ export class Admission {
     return catchUp ? catchUp.then(authenticate) : authenticate();
   }
 
-  private createAccess(call: string, permission: CallPermission, authenticated: Authenticated): Access {
+  private createAccess(call: string, permission: CallPermission, authenticated: AuthenticatedCaller): Access {
     const { caller, revalidate: renew } = authenticated;
     const { policy } = this.options;
     // The rescue key works even while the policy is unusable.
@@ -155,10 +155,10 @@ export class Admission {
     });
   }
 
-  private createAccessOnStream(call: string, authenticated: Authenticated): Access {
+  private createAccessOnStream(call: string, authenticated: AuthenticatedCaller): Access {
     const permission = permissionOfMethod(call);
     try {
-      if (!permission) throw noPermissionDefined(call);
+      if (!permission) throw noPermissionDefinedError(call);
       return this.createAccess(call, permission, authenticated);
     } catch (error) {
       if (error instanceof RefusedError) this.recordRefusal(call, authenticated.caller, error);
@@ -167,12 +167,12 @@ export class Admission {
   }
 
   private recordRefusal(call: string, { subject, by }: Caller, { reason, message }: RefusedError): void {
-    this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
+    this.refusalCounts.set(reason, (this.refusalCounts.get(reason) ?? 0) + 1);
     this.warnings.warn({ call, subject, by, reason }, `a call was refused: ${message}`);
   }
 }
 
-function noPermissionDefined(call: string): RefusedError {
+function noPermissionDefinedError(call: string): RefusedError {
   return new RefusedError('NOT_PERMITTED', `Nobody is permitted to call ${call}: no permission is defined for it.`);
 }
 

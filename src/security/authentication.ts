@@ -12,7 +12,7 @@ export interface Credentials {
   readonly authorization: string | undefined;
 }
 
-export interface Authenticated {
+export interface AuthenticatedCaller {
   readonly caller: Caller;
   /** Throws a RefusedError once the credentials are no longer valid. */
   readonly revalidate: () => unknown;
@@ -46,7 +46,7 @@ export class Authentication {
    * Identifies the caller. A bearer token takes precedence over the certificate, so that a proxy with its own
    * certificate can forward the caller's identity.
    */
-  authenticate({ authorization, connection }: Credentials): Authenticated | Promise<Authenticated> {
+  authenticate({ authorization, connection }: Credentials): AuthenticatedCaller | Promise<AuthenticatedCaller> {
     const token = authorization === undefined ? undefined : BEARER_PATTERN.exec(authorization)?.[1];
     // Authorization schemes other than Bearer are ignored, because they are meant for an intermediate proxy.
     if (token === undefined) {
@@ -57,13 +57,14 @@ export class Authentication {
     }
     const { tokens, keys, isRequired } = this.options;
     if (tokens && JWT_PATTERN.test(token)) return authenticateJwt(tokens, token);
-    const find = (): Caller => {
+    const findKeyCaller = (): Caller => {
       const caller = keys?.find(token);
       if (caller) return caller;
       throw new RefusedError('CREDENTIALS_INVALID', 'The token is unknown here, or was revoked.');
     };
-    if (!isRequired() && !keys?.find(token)) return { caller: ANONYMOUS, revalidate: () => isRequired() && find() };
-    return { caller: find(), revalidate: find };
+    if (!isRequired() && !keys?.find(token))
+      return { caller: ANONYMOUS, revalidate: () => isRequired() && findKeyCaller() };
+    return { caller: findKeyCaller(), revalidate: findKeyCaller };
   }
 
   private requireCredentials({ by, certificateError }: ConnectionCaller): void {
@@ -79,8 +80,11 @@ export class Authentication {
   }
 }
 
-function authenticateJwt(tokens: IssuerTokens, token: string): Authenticated | Promise<Authenticated> {
-  const finish = ({ caller, expiresAt }: Awaited<ReturnType<IssuerTokens['verify']>>): Authenticated => ({
+function authenticateJwt(tokens: IssuerTokens, token: string): AuthenticatedCaller | Promise<AuthenticatedCaller> {
+  const toAuthenticated = ({
+    caller,
+    expiresAt,
+  }: Awaited<ReturnType<IssuerTokens['verify']>>): AuthenticatedCaller => ({
     caller,
     revalidate: () => {
       if (Date.now() < expiresAt) return;
@@ -88,5 +92,5 @@ function authenticateJwt(tokens: IssuerTokens, token: string): Authenticated | P
     },
   });
   const cached = tokens.findCached(token);
-  return cached ? finish(cached) : tokens.verify(token).then(finish);
+  return cached ? toAuthenticated(cached) : tokens.verify(token).then(toAuthenticated);
 }

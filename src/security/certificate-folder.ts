@@ -7,7 +7,7 @@ import { Authority, type KeyPair } from './authority';
 const AUTHORITY_DAYS = 3_650;
 const GOSSIP_KEY_BYTES = 32;
 /** Every server certificate includes these names, so that a node can be reached from its own machine. */
-const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
 export interface NodeFiles {
   readonly folder: string;
@@ -30,8 +30,8 @@ export interface ClientFiles {
 export class CertificateFolder {
   private constructor(
     private readonly path: string,
-    private readonly clients: Authority,
-    private readonly peers: Authority,
+    private readonly clientAuthority: Authority,
+    private readonly peerAuthority: Authority,
   ) {}
 
   /** Creates the folder and its certificate authorities if they do not exist yet. */
@@ -39,10 +39,10 @@ export class CertificateFolder {
     await mkdir(path, { recursive: true, mode: 0o700 });
     const gossipKeyPath = join(path, 'gossip.key');
     if (!existsSync(gossipKeyPath)) await save(gossipKeyPath, `${randomBytes(GOSSIP_KEY_BYTES).toString('base64')}\n`);
-    const clients = await loadOrCreateAuthority(join(path, 'ca'), 'ledger-node clients and servers');
+    const clientAuthority = await loadOrCreateAuthority(join(path, 'ca'), 'ledger-node clients and servers');
     return new CertificateFolder(
       path,
-      clients,
+      clientAuthority,
       await loadOrCreateAuthority(join(path, 'peer-ca'), 'ledger-node peers'),
     );
   }
@@ -56,13 +56,23 @@ export class CertificateFolder {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     const pathOf = (fileName: string): string => join(folder, fileName);
     const certificateHosts = hosts.length > 0 ? hosts : await hostsOf(pathOf('server.crt'));
-    const names = [...new Set([name, ...LOOPBACK, ...certificateHosts])];
-    const server = await this.clients.issue({ commonName: name, uses: ['serverAuth'], hosts: names, days });
-    const peer = await this.peers.issue({ commonName: name, uses: ['serverAuth', 'clientAuth'], hosts: [name], days });
-    await savePair(pathOf('server'), server);
-    await savePair(pathOf('peer'), peer);
-    await save(pathOf('ca.crt'), this.clients.pair.cert);
-    await save(pathOf('peer-ca.crt'), this.peers.pair.cert);
+    const names = [...new Set([name, ...LOOPBACK_HOSTS, ...certificateHosts])];
+    const serverKeyPair = await this.clientAuthority.issue({
+      commonName: name,
+      uses: ['serverAuth'],
+      hosts: names,
+      days,
+    });
+    const peerKeyPair = await this.peerAuthority.issue({
+      commonName: name,
+      uses: ['serverAuth', 'clientAuth'],
+      hosts: [name],
+      days,
+    });
+    await savePair(pathOf('server'), serverKeyPair);
+    await savePair(pathOf('peer'), peerKeyPair);
+    await save(pathOf('ca.crt'), this.clientAuthority.pair.cert);
+    await save(pathOf('peer-ca.crt'), this.peerAuthority.pair.cert);
     await save(pathOf('gossip.key'), await readFile(join(this.path, 'gossip.key'), 'utf8'));
     return {
       folder,
@@ -82,8 +92,11 @@ export class CertificateFolder {
   async addClient(name: string, days: number): Promise<ClientFiles> {
     const folder = join(this.path, 'clients', name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    await savePair(join(folder, 'client'), await this.clients.issue({ commonName: name, uses: ['clientAuth'], days }));
-    await save(join(folder, 'ca.crt'), this.clients.pair.cert);
+    await savePair(
+      join(folder, 'client'),
+      await this.clientAuthority.issue({ commonName: name, uses: ['clientAuth'], days }),
+    );
+    await save(join(folder, 'ca.crt'), this.clientAuthority.pair.cert);
     return {
       folder,
       ca: join(folder, 'ca.crt'),
@@ -97,9 +110,9 @@ async function loadOrCreateAuthority(path: string, name: string): Promise<Author
   if (existsSync(`${path}.crt`)) {
     return Authority.load({ cert: await readFile(`${path}.crt`, 'utf8'), key: await readFile(`${path}.key`, 'utf8') });
   }
-  const created = await Authority.create(name, AUTHORITY_DAYS);
-  await savePair(path, created.pair);
-  return created;
+  const newAuthority = await Authority.create(name, AUTHORITY_DAYS);
+  await savePair(path, newAuthority.pair);
+  return newAuthority;
 }
 
 /**

@@ -25,7 +25,7 @@ export class IssuedKeys implements AccessKeys {
   constructor(private readonly reader: () => Pick<LedgerReader, 'accessKey'>) {}
 
   find(key: string): Caller | undefined {
-    const found = KEY_PATTERN.test(key) ? this.reader().accessKey(accessKeyHash(key)) : undefined;
-    return found && { subject: found.name, by: 'key' };
+    const storedKey = KEY_PATTERN.test(key) ? this.reader().accessKey(accessKeyHash(key)) : undefined;
+    return storedKey && { subject: storedKey.name, by: 'key' };
   }
 }

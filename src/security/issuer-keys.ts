@@ -64,10 +64,10 @@ export interface RemoteKeysOptions {
 export class RemoteKeys implements IssuerKeys {
   cached: KeySet | undefined;
   private text = '';
-  private discovered: { readonly url: string; readonly at: number } | undefined;
+  private discoveryResult: { readonly url: string; readonly at: number } | undefined;
   private fetchedAt = -Infinity;
   private attemptedAt = -Infinity;
-  private fetching: Promise<KeySet> | undefined;
+  private pendingFetch: Promise<KeySet> | undefined;
   private isFailing = false;
 
   constructor(private readonly options: RemoteKeysOptions) {}
@@ -77,12 +77,12 @@ export class RemoteKeys implements IssuerKeys {
     if (cached === undefined) return this.reload();
     if (this.options.now() - this.fetchedAt < MAX_KEYS_AGE_MS) return cached;
     // The failure is logged. Once the issuer is known to be down, calls no longer wait for it.
-    const refreshed = this.reload().catch(() => cached);
-    return this.isFailing ? cached : refreshed;
+    const refreshedKeys = this.reload().catch(() => cached);
+    return this.isFailing ? cached : refreshedKeys;
   }
 
   reload(): Promise<KeySet> {
-    return (this.fetching ??= this.fetchAndLog().finally(() => (this.fetching = undefined)));
+    return (this.pendingFetch ??= this.fetchAndLog().finally(() => (this.pendingFetch = undefined)));
   }
 
   private async fetchAndLog(): Promise<KeySet> {
@@ -117,10 +117,10 @@ export class RemoteKeys implements IssuerKeys {
 
   private async discoveredUrl(): Promise<string> {
     const { issuer, now } = this.options;
-    if (!this.discovered || this.isFailing || now() - this.discovered.at >= MAX_KEYS_AGE_MS) {
-      this.discovered = { url: await discoverKeysUrl(issuer), at: now() };
+    if (!this.discoveryResult || this.isFailing || now() - this.discoveryResult.at >= MAX_KEYS_AGE_MS) {
+      this.discoveryResult = { url: await discoverKeysUrl(issuer), at: now() };
     }
-    return this.discovered.url;
+    return this.discoveryResult.url;
   }
 }
 

@@ -13,7 +13,7 @@ export interface TokenHolder {
   readonly expiresAt: number;
 }
 
-interface Verified {
+interface VerifiedToken {
   readonly payload: JWTPayload;
   readonly keys: KeySet;
 }
@@ -96,29 +96,29 @@ export class IssuerTokens {
 
   private callerOf(payload: JWTPayload): Caller {
     const { sub } = payload;
-    if (typeof sub !== 'string' || sub === '') throw invalidToken('it names no subject');
+    if (typeof sub !== 'string' || sub === '') throw invalidTokenError('it names no subject');
     const { subjectPrefix = '', rolesClaim } = this.options;
     const caller = { subject: `${subjectPrefix}${sub}`, by: 'jwt' } as const;
-    return rolesClaim === undefined ? caller : { ...caller, roles: rolesIn(payload, rolesClaim) };
+    return rolesClaim === undefined ? caller : { ...caller, roles: rolesFromClaim(payload, rolesClaim) };
   }
 
-  private async verifyWithNewestKeys(token: string): Promise<Verified> {
+  private async verifyWithNewestKeys(token: string): Promise<VerifiedToken> {
     const keys = await this.keys.current();
     try {
-      return await this.verifyWith(keys, token);
+      return await this.verifyWithKeySet(keys, token);
     } catch (error) {
       // Reload the keys after either error, because a rotated key may have a new id, the id of the old key, or no id.
       const isUnknownKey = error instanceof errors.JWKSNoMatchingKey;
       if (!isUnknownKey && !(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
-      const newest = await this.keys.reload().catch((outage: unknown) => {
+      const newestKeys = await this.keys.reload().catch((outage: unknown) => {
         throw isUnknownKey ? outage : error;
       });
-      if (newest === keys) throw error;
-      return this.verifyWith(newest, token);
+      if (newestKeys === keys) throw error;
+      return this.verifyWithKeySet(newestKeys, token);
     }
   }
 
-  private async verifyWith(keys: KeySet, token: string): Promise<Verified> {
+  private async verifyWithKeySet(keys: KeySet, token: string): Promise<VerifiedToken> {
     try {
       return { payload: (await jwtVerify(token, keys, this.requirements)).payload, keys };
     } catch (error) {
@@ -136,15 +136,15 @@ export class IssuerTokens {
   }
 }
 
-function rolesIn(payload: JWTPayload, claim: string): readonly string[] {
-  const value = claimAt(payload, claim) ?? [];
+function rolesFromClaim(payload: JWTPayload, claim: string): readonly string[] {
+  const value = claimByPath(payload, claim) ?? [];
   // Only scopes are separated by spaces (RFC 8693, section 4.2). In other claims, a single role name may contain
   // spaces.
   const roles = typeof value !== 'string' ? value : claim === 'scope' || claim === 'scp' ? value.split(' ') : [value];
   if (!Array.isArray(roles) || !roles.every((role): role is string => typeof role === 'string')) {
-    throw invalidToken(`its claim "${claim}" is neither a string nor a list of strings`);
+    throw invalidTokenError(`its claim "${claim}" is neither a string nor a list of strings`);
   }
-  if (roles.length > MAX_ROLES) throw invalidToken(`its claim "${claim}" has more than ${MAX_ROLES} roles`);
+  if (roles.length > MAX_ROLES) throw invalidTokenError(`its claim "${claim}" has more than ${MAX_ROLES} roles`);
   return roles;
 }
 
@@ -152,14 +152,14 @@ function rolesIn(payload: JWTPayload, claim: string): readonly string[] {
  * Looks up a claim. A dot can select a nested field, as in `realm_access.roles`, or be part of a name, as in
  * `https://example.com/roles`.
  */
-function claimAt(claims: unknown, path: string): unknown {
+function claimByPath(claims: unknown, path: string): unknown {
   if (typeof claims !== 'object' || claims === null) return undefined;
   const entries: [string, unknown][] = Object.entries(claims);
-  const exact = entries.find(([name]) => name === path);
-  if (exact) return exact[1];
+  const exactMatch = entries.find(([name]) => name === path);
+  if (exactMatch) return exactMatch[1];
   return entries
     .filter(([name]) => path.startsWith(`${name}.`))
-    .map(([name, value]) => claimAt(value, path.slice(name.length + 1)))
+    .map(([name, value]) => claimByPath(value, path.slice(name.length + 1)))
     .find((value) => value !== undefined);
 }
 
@@ -168,23 +168,23 @@ function digestOf(token: string): string {
 }
 
 function refusalOf(error: unknown): RefusedError {
-  if (error instanceof errors.JWTExpired) return invalidToken('it has expired', error);
+  if (error instanceof errors.JWTExpired) return invalidTokenError('it has expired', error);
   if (error instanceof errors.JWTClaimValidationFailed) {
-    return invalidToken(`its claim "${error.claim}" is not what this node expects`, error);
+    return invalidTokenError(`its claim "${error.claim}" is not what this node expects`, error);
   }
   if (error instanceof errors.JWKSNoMatchingKey)
-    return invalidToken('it is not signed with any key of the issuer', error);
+    return invalidTokenError('it is not signed with any key of the issuer', error);
   const isTokenError =
     error instanceof errors.JWTInvalid ||
     error instanceof errors.JWSInvalid ||
     error instanceof errors.JWSSignatureVerificationFailed ||
     error instanceof errors.JOSEAlgNotAllowed ||
     error instanceof errors.JOSENotSupported;
-  if (isTokenError) return invalidToken('it is not a valid JWT of the issuer', error);
+  if (isTokenError) return invalidTokenError('it is not a valid JWT of the issuer', error);
   const message = 'The keys of the issuer cannot be read now, so the token cannot be checked.';
   return new RefusedError('ISSUER_KEYS_UNAVAILABLE', message, { cause: error });
 }
 
-function invalidToken(reason: string, cause?: unknown): RefusedError {
+function invalidTokenError(reason: string, cause?: unknown): RefusedError {
   return new RefusedError('CREDENTIALS_INVALID', `The token is not accepted: ${reason}.`, { cause });
 }

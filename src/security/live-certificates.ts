@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { EventLog } from '../platform/environment';
 import { checkTlsMaterial, readTlsFiles, type TlsExpectations, type TlsMaterial } from './tls-material';
-import { certificatesIn } from './trust-anchors';
+import { parsePemCertificates } from './trust-anchors';
 
 const DAY_MS = 86_400_000;
 const WARN_DAYS = 30;
@@ -33,7 +33,7 @@ export class LiveCertificates {
 
   private constructor(
     private readonly options: LiveCertificatesOptions,
-    private current: TlsMaterial,
+    private currentMaterial: TlsMaterial,
   ) {
     this.noteAuthorityExpiry();
   }
@@ -52,7 +52,7 @@ export class LiveCertificates {
   }
 
   get material(): TlsMaterial {
-    return this.current;
+    return this.currentMaterial;
   }
 
   /** Registers a listener that is called whenever the certificates are replaced. */
@@ -62,47 +62,52 @@ export class LiveCertificates {
 
   /** Reads the files again and applies any changes. Never rejects. */
   async refresh(): Promise<void> {
-    const { events, files, now, use } = this.options;
+    const { events, files, now, use: applyMaterial } = this.options;
     this.warnOfExpiry();
     // An expired intermediate authority stays trusted until the TLS options are rebuilt, so force a rebuild.
-    if (now() >= this.nextAuthorityExpiry) this.use({ ...this.current });
+    if (now() >= this.nextAuthorityExpiry) this.applyMaterial({ ...this.currentMaterial });
     let material: TlsMaterial;
     try {
-      material = await readTlsFiles(use, files);
-      if (isSame(material, this.current)) return this.clearErrors();
+      material = await readTlsFiles(applyMaterial, files);
+      if (isSame(material, this.currentMaterial)) return this.clearErrors();
       checkTlsMaterial(material, { ...this.options, now: now() });
     } catch (error) {
       this.reportError((error as Error).message);
       return;
     }
     this.clearErrors();
-    this.use(material);
-    const ends = new X509Certificate(this.current.cert).validTo;
-    events.info({ file: files.cert, ends }, `loaded new ${use} certificates; open connections are not affected`);
+    this.applyMaterial(material);
+    const ends = new X509Certificate(this.currentMaterial.cert).validTo;
+    events.info(
+      { file: files.cert, ends },
+      `loaded new ${applyMaterial} certificates; open connections are not affected`,
+    );
     this.lastWarningDay = -1;
     this.warnOfExpiry();
   }
 
   ends(): CertificateExpiry[] {
     const { files } = this.options;
-    const { ca, cert } = this.current;
+    const { ca, cert } = this.currentMaterial;
     const expiryOf = (file: string, pem: Buffer): CertificateExpiry => ({
       file,
-      expiresAt: Math.min(...certificatesIn(pem).map((certificate) => Date.parse(certificate.validTo))),
+      expiresAt: Math.min(...parsePemCertificates(pem).map((certificate) => Date.parse(certificate.validTo))),
     });
     return [expiryOf(files.cert, cert), ...(ca && files.ca !== undefined ? [expiryOf(files.ca, ca)] : [])];
   }
 
-  private use(material: TlsMaterial): void {
-    this.current = material;
+  private applyMaterial(material: TlsMaterial): void {
+    this.currentMaterial = material;
     this.noteAuthorityExpiry();
     for (const listener of this.listeners) listener(material);
   }
 
   private noteAuthorityExpiry(): void {
     const now = this.options.now();
-    const times = certificatesIn(this.current.ca ?? EMPTY_BUFFER).map((certificate) => Date.parse(certificate.validTo));
-    this.nextAuthorityExpiry = Math.min(...times.filter((time) => time > now));
+    const expiryTimes = parsePemCertificates(this.currentMaterial.ca ?? EMPTY_BUFFER).map((certificate) =>
+      Date.parse(certificate.validTo),
+    );
+    this.nextAuthorityExpiry = Math.min(...expiryTimes.filter((time) => time > now));
   }
 
   private clearErrors(): void {
@@ -127,9 +132,9 @@ export class LiveCertificates {
     if (today === this.lastWarningDay) return;
     this.lastWarningDay = today;
     for (const { expiresAt, file } of this.ends()) {
-      const days = Math.floor((expiresAt - now) / DAY_MS);
-      if (days >= WARN_DAYS) continue;
-      const expiryText = expiresAt <= now ? 'has expired' : `expires in ${days} days`;
+      const daysLeft = Math.floor((expiresAt - now) / DAY_MS);
+      if (daysLeft >= WARN_DAYS) continue;
+      const expiryText = expiresAt <= now ? 'has expired' : `expires in ${daysLeft} days`;
       this.options.events.warn(
         { file, ends: new Date(expiresAt).toISOString() },
         `a certificate ${expiryText}: replace the file; the node loads it without a restart`,

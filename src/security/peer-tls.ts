@@ -11,7 +11,7 @@ import { tlsOptionsOf, peerCertificateProblem, type TlsMaterial } from './tls-ma
  */
 export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    const secured = connect({
+    const tlsSocket = connect({
       ...tlsOptionsOf(material),
       socket,
       minVersion: 'TLSv1.3',
@@ -19,9 +19,9 @@ export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duple
       // node.
       checkServerIdentity: () => undefined,
     });
-    secured.once('secureConnect', () => resolve(secured));
-    secured.once('error', (error: Error) => reject(new Error(describeHandshakeError(error), { cause: error })));
-    secured.once('close', () => reject(new Error('the peer closed the connection during the TLS handshake')));
+    tlsSocket.once('secureConnect', () => resolve(tlsSocket));
+    tlsSocket.once('error', (error: Error) => reject(new Error(describeHandshakeError(error), { cause: error })));
+    tlsSocket.once('close', () => reject(new Error('the peer closed the connection during the TLS handshake')));
   });
 }
 
@@ -32,16 +32,18 @@ function describeHandshakeError(error: Error): string {
 
 /** Admits a peer if the peer's certificate belongs to the node `nodeName`. */
 export function admitPeer(nodeName: string, connection: Duplex): Admission {
-  const refused = (reason: string): Admission => ({ ok: false, reason });
+  const refusedAdmission = (reason: string): Admission => ({ ok: false, reason });
   if (!(connection instanceof TLSSocket)) {
-    return refused(
+    return refusedAdmission(
       `nodes of this cluster use TLS: start "${nodeName}" with --peer-tls-cert-file, -key-file and -ca-file`,
     );
   }
   const certificate = connection.getPeerCertificate();
-  if (Object.keys(certificate).length === 0) return refused(`"${nodeName}" presented no certificate`);
+  if (Object.keys(certificate).length === 0) return refusedAdmission(`"${nodeName}" presented no certificate`);
   const problem = connection.authorized
     ? peerCertificateProblem(certificate, nodeName, connection.getCertificate() as PeerCertificate)
     : describeTlsError(connection.authorizationError);
-  return problem === undefined ? { ok: true } : refused(`the certificate of "${nodeName}" is refused: ${problem}`);
+  return problem === undefined
+    ? { ok: true }
+    : refusedAdmission(`the certificate of "${nodeName}" is refused: ${problem}`);
 }

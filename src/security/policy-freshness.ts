@@ -21,8 +21,8 @@ const UNSECURED_LEASE_MS = 1_000;
 
 export class PolicyFreshness {
   /** The identities of the states that have caught up at least once. */
-  private readonly caughtUp = new WeakSet<object>();
-  private catchingUp: Promise<void> | undefined;
+  private readonly caughtUpIdentities = new WeakSet<object>();
+  private pendingCatchUp: Promise<void> | undefined;
   private confirmedTerm = 0;
   private confirmedAt = -Infinity;
   /** The confirmation that the newest write is waiting for. */
@@ -37,15 +37,15 @@ export class PolicyFreshness {
   /** See PolicySource.ensureCaughtUp. */
   ensureCaughtUp(): Promise<void> | undefined {
     const identity = this.state.identity();
-    if (this.caughtUp.has(identity)) return undefined;
+    if (this.caughtUpIdentities.has(identity)) return undefined;
     if (this.state.hasCaughtUp()) {
-      this.caughtUp.add(identity);
+      this.caughtUpIdentities.add(identity);
       return undefined;
     }
-    this.catchingUp ??= this.catchUp(CATCH_UP_TIMEOUT_MS).finally(() => {
-      this.catchingUp = undefined;
+    this.pendingCatchUp ??= this.catchUp(CATCH_UP_TIMEOUT_MS).finally(() => {
+      this.pendingCatchUp = undefined;
     });
-    return this.catchingUp;
+    return this.pendingCatchUp;
   }
 
   /** See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their order. */
@@ -77,7 +77,7 @@ export class PolicyFreshness {
     const { state } = this;
     const [term, startedAt] = [state.leaderTerm(), this.now()];
     await state.catchUp(timeoutMs);
-    this.caughtUp.add(state.identity());
+    this.caughtUpIdentities.add(state.identity());
     this.confirmedTerm = Math.max(this.confirmedTerm, term);
     this.confirmedAt = Math.max(this.confirmedAt, startedAt);
   }

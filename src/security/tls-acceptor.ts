@@ -33,7 +33,7 @@ export class TlsAcceptor {
    * Sockets in the handshake, keyed by remote address, oldest first. `settle` cancels the timeout and removes the
    * entry.
    */
-  private readonly pending = new Map<string, { readonly socket: Socket; readonly settle: () => void }>();
+  private readonly pendingHandshakes = new Map<string, { readonly socket: Socket; readonly settle: () => void }>();
   private readonly warnings: LogRateLimiter;
 
   constructor(private readonly options: TlsAcceptorOptions) {
@@ -51,7 +51,7 @@ export class TlsAcceptor {
       this.server.setSecureContext({ ...tlsOptionsOf(replaced), minVersion: 'TLSv1.2' }),
     );
     this.server.on('secureConnection', (socket) => {
-      this.pending.get(remoteOf(socket))?.settle();
+      this.pendingHandshakes.get(remoteOf(socket))?.settle();
       options.onConnection(socket);
     });
     this.server.on('tlsClientError', (error, socket) => {
@@ -63,34 +63,34 @@ export class TlsAcceptor {
   /** Takes over a connection. Any bytes that were already read from it must have been put back with `unshift`. */
   accept(socket: Socket): void {
     const remote = remoteOf(socket);
-    if (this.pending.size >= MAX_HANDSHAKES) this.dropOldest();
+    if (this.pendingHandshakes.size >= MAX_HANDSHAKES) this.dropOldest();
     const timer = setTimeout(() => socket.destroy(), this.options.handshakeMs ?? DEFAULT_HANDSHAKE_MS);
     const settle = (): void => {
       clearTimeout(timer);
-      if (this.pending.get(remote)?.socket === socket) this.pending.delete(remote);
+      if (this.pendingHandshakes.get(remote)?.socket === socket) this.pendingHandshakes.delete(remote);
     };
-    this.pending.set(remote, { socket, settle });
+    this.pendingHandshakes.set(remote, { socket, settle });
     // Ignore errors until the connection has an owner. A failed socket is simply never handed over.
     socket.on('error', () => undefined);
     socket.once('close', settle);
-    this.begin(socket, settle, false);
+    this.beginHandshake(socket, settle, false);
   }
 
   /** Aborts the handshakes that are in progress. */
   close(): void {
-    for (const { socket } of this.pending.values()) socket.destroy();
+    for (const { socket } of this.pendingHandshakes.values()) socket.destroy();
   }
 
-  private begin(socket: Socket, settle: () => void, readable: boolean): void {
-    const first = socket.read() as Buffer | null;
-    if (first === null || first.length === 0) {
+  private beginHandshake(socket: Socket, settle: () => void, readable: boolean): void {
+    const firstChunk = socket.read() as Buffer | null;
+    if (firstChunk === null || firstChunk.length === 0) {
       // A `readable` event without data means that the other side has closed the connection.
       if (readable) socket.destroy();
-      else socket.once('readable', () => this.begin(socket, settle, true));
+      else socket.once('readable', () => this.beginHandshake(socket, settle, true));
       return;
     }
-    socket.unshift(first);
-    if (first[0] === TLS_HANDSHAKE_BYTE) {
+    socket.unshift(firstChunk);
+    if (firstChunk[0] === TLS_HANDSHAKE_BYTE) {
       this.server.emit('connection', socket);
       return;
     }
@@ -99,9 +99,9 @@ export class TlsAcceptor {
   }
 
   private dropOldest(): void {
-    const [oldest] = this.pending.values();
+    const [oldest] = this.pendingHandshakes.values();
     if (oldest === undefined) return;
-    this.warnings.warn({}, `${this.pending.size} TLS handshakes are in progress: gave up the oldest`);
+    this.warnings.warn({}, `${this.pendingHandshakes.size} TLS handshakes are in progress: gave up the oldest`);
     oldest.settle();
     oldest.socket.destroy();
   }

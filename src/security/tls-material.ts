@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { createSecureContext, type PeerCertificate } from 'node:tls';
 import { StartupError } from '../platform/startup-error';
 import { commonNameOf, identifiesNode, uriOf } from './certificate-names';
-import { certificatesIn, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
+import { parsePemCertificates, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
 
 /**
  * The purpose of a set of certificate, key and CA files. The value is also the prefix of the flags for these files, as
@@ -110,13 +110,15 @@ export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectation
 }
 
 function parseCertificates(pem: Buffer, fail: (reason: string) => never): readonly X509Certificate[] {
-  let found: X509Certificate[] = [];
+  let parsedCertificates: X509Certificate[] = [];
   try {
-    found = certificatesIn(pem);
+    parsedCertificates = parsePemCertificates(pem);
   } catch (error) {
     fail(`it contains a damaged certificate: ${(error as Error).message}`);
   }
-  return found.length > 0 ? found : fail('there is no certificate in PEM format in it ("-----BEGIN CERTIFICATE-----")');
+  return parsedCertificates.length > 0
+    ? parsedCertificates
+    : fail('there is no certificate in PEM format in it ("-----BEGIN CERTIFICATE-----")');
 }
 
 function checkKey(leaf: X509Certificate, pem: Buffer, fail: (reason: string) => never): void {
@@ -161,9 +163,9 @@ function isSignedBy(
   let current = leaf;
   for (let depth = 0; depth <= intermediates.length; depth += 1) {
     if (authorities.some((certificate) => isIssuedBy(current, certificate))) return true;
-    const next = intermediates.find((certificate) => isIssuedBy(current, certificate));
-    if (next === undefined) return false;
-    current = next;
+    const nextIssuer = intermediates.find((certificate) => isIssuedBy(current, certificate));
+    if (nextIssuer === undefined) return false;
+    current = nextIssuer;
   }
   return false;
 }

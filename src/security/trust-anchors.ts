@@ -17,7 +17,7 @@ const DER_SEQUENCE = 0x30;
 const CERTIFICATE_PATTERN = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** The certificates in a PEM file, in their order. Throws if one of them is damaged. */
-export function certificatesIn(pem: Buffer): X509Certificate[] {
+export function parsePemCertificates(pem: Buffer): X509Certificate[] {
   return [...pem.toString('latin1').matchAll(CERTIFICATE_PATTERN)].map(([block]) => new X509Certificate(block));
 }
 
@@ -30,13 +30,13 @@ export function isIssuedBy(child: X509Certificate, issuer: X509Certificate): boo
  * authorities under that root are not trusted. Throws if a certificate is malformed.
  */
 export function withTrustAnchors(pem: Buffer): Buffer {
-  const all = certificatesIn(pem);
-  let next = 0;
+  const allCertificates = parsePemCertificates(pem);
+  let nextIndex = 0;
   const text = pem.toString('latin1').replace(CERTIFICATE_PATTERN, (original) => {
-    const certificate = all[next++]!;
+    const certificate = allCertificates[nextIndex++]!;
     // OpenSSL does not check the dates of a trusted certificate that is not self-signed.
     const isCurrent = Date.parse(certificate.validTo) > Date.now();
-    const lacksIssuer = certificate.ca && !all.some((issuer) => isIssuedBy(certificate, issuer));
+    const lacksIssuer = certificate.ca && !allCertificates.some((issuer) => isIssuedBy(certificate, issuer));
     return (isCurrent && lacksIssuer ? asTrustedCertificate(certificate) : undefined) ?? original;
   });
   return Buffer.from(text, 'latin1');
@@ -49,15 +49,15 @@ export function withTrustAnchors(pem: Buffer): Buffer {
 function asTrustedCertificate(certificate: X509Certificate): string | undefined {
   // Trust settings override the authority's extended key usage, so the settings must not allow more than the extended
   // key usage allows.
-  const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [SERVER_AUTH, CLIENT_AUTH];
-  const usages = [...DER_OF_USAGE].filter(([usage]) => allowed.includes(usage)).map(([, der]) => der);
+  const allowedUsages = (certificate.keyUsage as readonly string[] | undefined) ?? [SERVER_AUTH, CLIENT_AUTH];
+  const usages = [...DER_OF_USAGE].filter(([usage]) => allowedUsages.includes(usage)).map(([, der]) => der);
   if (usages.length === 0) return undefined;
-  const der = Buffer.concat([certificate.raw, shortSequence(shortSequence(Buffer.concat(usages)))]);
+  const der = Buffer.concat([certificate.raw, encodeShortDerSequence(encodeShortDerSequence(Buffer.concat(usages)))]);
   const lines = der.toString('base64').match(/.{1,64}/g)!;
   return ['-----BEGIN TRUSTED CERTIFICATE-----', ...lines, '-----END TRUSTED CERTIFICATE-----'].join('\n');
 }
 
 /** Encodes a DER sequence with a one-byte length, so the content must be shorter than 128 bytes. */
-function shortSequence(content: Buffer): Buffer {
+function encodeShortDerSequence(content: Buffer): Buffer {
   return Buffer.concat([Buffer.of(DER_SEQUENCE, content.length), content]);
 }

@@ -25,7 +25,7 @@ export interface CallTracer {
 }
 
 /** Runs a call and ends its trace when the call finishes. Without a trace, it only runs the call. */
-export async function traced<T>(trace: CallTrace | undefined, work: () => Promise<T> | T): Promise<T> {
+export async function runTraced<T>(trace: CallTrace | undefined, work: () => Promise<T> | T): Promise<T> {
   if (trace === undefined) return work();
   try {
     const result = await work();

@@ -108,7 +108,7 @@ export function notFound(reason: ApiReason, message: string): ApiError {
   return new ApiError(reason, message, { code: 'NOT_FOUND' });
 }
 
-export function shuttingDown(): ApiError {
+export function shuttingDownError(): ApiError {
   return new ApiError('SHUTTING_DOWN', 'This node is stopping; ask another one.');
 }
 

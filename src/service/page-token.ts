@@ -29,9 +29,11 @@ export function decodePageToken(
 ): number[] {
   const size = 1 + 8 * count + DIGEST_BYTES;
   const bytes = token.length === Math.ceil((size * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
-  const hasLayout = bytes.length === size && bytes[0] === VERSION;
-  const position = hasLayout ? Array.from({ length: count }, (_, i) => Number(bytes.readBigUInt64BE(1 + 8 * i))) : [];
-  if (!hasLayout || !position.every(isValid)) throw tokenError('is invalid. Use one from an earlier response.');
+  const hasExpectedLayout = bytes.length === size && bytes[0] === VERSION;
+  const position = hasExpectedLayout
+    ? Array.from({ length: count }, (_, i) => Number(bytes.readBigUInt64BE(1 + 8 * i)))
+    : [];
+  if (!hasExpectedLayout || !position.every(isValid)) throw tokenError('is invalid. Use one from an earlier response.');
   if (bytes.subarray(-DIGEST_BYTES).equals(digestOf(filters))) return position;
   throw tokenError('belongs to a list with other filters; ask for its first page.');
 }

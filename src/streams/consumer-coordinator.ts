@@ -131,7 +131,7 @@ export class ConsumerCoordinator {
   async change(change: ConsumerChange, deadlineMs: number): Promise<void> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
-    if (leaderId === '') throw noLeader('no leader is known');
+    if (leaderId === '') throw noLeaderError('no leader is known');
     try {
       if (leaderId === replica.id) await this.sessions.change(change);
       else await call(leaderId, PEER_CALLS.consumerChange, encodeJson(change), deadlineMs);
@@ -143,7 +143,7 @@ export class ConsumerCoordinator {
   private async heartbeat(heartbeat: ConsumerHeartbeat, deadlineMs: number): Promise<HeartbeatResponse> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
-    if (leaderId === '') throw noLeader('no leader is known');
+    if (leaderId === '') throw noLeaderError('no leader is known');
     try {
       if (leaderId === replica.id) return await this.sessions.heartbeat(heartbeat);
       const response = await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs);
@@ -155,7 +155,7 @@ export class ConsumerCoordinator {
 }
 
 /** Reasons for which the leader refuses a request outright. After any other error, the next heartbeat may succeed. */
-const REFUSALS: readonly Reason[] = [
+const REFUSAL_REASONS: readonly Reason[] = [
   'STREAM_NOT_FOUND',
   'CONSUMER_NOT_FOUND',
   'CONSUMER_ACTIVE',
@@ -164,13 +164,13 @@ const REFUSALS: readonly Reason[] = [
 ];
 
 function nodeErrorOf(error: unknown): unknown {
-  if (error instanceof ReplicaError) return noLeader(error.message);
+  if (error instanceof ReplicaError) return noLeaderError(error.message);
   if (!(error instanceof CallError)) return error;
-  const refusal = error.remote ? REFUSALS.find((reason) => reason === error.reason) : undefined;
-  return refusal ? new NodeError(refusal, error.message) : noLeader(error.message);
+  const refusal = error.remote ? REFUSAL_REASONS.find((reason) => reason === error.reason) : undefined;
+  return refusal ? new NodeError(refusal, error.message) : noLeaderError(error.message);
 }
 
-function noLeader(reason: string): NodeError {
+function noLeaderError(reason: string): NodeError {
   const message = `The leader of group 0, which coordinates consumers, did not answer (${reason}).`;
   return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
 }

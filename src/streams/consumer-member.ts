@@ -33,25 +33,25 @@ const NON_RETRYABLE_CODES: ReadonlySet<string> = new Set<NodeError['code']>([
 
 /** A member of a named consumer, on the node that its client is connected to. It sends heartbeats until it leaves. */
 export class ConsumerMember implements ConsumerMembership {
-  private held: readonly AssignedPartition[] = [];
+  private heldPartitions: readonly AssignedPartition[] = [];
   /** Partitions that this member has stopped reading, but has not yet reported to the leader as released. */
   private gaveBack: readonly AssignedPartition[] = [];
   /** For each assigned partition, the offset up to which (exclusive) all records have been processed. */
   private readonly processedOffsets = new WeakMap<AssignedPartition, number>();
   private round = 0;
   private createdAt = 0;
-  private againMillis = 0;
+  private nextHeartbeatDelayMs = 0;
   /** When the last acknowledged heartbeat was sent. */
   private lastAckedHeartbeatAt: number;
   private endError: Error | undefined;
   private isLeaving = false;
   private heartbeatLoop: Promise<void> | undefined;
-  private readonly changes: Pick<ChangeSignal, 'next' | 'notify'>;
-  private readonly leaving: Pick<ChangeSignal, 'next' | 'notify'>;
+  private readonly changeSignal: Pick<ChangeSignal, 'next' | 'notify'>;
+  private readonly leaveSignal: Pick<ChangeSignal, 'next' | 'notify'>;
 
   private constructor(private readonly options: ConsumerMemberOptions) {
-    this.changes = options.signal();
-    this.leaving = options.signal();
+    this.changeSignal = options.signal();
+    this.leaveSignal = options.signal();
     this.lastAckedHeartbeatAt = options.now();
   }
 
@@ -68,7 +68,7 @@ export class ConsumerMember implements ConsumerMembership {
         break;
       } catch (error) {
         if (isNonRetryable(error) || options.now() + RETRY_DELAY_MS >= deadline) throw error;
-        await member.leaving.next(RETRY_DELAY_MS);
+        await member.leaveSignal.next(RETRY_DELAY_MS);
       }
     }
     member.heartbeatLoop = member.runHeartbeatLoop();
@@ -90,7 +90,7 @@ export class ConsumerMember implements ConsumerMembership {
       createdAt,
       member,
       round,
-      holds: this.positionsOf(this.held),
+      holds: this.positionsOf(this.heldPartitions),
       gaveBack: [],
       leaves: false,
     };
@@ -100,22 +100,24 @@ export class ConsumerMember implements ConsumerMembership {
     currentAssignment: readonly AssignedPartition[] | undefined,
     signal: AbortSignal,
   ): Promise<readonly AssignedPartition[]> {
-    while (this.held === currentAssignment) {
+    while (this.heldPartitions === currentAssignment) {
       signal.throwIfAborted();
       if (this.endError !== undefined) throw this.endError;
-      await this.changes.next(WAIT_SLICE_MS, signal);
+      await this.changeSignal.next(WAIT_SLICE_MS, signal);
     }
-    return this.held;
+    return this.heldPartitions;
   }
 
   done(partition: number, nextOffset: number): void {
-    const assigned = [...this.held, ...this.gaveBack].find((assignment) => assignment.partition === partition);
+    const assigned = [...this.heldPartitions, ...this.gaveBack].find(
+      (assignment) => assignment.partition === partition,
+    );
     if (assigned) this.processedOffsets.set(assigned, Math.max(this.processedOffsetOf(assigned), nextOffset));
   }
 
   async leave(): Promise<void> {
     this.isLeaving = true;
-    this.leaving.notify();
+    this.leaveSignal.notify();
     await this.heartbeatLoop;
     if (this.endError !== undefined) return;
     this.releaseAll();
@@ -131,13 +133,13 @@ export class ConsumerMember implements ConsumerMembership {
   /** Sends heartbeats until the member leaves or is ended by an error. */
   private async runHeartbeatLoop(): Promise<void> {
     while (!this.isLeaving && this.endError === undefined) {
-      await this.leaving.next(this.gaveBack.length > 0 ? RETRY_DELAY_MS : this.againMillis);
+      await this.leaveSignal.next(this.gaveBack.length > 0 ? RETRY_DELAY_MS : this.nextHeartbeatDelayMs);
       if (this.isLeaving) return;
       const remainingMs = this.lastAckedHeartbeatAt + this.options.sessionTimeoutMs - this.options.now();
       try {
         await this.heartbeat(Math.max(1, Math.min(HEARTBEAT_DEADLINE_MS, remainingMs)));
       } catch (error) {
-        this.againMillis = RETRY_DELAY_MS;
+        this.nextHeartbeatDelayMs = RETRY_DELAY_MS;
         if (this.options.now() >= this.lastAckedHeartbeatAt + this.options.sessionTimeoutMs) this.releaseAll();
         if (isNonRetryable(error)) this.end(error);
       }
@@ -152,20 +154,22 @@ export class ConsumerMember implements ConsumerMembership {
     const response = await this.options.heartbeat(heartbeat, deadlineMs);
     this.lastAckedHeartbeatAt = sentAt;
     this.createdAt = response.createdAt;
-    this.againMillis = response.againMillis;
+    this.nextHeartbeatDelayMs = response.againMillis;
     this.gaveBack = [];
     if (!leaves) this.applyAssignment(response.partitions);
   }
 
   private applyAssignment(partitions: readonly PartitionPosition[]): void {
-    const { held } = this;
+    const { heldPartitions } = this;
     const isKept = (assignment: AssignedPartition): boolean =>
       partitions.some(({ partition, epoch }) => partition === assignment.partition && epoch === assignment.epoch);
-    const kept = held.filter(isKept);
-    if (kept.length === held.length && kept.length === partitions.length) return;
-    this.gaveBack = held.filter((assignment) => !isKept(assignment));
-    const added = partitions.filter(({ partition }) => kept.every((assignment) => assignment.partition !== partition));
-    this.setHeld([...kept, ...added]);
+    const keptPartitions = heldPartitions.filter(isKept);
+    if (keptPartitions.length === heldPartitions.length && keptPartitions.length === partitions.length) return;
+    this.gaveBack = heldPartitions.filter((assignment) => !isKept(assignment));
+    const addedPartitions = partitions.filter(({ partition }) =>
+      keptPartitions.every((assignment) => assignment.partition !== partition),
+    );
+    this.setHeldPartitions([...keptPartitions, ...addedPartitions]);
   }
 
   private processedOffsetOf(assigned: AssignedPartition): number {
@@ -178,20 +182,20 @@ export class ConsumerMember implements ConsumerMembership {
 
   /** Releases all partitions, because the leader may reassign these partitions from now on. */
   private releaseAll(): void {
-    this.gaveBack = [...this.gaveBack, ...this.held];
-    this.setHeld([]);
+    this.gaveBack = [...this.gaveBack, ...this.heldPartitions];
+    this.setHeldPartitions([]);
   }
 
-  private setHeld(held: readonly AssignedPartition[]): void {
-    if (held.length === 0 && this.held.length === 0) return;
-    this.held = held;
-    this.changes.notify();
+  private setHeldPartitions(heldPartitions: readonly AssignedPartition[]): void {
+    if (heldPartitions.length === 0 && this.heldPartitions.length === 0) return;
+    this.heldPartitions = heldPartitions;
+    this.changeSignal.notify();
   }
 
   private end(error: unknown): void {
     this.endError = asError(error);
-    this.setHeld([]);
-    this.changes.notify();
+    this.setHeldPartitions([]);
+    this.changeSignal.notify();
   }
 }
 

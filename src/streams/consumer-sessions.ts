@@ -101,9 +101,9 @@ export class ConsumerSessions {
     const session = this.sessionWithCapacity(heartbeat);
     const { assignor } = session;
     const { done, claims } = assignor.handleHeartbeat(heartbeat, this.options.now());
-    const { offsets } = this.stored(heartbeat);
-    const advanced = done.filter(({ partition, nextOffset }) => nextOffset > (offsets[partition] ?? 0));
-    if (advanced.length + claims.length > 0) await this.commit(heartbeat, session, advanced, claims);
+    const { offsets } = this.readStoredPositions(heartbeat);
+    const advancedPositions = done.filter(({ partition, nextOffset }) => nextOffset > (offsets[partition] ?? 0));
+    if (advancedPositions.length + claims.length > 0) await this.commit(heartbeat, session, advancedPositions, claims);
     this.dropIfIdle(heartbeat, session);
     return this.buildResponse(heartbeat, assignor);
   }
@@ -115,12 +115,12 @@ export class ConsumerSessions {
     const session = this.sessionOf(name);
     try {
       if (session.assignor.mayHaveMembers(this.options.now()))
-        throw consumerActive(consumer, this.options.sessionTimeoutMs);
+        throw consumerActiveError(consumer, this.options.sessionTimeoutMs);
       if (!this.options.catalog().consumer(consumer, stream)) throw consumerNotFound(consumer);
       if (to === 'delete') {
         const result = await this.writer.write({ kind: 'delete_consumer', consumer, stream }, session.term);
         if (result === MetadataResult.UNKNOWN_NAME) throw consumerNotFound(consumer);
-        if (result !== MetadataResult.OK) throw notCommitted(result, consumer, stream);
+        if (result !== MetadataResult.OK) throw notCommittedError(result, consumer, stream);
       } else {
         // Each position is committed twice: the first commit raises the epoch, and the second commit sets the offset.
         const positions = session.assignor.fence(to);
@@ -171,7 +171,7 @@ export class ConsumerSessions {
   }
 
   private sessionOf(name: ConsumerName): Session {
-    const { createdAt, epochs } = this.stored(name);
+    const { createdAt, epochs } = this.readStoredPositions(name);
     const existing = this.sessions.get(keyOf(name));
     const session =
       existing?.createdAt === createdAt
@@ -210,25 +210,29 @@ export class ConsumerSessions {
     if (result === MetadataResult.OK) return;
     // This node's view of the epochs is stale. Resetting the term forces the sessions to be rebuilt.
     if (result === MetadataResult.STALE_EPOCH) this.term = 0;
-    throw notCommitted(result, consumer, stream);
+    throw notCommittedError(result, consumer, stream);
   }
 
   /** Returns the consumer's committed epochs and offsets, which are zeros for a new consumer. */
-  private stored({ consumer, stream, createdAt }: ConsumerName): StoredPositions {
+  private readStoredPositions({ consumer, stream, createdAt }: ConsumerName): StoredPositions {
     const catalog = this.options.catalog();
     const { ledgerPartitions = 1 } = this.options;
-    const found =
+    const catalogStream =
       stream === '' ? { createdAt: 0, partitions: Array(ledgerPartitions).fill(0) } : catalog.stream(stream);
-    if (!found || (createdAt !== 0 && createdAt !== found.createdAt)) throw streamNotFound(stream);
-    const zeros = found.partitions.map(() => 0);
+    if (!catalogStream || (createdAt !== 0 && createdAt !== catalogStream.createdAt)) throw streamNotFound(stream);
+    const zeros = catalogStream.partitions.map(() => 0);
     const existing = catalog.consumer(consumer, stream);
     // The state lists only the ledger partitions that the consumer has started reading, so pad the rest with zeros.
-    const padded = (values: Iterable<number> = []): readonly number[] => Object.assign([...zeros], [...values]);
-    return { createdAt: found.createdAt, epochs: padded(existing?.epochs), offsets: padded(existing?.offsets) };
+    const padWithZeros = (values: Iterable<number> = []): readonly number[] => Object.assign([...zeros], [...values]);
+    return {
+      createdAt: catalogStream.createdAt,
+      epochs: padWithZeros(existing?.epochs),
+      offsets: padWithZeros(existing?.offsets),
+    };
   }
 
   private buildResponse(heartbeat: ConsumerHeartbeat, assignor: PartitionAssignor): HeartbeatResponse {
-    const { createdAt, offsets } = this.stored(heartbeat);
+    const { createdAt, offsets } = this.readStoredPositions(heartbeat);
     const partitions = assignor
       .heldBy(heartbeat.member)
       .map((held) => ({ ...held, nextOffset: offsets[held.partition] ?? 0 }));
@@ -252,14 +256,14 @@ function consumerNotFound(consumer: string): NodeError {
   return new NodeError('CONSUMER_NOT_FOUND', `This stream has no consumer "${consumer}".`);
 }
 
-function consumerActive(consumer: string, sessionTimeoutMs: number): NodeError {
+function consumerActiveError(consumer: string, sessionTimeoutMs: number): NodeError {
   const message =
     `The consumer "${consumer}" has members. Stop them, or pause its webhook, and try again. ` +
     `A member that was killed still counts for ${sessionTimeoutMs / 1000} seconds.`;
   return new NodeError('CONSUMER_ACTIVE', message);
 }
 
-function notCommitted(result: ResultCode, consumer: string, stream: string): NodeError {
+function notCommittedError(result: ResultCode, consumer: string, stream: string): NodeError {
   switch (result) {
     case MetadataResult.UNKNOWN_NAME:
       return streamNotFound(stream);

@@ -214,14 +214,14 @@ export class PartitionAssignor {
 
   private claim(member: Member): readonly PartitionPosition[] {
     const claims: PartitionPosition[] = [];
-    let missing = this.shareOf(member) - member.slots;
+    let missingSlotCount = this.shareOf(member) - member.slots;
     for (const [partition, slot] of this.slots.entries()) {
-      if (missing <= 0) break;
+      if (missingSlotCount <= 0) break;
       if (slot.state !== 'free') continue;
       assign(slot, member, 'claimed');
       slot.epoch++;
       claims.push({ partition, epoch: slot.epoch, nextOffset: 0 });
-      missing--;
+      missingSlotCount--;
     }
     return claims;
   }
@@ -232,9 +232,9 @@ export class PartitionAssignor {
    */
   private shareOf(member: Member): number {
     const { members, slots } = this;
-    const order = [...members.values()].sort((a, b) => b.slots - a.slots);
+    const membersBySlotCount = [...members.values()].sort((a, b) => b.slots - a.slots);
     const minShare = Math.floor(slots.length / members.size);
-    return order.indexOf(member) < slots.length % members.size ? minShare + 1 : minShare;
+    return membersBySlotCount.indexOf(member) < slots.length % members.size ? minShare + 1 : minShare;
   }
 
   private slotsOf(member: Member): readonly Slot[] {

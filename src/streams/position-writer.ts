@@ -34,7 +34,7 @@ const DEADLINE_MS = 2_000;
 
 /** Writes the positions of all consumers to the log of group 0, in batches. */
 export class PositionWriter {
-  private waiting: PendingWrite[] = [];
+  private waitingWrites: PendingWrite[] = [];
 
   constructor(private readonly options: PositionWriterOptions) {}
 
@@ -45,19 +45,19 @@ export class PositionWriter {
    */
   write(command: PendingWrite['command'], term: number): Promise<ResultCode> {
     return new Promise((resolve, reject) => {
-      this.waiting.push({ command, term, resolve, reject });
-      if (this.waiting.length === 1) this.options.after(BATCH_WINDOW_MS, () => this.flush());
-      if (this.waiting.length >= MAX_COMMANDS) this.flush();
+      this.waitingWrites.push({ command, term, resolve, reject });
+      if (this.waitingWrites.length === 1) this.options.after(BATCH_WINDOW_MS, () => this.flush());
+      if (this.waitingWrites.length >= MAX_COMMANDS) this.flush();
     });
   }
 
   private flush(): void {
     const { replica } = this.options;
     const currentTerm = replica.status().term;
-    const writes = this.waiting.filter(({ term }) => term === currentTerm);
-    const stale = this.waiting.filter(({ term }) => term !== currentTerm);
-    this.waiting = [];
-    for (const { reject } of stale) {
+    const writes = this.waitingWrites.filter(({ term }) => term === currentTerm);
+    const staleWrites = this.waitingWrites.filter(({ term }) => term !== currentTerm);
+    this.waitingWrites = [];
+    for (const { reject } of staleWrites) {
       reject(new ReplicaError('NOT_LEADER', 'Another node may have led group 0 meanwhile.', replica.leaderId));
     }
     if (writes.length === 0) return;

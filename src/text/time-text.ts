@@ -141,8 +141,8 @@ export function readPoint(text: string, end: 'from' | 'to'): Point | string {
   }
   const micros = INFINITE_TIMES.get(trimmed.toLowerCase()) ?? calendarMicros(trimmed);
   if (micros === undefined) {
-    const forms = 'an offset (digits), a day (2024-05-31) or a time (2024-05-31T12:00:00Z)';
-    return `${JSON.stringify(text)} is not a valid time or offset: write ${forms}`;
+    const acceptedFormsText = 'an offset (digits), a day (2024-05-31) or a time (2024-05-31T12:00:00Z)';
+    return `${JSON.stringify(text)} is not a valid time or offset: write ${acceptedFormsText}`;
   }
   if (micros >= EARLIEST_TIME) return { time: Math.min(micros, LATEST_TIME) };
   // The gRPC API refuses times between 0 and EARLIEST_TIME. Round the start of a range down and the end of a range up,
@@ -171,7 +171,7 @@ export function timeInsteadOfOffset(
 ): string | undefined {
   if (!point || !('offset' in point) || point.offset <= last + 1) return undefined;
   const digits = String(point.offset);
-  if (NO_LIMIT_PATTERN.test(digits)) return undefined;
+  if (UNBOUNDED_OFFSET_PATTERN.test(digits)) return undefined;
   // `--to 2000` is a reasonable way to ask for the first 2000 records.
   const guess = end === 'from' ? guessTimeFromDigits(digits) : guessTimeFromLongDigits(digits);
   const isPast = guess !== undefined && (calendarMicros(guess) ?? 0) <= nowMs * MICROS_PER_MS;
@@ -179,7 +179,7 @@ export function timeInsteadOfOffset(
 }
 
 /** Numbers that people commonly use to mean "no limit". */
-const NO_LIMIT_PATTERN = /^(?:9+|\d+0{6})$/;
+const UNBOUNDED_OFFSET_PATTERN = /^(?:9+|\d+0{6})$/;
 
 /** Returns the date in UTC, as in `2026-12-31`. */
 export function dateText(micros: number): string {

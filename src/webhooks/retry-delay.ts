@@ -25,7 +25,7 @@ export function backoffMs(failures: number, random: number): number {
  */
 export function retryAfterMs(header: string | undefined, now: number): number {
   const text = header?.trim() ?? '';
-  const delay = /^\d+$/.test(text) ? Number(text) * 1000 : httpDate(text) - now;
+  const delay = /^\d+$/.test(text) ? Number(text) * 1000 : parseHttpDate(text) - now;
   return delay > 0 ? Math.min(delay, MAX_RETRY_AFTER_MS) : 0;
 }
 
@@ -33,7 +33,7 @@ export function retryAfterMs(header: string | undefined, now: number): number {
  * Parses an HTTP date. All three formats begin with the day of the week and are in GMT, although the `asctime` format
  * omits the zone.
  */
-function httpDate(text: string): number {
+function parseHttpDate(text: string): number {
   if (!/^[A-Z][a-z]{2}/.test(text)) return Number.NaN;
   return Date.parse(/\d\d:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);
 }

@@ -52,7 +52,7 @@ interface Feed {
  */
 export class WebhookDelivery {
   /** Aborting this stops all feeds. */
-  private readonly stopAll = new AbortController();
+  private readonly stopController = new AbortController();
   private failure: Error | undefined;
   /** Partitions whose current record has failed to be delivered. */
   private readonly failingPartitions = new Set<number>();
@@ -60,7 +60,7 @@ export class WebhookDelivery {
    * The time at which the receiver's `Retry-After` delay ends, on the monotonic clock. The delay applies to all
    * partitions.
    */
-  private notBefore = 0;
+  private earliestRetryAt = 0;
 
   constructor(
     private webhook: Webhook,
@@ -77,19 +77,19 @@ export class WebhookDelivery {
       '',
       CALL_BUDGET.workMs,
     );
-    const end = (): void => this.stopAll.abort();
-    signal.addEventListener('abort', end, { once: true });
-    if (signal.aborted) end();
+    const stopAllFeeds = (): void => this.stopController.abort();
+    signal.addEventListener('abort', stopAllFeeds, { once: true });
+    if (signal.aborted) stopAllFeeds();
     const feeds = new Map<AssignedPartition, Feed>();
     try {
       await this.runAssignedFeeds(member, feeds);
     } catch (error) {
       signal.throwIfAborted();
-      if (!this.stopAll.signal.aborted) throw error;
+      if (!this.stopController.signal.aborted) throw error;
       if (this.failure !== undefined) throw this.failure;
     } finally {
-      signal.removeEventListener('abort', end);
-      end();
+      signal.removeEventListener('abort', stopAllFeeds);
+      stopAllFeeds();
       await Promise.all(Array.from(feeds.values(), ({ ended }) => ended));
       await member.leave();
     }
@@ -99,7 +99,7 @@ export class WebhookDelivery {
   private async runAssignedFeeds(member: ConsumerMembership, feeds: Map<AssignedPartition, Feed>): Promise<never> {
     let assigned: readonly AssignedPartition[] | undefined;
     for (;;) {
-      assigned = await member.assigned(assigned, this.stopAll.signal);
+      assigned = await member.assigned(assigned, this.stopController.signal);
       for (const [assignment, { stop, ended }] of feeds) {
         if (assigned.includes(assignment)) continue;
         stop.abort();
@@ -113,14 +113,14 @@ export class WebhookDelivery {
 
   private startFeed(member: ConsumerMembership, assigned: AssignedPartition): Feed {
     const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, this.stopAll.signal]);
+    const signal = AbortSignal.any([stop.signal, this.stopController.signal]);
     const ended = this.send(member, assigned, signal)
       .catch((error: unknown) => {
         if (!signal.aborted) this.failure = asError(error);
       })
       .finally(() => {
         this.failingPartitions.delete(assigned.partition);
-        if (!stop.signal.aborted) this.stopAll.abort();
+        if (!stop.signal.aborted) this.stopController.abort();
       });
     return { stop, ended };
   }
@@ -167,7 +167,7 @@ export class WebhookDelivery {
   }
 
   private retryAfterLeftMs(): number {
-    return Math.max(0, this.notBefore - performance.now());
+    return Math.max(0, this.earliestRetryAt - performance.now());
   }
 
   /**
@@ -192,7 +192,7 @@ export class WebhookDelivery {
         signal,
       });
       if (status >= 200 && status < 300) return undefined;
-      this.notBefore = Math.max(this.notBefore, performance.now() + retryAfterMs(retryAfter, Date.now()));
+      this.earliestRetryAt = Math.max(this.earliestRetryAt, performance.now() + retryAfterMs(retryAfter, Date.now()));
       return status === HTTP_GONE ? 'gone' : `The receiver answered ${status}.`;
     } catch (error) {
       signal.throwIfAborted();
@@ -215,14 +215,14 @@ export class WebhookDelivery {
 
   private async handleFailure(problem: string): Promise<'failing' | 'paused'> {
     const { current, giveUpMs, now, report } = this.options;
-    const latest = current();
+    const latestWebhook = current();
     // An operator paused the webhook during this attempt. Reporting the webhook as failing would undo the pause.
-    if (latest?.state === WebhookState.PAUSED) return 'paused';
-    const isFailing = latest?.state === WebhookState.FAILING;
-    if (isFailing && now() - latest.since > giveUpMs * 1000) {
+    if (latestWebhook?.state === WebhookState.PAUSED) return 'paused';
+    const isFailing = latestWebhook?.state === WebhookState.FAILING;
+    if (isFailing && now() - latestWebhook.since > giveUpMs * 1000) {
       return this.pause(`Failed for ${Math.round(giveUpMs / 3_600_000)} hours. ${problem}`);
     }
-    if (!isFailing || latest.reason !== problem) await report(WebhookState.FAILING, problem);
+    if (!isFailing || latestWebhook.reason !== problem) await report(WebhookState.FAILING, problem);
     return 'failing';
   }
 

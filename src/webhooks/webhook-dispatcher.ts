@@ -63,17 +63,17 @@ export class WebhookDispatcher {
   /** Resolves when all deliveries have stopped. */
   async stop(): Promise<void> {
     this.stopTimer?.();
-    const all = [...this.deliveries.values()];
-    for (const { stop } of all) stop.abort();
-    await Promise.all(all.map(({ ended }) => ended));
+    const runningDeliveries = [...this.deliveries.values()];
+    for (const { stop } of runningDeliveries) stop.abort();
+    await Promise.all(runningDeliveries.map(({ ended }) => ended));
     this.poster.close();
   }
 
   private reconcile(): void {
     const { isLeader, node } = this.options;
     const { catalog } = node.ledger.reader;
-    const active = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
-    const activeByName = new Map(active.map((webhook) => [webhook.name, webhook]));
+    const activeWebhooks = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
+    const activeByName = new Map(activeWebhooks.map((webhook) => [webhook.name, webhook]));
     for (const [name, { createdAt, stop }] of this.deliveries) {
       if (activeByName.get(name)?.createdAt !== createdAt) stop.abort();
     }

@@ -28,13 +28,13 @@ export async function eventOf(
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   if (content?.outcome?.replayed || content?.outcome?.result === ResultCode.RECORD_UNUSED) return undefined;
   const isPartitioned = ledger.partitionCount > 1;
-  const start = content && (await findStartRecord(ledger, partition, content));
+  const startRecord = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
   return {
     // The time is part of the id, because after a restore, a cluster may store different records at offsets that were
     // used before.
     id: `record-${position}-${record.timestamp}`,
-    body: JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record, start) }),
+    body: JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record, startRecord) }),
   };
 }
 

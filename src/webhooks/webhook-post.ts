@@ -31,17 +31,19 @@ export class WebhookPoster {
     'http:': new HttpAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
     'https:': new HttpsAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
   };
-  private readonly resolve: LookupFunction;
+  private readonly lookUpAllowedAddresses: LookupFunction;
 
   constructor(private readonly targets: AllowedTargets) {
     // Check the address inside the DNS lookup, so that the connection goes to exactly the checked address even if the
     // DNS record changes.
-    this.resolve = (host, options, callback) =>
+    this.lookUpAllowedAddresses = (host, options, callback) =>
       lookup(host, { ...options, all: true }, (error, addresses) => {
-        const allowed = error ? [] : addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
-        const [first] = allowed;
+        const allowedAddresses = error
+          ? []
+          : addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
+        const [first] = allowedAddresses;
         if (first === undefined) return callback(error ?? notAllowedError(host), '', 0);
-        if (options.all === true) callback(null, allowed);
+        if (options.all === true) callback(null, allowedAddresses);
         else callback(null, first.address, first.family);
       });
   }
@@ -55,10 +57,10 @@ export class WebhookPoster {
     const options: ClientRequestArgs = {
       method: 'POST',
       agent: this.agents[url.protocol === 'https:' ? 'https:' : 'http:'],
-      lookup: this.resolve,
+      lookup: this.lookUpAllowedAddresses,
       headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), ...headers },
     };
-    return new Promise((resolve, reject) => {
+    return new Promise((lookUpAllowedAddresses, reject) => {
       const request = send(url, options, (response) => {
         let bytes = 0;
         response.on('data', (part: Buffer) => {
@@ -68,7 +70,9 @@ export class WebhookPoster {
         // Only the status matters, even if the body is cut off.
         response.on('error', () => undefined);
         response.on('close', () =>
-          end(() => resolve({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] })),
+          end(() =>
+            lookUpAllowedAddresses({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] }),
+          ),
         );
       });
       const fail = (error: Error): void => void request.destroy(error);

@@ -3,7 +3,7 @@ import { LedgerError } from '../../src/client';
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { Latencies } from '../../src/bench/load/latencies';
 import { runSuite, STEP_NAMES } from '../../src/bench/load/suite';
-import { countersIn } from '../../src/bench/metrics-text';
+import { parseCounters } from '../../src/bench/metrics-text';
 import { shareOfCeiling } from '../../bench/report';
 import { InMemoryCluster } from '../client/in-memory-cluster';
 import { testSeed } from '../support/test-seed';
@@ -92,7 +92,7 @@ describe('the suite', () => {
   });
 });
 
-describe('countersIn', () => {
+describe('parseCounters', () => {
   test('sums all groups and ignores other metrics', () => {
     const text = [
       '# HELP ledger_log_fsyncs_total Times …',
@@ -104,7 +104,7 @@ describe('countersIn', () => {
       'process_cpu_seconds_total 1.5',
     ].join('\n');
     const other = 'process_cpu_seconds_total 2.5';
-    expect(countersIn(text, [text, other])).toEqual({ fsyncs: 1012, batches: 7, serverCpuSeconds: 4 });
+    expect(parseCounters(text, [text, other])).toEqual({ fsyncs: 1012, batches: 7, serverCpuSeconds: 4 });
   });
 });
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { clientSettings } from '../../src/client';
 import { contextsFile, writeContexts } from '../../src/client/contexts';
 import { ClientCredentials } from '../../src/client/credentials';
-import { settingsWith } from '../../src/client/settings';
+import { settingsWithOverrides } from '../../src/client/settings';
 import { Authority } from '../../src/security/authority';
 
 describe("the sources of a client's addresses and credentials", () => {
@@ -44,7 +44,7 @@ describe("the sources of a client's addresses and credentials", () => {
     const { accessToken: _token, ...others } = context;
     expect(clientSettings({ environment: variables })).toEqual({ ...others, caFile: '/ca', accessTokenFile: '/token' });
     const given = { addr: 'a:1, b:2', accessToken: 'mine' };
-    expect(settingsWith(given, { environment: variables })).toEqual({
+    expect(settingsWithOverrides(given, { environment: variables })).toEqual({
       ...others,
       addresses: ['a:1', 'b:2'],
       caFile: '/ca',

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Locator } from 'playwright-core';
 import { LedgerClient, parseKeys, parseProof, verifyProof } from '../../src/client';
-import { formatAmount, half, sum } from '../../src/console/format/money';
+import { formatAmount, halveAmount, sum } from '../../src/console/format/money';
 import { ledger } from '../cli/ledger/run-command';
 import { reportSkipped } from '../support/optional-tests';
 import { accessibilityViolations, CHROMIUM, rightEdge, untilLoaded } from './browser';
@@ -53,7 +53,7 @@ test('the console is smaller than 200 kB when gzipped', () => {
 /** Each job starts on Home and takes at most five clicks or entries. */
 function jobs(): void {
   test('find order 1234 and refund half of it, by keyboard alone', async () => {
-    const amount = half((await client.getTransaction('order-1234')).posted);
+    const amount = halveAmount((await client.getTransaction('order-1234')).posted);
     await visit('');
     await page.keyboard.press('/');
     await page.keyboard.type('order-1234\n');

@@ -1,5 +1,5 @@
 import { csvLine } from '../../src/console/format/csv';
-import { formatAmount, half, negate, sum } from '../../src/console/format/money';
+import { formatAmount, halveAmount, negate, sum } from '../../src/console/format/money';
 import { decodeBase64 } from '../../src/console/format/text';
 import { formatDuration } from '../../src/console/format/time';
 import { sampleTimes } from '../../src/console/operations/sample-times';
@@ -7,7 +7,7 @@ import { sampleTimes } from '../../src/console/operations/sample-times';
 test('amounts beyond the precision of a float are added, halved and grouped exactly', () => {
   expect(sum(['90071992547409930.01', '0.02', '-1'])).toBe('90071992547409929.03');
   expect(sum(['0.10', negate('0.15')])).toBe('-0.05');
-  expect([half('0.05'), half('7')]).toEqual(['0.02', '3']);
+  expect([halveAmount('0.05'), halveAmount('7')]).toEqual(['0.02', '3']);
   expect(formatAmount('-90071992547409930.012345')).toBe('−90,071,992,547,409,930.012345');
 });
 

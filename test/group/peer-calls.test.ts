@@ -10,12 +10,12 @@ import {
   decodeJson,
   decodeRecordPage,
   decodeSubmit,
-  decodeTraced,
+  decodeTracedSubmit,
   encodeCommitted,
   encodeJson,
   encodeRecordPage,
   encodeSubmit,
-  encodeTraced,
+  encodeTracedSubmit,
 } from '../../src/group/peers/peer-calls';
 import { check } from './seeded';
 
@@ -73,7 +73,11 @@ const pages: fc.Arbitrary<RecordPage> = fc.record({
 /** Decoders of peer messages. Each must return a valid value or a descriptive error, and throw nothing else. */
 const decoders: readonly (readonly [string, (body: Buffer) => object, fc.Arbitrary<Buffer>])[] = [
   ['decodeSubmit', decodeSubmit, submits.map(encodeSubmit)],
-  ['decodeTraced', decodeTraced, submits.map((request) => encodeTraced(['a', 'b'], encodeSubmit(request)))],
+  [
+    'decodeTracedSubmit',
+    decodeTracedSubmit,
+    submits.map((request) => encodeTracedSubmit(['a', 'b'], encodeSubmit(request))),
+  ],
   ['decodeCommitted', decodeCommitted, committed.map(encodeCommitted)],
   ['decodeRecordPage', decodeRecordPage, pages.map(encodeRecordPage)],
   ['decodeJson', decodeJson, fc.jsonValue().map((value) => Buffer.from(JSON.stringify(value)))],

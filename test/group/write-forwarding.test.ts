@@ -5,7 +5,7 @@ import {
   decodeCommitted,
   encodeCommitted,
   encodeSubmit,
-  encodeTraced,
+  encodeTracedSubmit,
 } from '../../src/group/peers/peer-calls';
 import { WriteForwarding } from '../../src/group/write-forwarding';
 import { EntryKind } from '../../src/raft/core';
@@ -250,7 +250,7 @@ describe('WriteForwarding', () => {
       expect(await world.path.submit({ ...REQUEST, trace }, 1_000)).toEqual(ANSWER);
       const body = encodeSubmit(SIGNED);
       expect(world.calls.map(({ method, body: sent }) => [method, sent])).toEqual([
-        [PEER_CALLS.submitTraced, encodeTraced(['p', 'q'], body)],
+        [PEER_CALLS.submitTraced, encodeTracedSubmit(['p', 'q'], body)],
         [PEER_CALLS.submit, body],
       ]);
       expect(wrote).toEqual([]);
@@ -259,7 +259,7 @@ describe('WriteForwarding', () => {
     test('the leader continues the trace of a forwarded write', async () => {
       world.own.push(APPLIED);
       world.traces.set('p,q', trace);
-      const body = encodeTraced(['p', 'q'], encodeSubmit(REQUEST));
+      const body = encodeTracedSubmit(['p', 'q'], encodeSubmit(REQUEST));
       expect(decodeCommitted(await world.path.serveTraced(body, 300))).toEqual({ ...APPLIED, leader: nameOf(1) });
       expect(wrote).toEqual([[5, APPLIED.index]]);
     });

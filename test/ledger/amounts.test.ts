@@ -5,7 +5,7 @@ import {
   i128ToBytes,
   MAX_MINOR,
   minorFromLimit,
-  minorFromRest,
+  minorFromHttpText,
   minorFromText,
   normaliseAmount,
   normaliseLimit,
@@ -161,16 +161,16 @@ describe("the REST endpoint's amounts", () => {
     ['1e999999999', { error: 'amount_too_large' }],
     ['1e99999999999999999999', { error: 'amount_too_large' }],
     [NINES, { error: 'amount_too_large' }],
-  ])('%j with reject', (text, read) => expect(minorFromRest(text, 2, 'reject')).toEqual(read));
+  ])('%j with reject', (text, read) => expect(minorFromHttpText(text, 2, 'reject')).toEqual(read));
 
   test('rounds half away from zero where the ledger does', () => {
-    expect(minorFromRest('1.009', 2, 'half_up')).toEqual({ minor: 101n, text: '1.01' });
-    expect(minorFromRest('0.009', 2, 'half_up')).toEqual({ error: 'amount_lt_min' });
-    expect(minorFromRest(`1.${'3'.repeat(90)}`, 2, 'half_up')).toEqual({ minor: 133n, text: '1.33' });
+    expect(minorFromHttpText('1.009', 2, 'half_up')).toEqual({ minor: 101n, text: '1.01' });
+    expect(minorFromHttpText('0.009', 2, 'half_up')).toEqual({ error: 'amount_lt_min' });
+    expect(minorFromHttpText(`1.${'3'.repeat(90)}`, 2, 'half_up')).toEqual({ minor: 133n, text: '1.33' });
   });
 
   test('text of any length is parsed quickly', () => {
-    expect(minorFromRest('9'.repeat(500_000), 2, 'half_up')).toEqual({ error: 'amount_too_large' });
+    expect(minorFromHttpText('9'.repeat(500_000), 2, 'half_up')).toEqual({ error: 'amount_too_large' });
   });
 });
 

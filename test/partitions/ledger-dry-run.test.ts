@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { type Apply, LedgerDryRun } from '../../src/partitions/ledger-dry-run';
+import { type ApplyChunk, LedgerDryRun } from '../../src/partitions/ledger-dry-run';
 import { type Route } from '../../src/partitions/ledger-routes';
 
 const NOTHING = Buffer.alloc(0);
@@ -69,7 +69,7 @@ describe('a dry run over two partitions', () => {
     const [first, second] = states;
     const answer = first.dryRunSteps(2_000, (applyFirst) =>
       second.dryRunSteps(2_000, (applySecond) => {
-        const applies: readonly Apply[] = [applyFirst, applySecond];
+        const applies: readonly ApplyChunk[] = [applyFirst, applySecond];
         const run = new LedgerDryRun((at) => ({ apply: applies[at]!, reader: states[at]!.reader }));
         const results = run.run(routes).map(({ result }: OutcomeRow) => resultName(result));
         const posted = states.flatMap(({ reader }) =>

@@ -1,4 +1,4 @@
-import { DiskSpace, reserveFor, DiskFullError } from '../../src/platform/disk-space';
+import { DiskSpace, reserveBytesFor, DiskFullError } from '../../src/platform/disk-space';
 import { FileSystemError } from '../../src/platform/files';
 
 interface Watched {
@@ -52,7 +52,7 @@ describe('the alarm of a full disk', () => {
   });
 
   test('the reserve has space for the segment in use, the next one, and votes', () => {
-    expect(reserveFor(1_000_000)).toBeGreaterThan(2_000_000);
+    expect(reserveBytesFor(1_000_000)).toBeGreaterThan(2_000_000);
   });
 
   test('a failed measurement is reported once, and the last value is kept', async () => {

@@ -26,7 +26,7 @@ export class PartFeed implements ChangeSetSupplier {
     return batches.length > 0 ? fold : undefined;
   }
 
-  committed(): void {
+  onCommitted(): void {
     this.commits++;
   }
 }

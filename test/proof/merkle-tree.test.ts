@@ -1,5 +1,12 @@
 import { createHash } from 'node:crypto';
-import { BLOCK_LEAVES, MerkleTree, leafHash, nodeHash, rootFromPath, isConsistent } from '../../src/proof/merkle-tree';
+import {
+  LEAVES_PER_BLOCK,
+  MerkleTree,
+  leafHash,
+  nodeHash,
+  rootFromPath,
+  isConsistent,
+} from '../../src/proof/merkle-tree';
 
 const NONE = createHash('sha256').digest();
 const leafOf = (number: number): Buffer => leafHash(createHash('sha256').update(String(number)).digest(), NONE);
@@ -35,7 +42,8 @@ function plainConsistency(m: number, lo: number, hi: number): Buffer[] {
 
 function consistency(tree: MerkleTree, from: number, to: number): Buffer[] {
   const cut = [...tree.blocksSplitBy(from, to)];
-  const leaves = (block: number) => Array.from({ length: BLOCK_LEAVES }, (_, i) => leafOf(block * BLOCK_LEAVES + i));
+  const leaves = (block: number) =>
+    Array.from({ length: LEAVES_PER_BLOCK }, (_, i) => leafOf(block * LEAVES_PER_BLOCK + i));
   return tree.consistency(from, to, new Map(cut.map((block) => [block, leaves(block)])));
 }
 
@@ -43,7 +51,7 @@ const SIZES = [1, 2, 3, 7, 8, 127, 128, 129, 255, 256, 257, 383, 384, 385, 511, 
 
 const blockOf = (tree: MerkleTree, leaf: number): Buffer[] | undefined => {
   const needed = tree.leavesNeeded(leaf);
-  return needed && Array.from({ length: BLOCK_LEAVES }, (_, i) => leafOf(needed.first - 1 + i));
+  return needed && Array.from({ length: LEAVES_PER_BLOCK }, (_, i) => leafOf(needed.first - 1 + i));
 };
 
 describe('the history tree', () => {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientDefinition, protoFolder, publishedPackage, serverDefinition } from '../../src/proto/load';
-import { Malformed } from '../../src/proto/malformed';
+import { MalformedRequest } from '../../src/proto/malformed';
 
 describe('the published protos', () => {
   test('are in the resolved folder', () => {
@@ -47,8 +47,8 @@ describe('a server that decodes a request', () => {
 
   test('returns an error instead of throwing it', () => {
     const decoded: unknown = produce.requestDeserialize(Buffer.from([0x0a, 0x04, 0x0a, 0x09, 1, 2]));
-    expect(decoded).toBeInstanceOf(Malformed);
-    expect((decoded as Malformed).reason).toBe('record.value is cut off: 9 bytes announced, 2 left');
+    expect(decoded).toBeInstanceOf(MalformedRequest);
+    expect((decoded as MalformedRequest).reason).toBe('record.value is cut off: 9 bytes announced, 2 left');
   });
 
   test('delivers bytes as they came, without a copy', () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { SEED } from './seed';
 import { clientDefinition, serverDefinition } from '../../src/proto/load';
-import { Malformed } from '../../src/proto/malformed';
+import { MalformedRequest } from '../../src/proto/malformed';
 
 const transfers = serverDefinition('ledger.v1.Ledger').CreateTransfers!;
 
@@ -13,7 +13,7 @@ function transferWith(number: number, bytes: readonly number[]): Buffer {
 
 function errorOf(bytes: Buffer): string | undefined {
   const decoded: unknown = transfers.requestDeserialize(bytes);
-  return decoded instanceof Malformed ? decoded.reason : undefined;
+  return decoded instanceof MalformedRequest ? decoded.reason : undefined;
 }
 
 describe('strict validation of the wire format', () => {

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { Metadata, MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { budgetOf, type Budget } from '../../src/service/deadline';
-import { GrpcApi, LEADER_KEY, type CallFailure } from '../../src/api/grpc/grpc-api';
+import { GrpcApi, LEADER_METADATA_KEY, type CallFailure } from '../../src/api/grpc/grpc-api';
 import { ledgerService } from '../../src/api/grpc/ledger-service';
 import { logService } from '../../src/api/grpc/log-service';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
@@ -175,6 +175,6 @@ class VirtualTimeServer extends GrpcApi {
 }
 
 function tellLeader(metadata: Metadata, back: (answer: Answer) => void): void {
-  const [name] = metadata.get(LEADER_KEY);
+  const [name] = metadata.get(LEADER_METADATA_KEY);
   if (typeof name === 'string') back({ kind: 'leader', name });
 }

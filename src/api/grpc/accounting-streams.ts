@@ -16,7 +16,7 @@ const SIDES = [undefined, 'debit', 'credit'] as const;
 
 export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
   return {
-    Reconcile: finiteStream(api, 'Reconcile', async function* (request: wire.ReconcileRequest, context) {
+    Reconcile: finiteStreamHandler(api, 'Reconcile', async function* (request: wire.ReconcileRequest, context) {
       const { money_in: side, days = DEFAULT_DAYS, profile, options, format, sheet, derive_ids: deriveIds } = request;
       if (!(side in SIDES)) throw invalid('money_in', 'FILTER_INVALID', `There is no side ${side}.`);
       const query = {
@@ -27,18 +27,22 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
       };
       for await (const part of reconcile(api, query, context)) yield partToWire(part);
     }),
-    ExportJournal: finiteStream(api, 'ExportJournal', async function* (request: wire.ExportJournalRequest, context) {
-      const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
-      const query = { ...request, ...range, consistency: decodeConsistency(request.consistency) };
-      for await (const text of exportJournal(api.node, query, context)) {
-        const bytes = Buffer.from(text);
-        for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield { data: bytes.subarray(at, at + CHUNK_BYTES) };
-      }
-    }),
+    ExportJournal: finiteStreamHandler(
+      api,
+      'ExportJournal',
+      async function* (request: wire.ExportJournalRequest, context) {
+        const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
+        const query = { ...request, ...range, consistency: decodeConsistency(request.consistency) };
+        for await (const text of exportJournal(api.node, query, context)) {
+          const bytes = Buffer.from(text);
+          for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield { data: bytes.subarray(at, at + CHUNK_BYTES) };
+        }
+      },
+    ),
   };
 }
 
-function finiteStream<Request, Response>(
+function finiteStreamHandler<Request, Response>(
   api: GrpcApi,
   name: string,
   responses: (request: Request, context: JobContext) => AsyncIterable<Response>,

@@ -2,9 +2,9 @@
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { type BackupChunkOut } from '../../proto/cluster-v1';
 import { withTimeout } from '../../service/deadline';
-import { shuttingDown } from '../../service/errors';
+import { shuttingDownError } from '../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from './grpc-api';
-import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
+import { waitForDrain, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
 type Call = ServerWritableStream<object, BackupChunkOut>;
 
@@ -15,11 +15,11 @@ export function backupStream(api: GrpcApi): (call: Call) => void {
   return (call) => {
     const endCall = api.calls.enter();
     const lifetime = lifetimeOf(call, api.calls.stopSignal);
-    send(api, call, lifetime.signal)
+    sendBackup(api, call, lifetime.signal)
       .then(() => call.end())
       .catch((error: unknown) => {
         if (call.cancelled) return;
-        failStream(call, api.failure(api.calls.stopping ? shuttingDown() : error, 'Backup'));
+        failStream(call, api.failure(api.calls.stopping ? shuttingDownError() : error, 'Backup'));
       })
       .finally(() => {
         lifetime.release();
@@ -28,20 +28,20 @@ export function backupStream(api: GrpcApi): (call: Call) => void {
   };
 }
 
-async function send(api: GrpcApi, call: Call, signal: AbortSignal): Promise<void> {
+async function sendBackup(api: GrpcApi, call: Call, signal: AbortSignal): Promise<void> {
   requireDecoded(call.request);
   const budget = api.stepBudget(call);
   const backup = await withTimeout(api.node.cluster.backup(budget.workMs), budget.timeoutMs, 'read');
   try {
     call.sendMetadata(api.leaderMetadata());
-    let expected = backup.expectedBytes;
+    let expectedBytesToAnnounce = backup.expectedBytes;
     for await (const piece of backup.bytes) {
       for (let at = 0; at < piece.length; at += CHUNK_BYTES) {
         if (signal.aborted) throw new StreamEnded();
         api.accessOf(call).revalidate();
-        const message = { data: piece.subarray(at, at + CHUNK_BYTES), expected_bytes: expected };
-        expected = 0;
-        if (!call.write(message)) await drained(call, signal);
+        const message = { data: piece.subarray(at, at + CHUNK_BYTES), expected_bytes: expectedBytesToAnnounce };
+        expectedBytesToAnnounce = 0;
+        if (!call.write(message)) await waitForDrain(call, signal);
       }
     }
   } finally {

@@ -12,11 +12,11 @@ import {
   type BatchedResult,
 } from '../../proto/ledger-v1';
 import { serverDefinition } from '../../proto/load';
-import { Malformed } from '../../proto/malformed';
+import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
 import { canShareDeadline } from '../../service/deadline';
-import { traced } from '../../service/call-trace';
+import { runTraced } from '../../service/call-trace';
 import { ApiError } from '../../service/errors';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
@@ -38,8 +38,8 @@ const BATCHED_METHODS = {
  */
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
-const RESULT_BYTES = 256;
-const EMPTY = Buffer.alloc(0);
+const RESULT_OVERHEAD_BYTES = 256;
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
 
@@ -51,7 +51,7 @@ interface BatchedMethod extends ServedMethod {
 }
 
 /** A call that is within the caller's quotas, and whose request has been decoded. */
-interface OpenCall {
+interface ActiveCall {
   readonly call: BatchedCall;
   readonly method: BatchedMethod;
   /**
@@ -79,7 +79,7 @@ export function batchCalls(api: GrpcApi): (call: Call) => void {
 class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
   /** The stream's lease. Results count against this lease until they have been sent. */
   private readonly lease: Lease | undefined;
-  private running = 0;
+  private runningCallCount = 0;
   private hasStartedCalls = false;
   private results: BatchedResult[] = [];
   private resultBytes = 0;
@@ -95,23 +95,23 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   protected enqueue({ calls }: BatchCallsRequest): void {
-    const shared = this.api.contextOf(this.call, this.api.stepBudget(this.call));
+    const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
     this.hasStartedCalls = true;
     let path = '';
-    let group: OpenCall[] = [];
+    let group: ActiveCall[] = [];
     calls.forEach((call, i) => {
       if (call.method !== '') path = call.method;
       // The first call does not count against the rate limit, because the message that contains the calls has already
       // been counted.
-      const opened = this.open(call, path, shared.access, i === 0);
-      if (opened === undefined) return;
-      if (group.length > 0 && !this.canJoin(group, opened)) {
-        void this.runCalls(group, shared);
+      const activeCall = this.open(call, path, sharedContext.access, i === 0);
+      if (activeCall === undefined) return;
+      if (group.length > 0 && !this.canJoinGroup(group, activeCall)) {
+        void this.runCalls(group, sharedContext);
         group = [];
       }
-      group.push(opened);
+      group.push(activeCall);
     });
-    if (group.length > 0) void this.runCalls(group, shared);
+    if (group.length > 0) void this.runCalls(group, sharedContext);
   }
 
   protected isFull(): boolean {
@@ -120,7 +120,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
 
   protected async answerNext(): Promise<boolean> {
     if (this.results.length === 0) {
-      if (this.running === 0) return false;
+      if (this.runningCallCount === 0) return false;
       await new Promise<void>((resolve) => (this.onResults = resolve));
     }
     let bytes = 0;
@@ -142,11 +142,11 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
    * Admits one call and decodes its request. Returns undefined if that fails, in which case the error is already
    * queued.
    */
-  private open(call: BatchedCall, path: string, access: Access, isRateCounted: boolean): OpenCall | undefined {
+  private open(call: BatchedCall, path: string, access: Access, isRateCounted: boolean): ActiveCall | undefined {
     const method = this.methods.get(path);
     let lease: Lease | undefined;
     try {
-      if (!method) throw notBatched(path);
+      if (!method) throw notBatchableError(path);
       lease = this.lease?.openCall(isRateCounted);
       const groupRequest = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
       const request = groupRequest ?? method.decode(call.request);
@@ -159,7 +159,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     }
   }
 
-  private canJoin(group: readonly OpenCall[], next: OpenCall): boolean {
+  private canJoinGroup(group: readonly ActiveCall[], next: ActiveCall): boolean {
     const first = group[0]!;
     if (next.method !== first.method || group.length === MAX_GROUP_CALLS) return false;
     const handler = this.groupHandlerOf(first.method);
@@ -177,12 +177,12 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   /** Runs a single call or a group, and queues the results. Never rejects. */
-  private async runCalls(calls: readonly OpenCall[], shared: CallContext): Promise<void> {
+  private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext): Promise<void> {
     const first = calls[0]!;
     let responses: readonly unknown[];
-    this.running++;
+    this.runningCallCount++;
     try {
-      const context = this.contextOf(first.call, first.method, shared);
+      const context = this.contextOf(first.call, first.method, sharedContext);
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
       if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
@@ -190,27 +190,27 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       responses = calls.map(() => new FailedCall(error));
     }
     calls.forEach((call, i) => this.finish(call, responses[i]));
-    this.running--;
+    this.runningCallCount--;
   }
 
-  private handleGroup(calls: readonly OpenCall[], context: CallContext): Promise<readonly unknown[]> {
+  private handleGroup(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
     return this.groupHandlerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
   }
 
-  private handleAlone(opened: OpenCall, context: MutableContext): unknown {
+  private handleAlone(activeCall: ActiveCall, context: MutableContext): unknown {
     const { api } = this;
-    const { call, method } = opened;
-    const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(takeRequest(opened)), context);
+    const { call, method } = activeCall;
+    const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(takeRequest(activeCall)), context);
     context.trace = call.traceparent === '' ? undefined : api.tracer?.begin(method.name, [call.traceparent]);
-    return context.trace ? traced(context.trace, handle) : handle();
+    return context.trace ? runTraced(context.trace, handle) : handle();
   }
 
-  private finish({ call, method, lease }: OpenCall, result: unknown): void {
+  private finish({ call, method, lease }: ActiveCall, result: unknown): void {
     try {
       if (result instanceof FailedCall) throw result.error;
       const response = Buffer.isBuffer(result) ? result : method.encode(result);
       if (method.isUnaryRead && response.length > SMALL_MESSAGE_BYTES) lease?.requireSpace();
-      this.addResult({ id: call.id, response, status: EMPTY });
+      this.addResult({ id: call.id, response, status: EMPTY_BUFFER });
     } catch (error) {
       this.addFailure(call, error, method.shortName);
     } finally {
@@ -219,7 +219,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   private addFailure({ id }: BatchedCall, error: unknown, where: string): void {
-    this.addResult({ id, response: EMPTY, status: encodeFailure(this.api.apiError(error, where)) });
+    this.addResult({ id, response: EMPTY_BUFFER, status: encodeFailure(this.api.apiError(error, where)) });
   }
 
   /** Builds the context of one call. Throws a RefusedError if the caller may not call the method. */
@@ -244,9 +244,9 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 }
 
-function takeRequest(opened: OpenCall): unknown {
-  const { request } = opened;
-  opened.request = undefined;
+function takeRequest(activeCall: ActiveCall): unknown {
+  const { request } = activeCall;
+  activeCall.request = undefined;
   return request;
 }
 
@@ -254,15 +254,15 @@ function mayBeGrouped({ traceparent, request }: BatchedCall): boolean {
   return traceparent === '' && request.length <= MAX_GROUPED_REQUEST_BYTES;
 }
 
-function isGroupable({ call, request }: OpenCall): boolean {
-  return mayBeGrouped(call) && !(request instanceof Malformed);
+function isGroupable({ call, request }: ActiveCall): boolean {
+  return mayBeGrouped(call) && !(request instanceof MalformedRequest);
 }
 
 function sizeOf({ response, status }: BatchedResult): number {
-  return RESULT_BYTES + response.length + status.length;
+  return RESULT_OVERHEAD_BYTES + response.length + status.length;
 }
 
-function notBatched(method: string): ApiError {
+function notBatchableError(method: string): ApiError {
   const message = `${JSON.stringify(truncateEcho(method))} cannot be called through BatchCalls. Call it directly.`;
   return new ApiError('METHOD_NOT_BATCHED', message);
 }

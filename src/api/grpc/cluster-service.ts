@@ -33,7 +33,7 @@ const MAX_SQL_ROWS = 10_000;
 const MAX_SQL_PARAMETERS = 1_000;
 
 export function clusterService(api: GrpcApi): UntypedServiceImplementation {
-  return { ...api.unaryMethods(clusterCalls(api)), Backup: backupStream(api), Sql: cancellableSql(api) };
+  return { ...api.unaryMethods(clusterCalls(api)), Backup: backupStream(api), Sql: cancellableSqlHandler(api) };
 }
 
 function clusterCalls(api: GrpcApi): UnaryHandlers {
@@ -143,7 +143,7 @@ const CALL_STATEMENT_PATTERN = /^\s*call\b/i;
 const CALL_REFUSED_MESSAGE =
   'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
 
-function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponse<Int64>> {
+function cancellableSqlHandler(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponse<Int64>> {
   return (call, callback) => {
     const cancelController = new AbortController();
     if (call.cancelled) cancelController.abort();
@@ -173,8 +173,8 @@ async function sql(
   if (statement.includes('\0'))
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
-  const work = api.node.ledger.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
-  const { columns, isTruncated, offset, offsets, rows } = await withTimeout(work, budget.timeoutMs, 'read');
+  const pendingRows = api.node.ledger.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
+  const { columns, isTruncated, offset, offsets, rows } = await withTimeout(pendingRows, budget.timeoutMs, 'read');
   return {
     columns: [...columns],
     rows: rows.map((row) => ({ values: row.map((text) => ({ is_null: text === null, text: text ?? '' })) })),

@@ -5,14 +5,14 @@ import { streamObject } from '../../security/permissions/objects';
 import { type FeedPage, recordPages } from '../../service/follow/record-feed';
 import { RecordFilter } from '../../service/follow/record-filter';
 import { type GrpcApi } from './grpc-api';
-import { type SubscriptionCall, subscriptionStream, writeTo } from './calls/subscription-stream';
+import { type SubscriptionCall, subscriptionStream, writeWithBackpressure } from './calls/subscription-stream';
 import { offsetOf, recordToWire } from './record-codec';
 
 /**
  * A response is sent once its values and keys add up to this size. The size is small because a reader buffers several
  * responses.
  */
-const RESPONSE_BYTES = 128 * 1024;
+const TARGET_RESPONSE_BYTES = 128 * 1024;
 
 export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {
   return subscriptionStream(api, 'ConsumeStream', async (request, call, signal) => {
@@ -28,7 +28,7 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
       for (const response of responsesOf(page, request.max_records, filter !== undefined)) {
         access.revalidate();
         access.authorize('consume', streamObject(stream));
-        await writeTo(call, response, signal);
+        await writeWithBackpressure(call, response, signal);
       }
     }
   });
@@ -61,7 +61,7 @@ function* responsesOf(
 function endOfResponse(records: readonly LogRecordView[], start: number, maxRecords: number): number {
   const limit = Math.min(records.length, start + maxRecords);
   let end = start;
-  for (let bytes = 0; end < limit && bytes < RESPONSE_BYTES; end++) {
+  for (let bytes = 0; end < limit && bytes < TARGET_RESPONSE_BYTES; end++) {
     const { value, key } = records[end]!;
     bytes += value.length + (key?.length ?? 0);
   }

@@ -5,7 +5,7 @@ import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { serverDefinition } from '../../proto/load';
 import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
-import { Oversized } from '../../proto/oversized';
+import { OversizedRequest } from '../../proto/oversized';
 import { type DryRunResult } from '../../service/ledger/dry-run-batch';
 import { type ApiError } from '../../service/errors';
 import { balanceToWire, transactionResult, openAccountResult, transferResult } from './ledger-codec';
@@ -43,7 +43,8 @@ export function decodeDryRun(bytes: Buffer): DryRunRequest {
  */
 export function consistencyOfDryRun(bytes: Buffer): DryRunRequest['consistency'] {
   const request = dryRunMethod().requestDeserialize(bytes);
-  const rest = request instanceof Oversized && request.excess.unit === 'items' ? request.decodeRest() : undefined;
+  const rest =
+    request instanceof OversizedRequest && request.excess.unit === 'items' ? request.decodeRest() : undefined;
   return requireDecoded((rest as DryRunRequest | undefined) ?? request).consistency;
 }
 

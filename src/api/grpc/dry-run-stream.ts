@@ -5,17 +5,17 @@
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { raceAbort } from '../../platform/waiting';
-import { ApiError, shuttingDown } from '../../service/errors';
+import { ApiError, shuttingDownError } from '../../service/errors';
 import { type DryRun } from '../../group/node-port';
 import { type GrpcApi, failStream } from './grpc-api';
 import { consistencyOfDryRun } from './dry-run-codec';
 import { decodeConsistency } from './ledger-codec';
-import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
+import { waitForDrain, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
 /** Entry point of the worker thread that handles the requests. */
-export const DRY_RUN_PROGRAM = join(__dirname, 'dry-run-program.js');
+export const DRY_RUN_PROGRAM_PATH = join(__dirname, 'dry-run-program.js');
 
 /** Maximum number of queued requests. At this limit the stream is paused. */
 const MAX_QUEUED_REQUESTS = 2;
@@ -56,17 +56,17 @@ class DryRunSession {
 
   async run(): Promise<void> {
     const { api, call, disconnected, endController } = this;
-    const stop = api.calls.stopSignal;
-    const onStop = (): void => endController.abort(shuttingDown());
+    const shutdownSignal = api.calls.stopSignal;
+    const onStop = (): void => endController.abort(shuttingDownError());
     const onDisconnect = (): void => endController.abort(new StreamEnded());
-    stop.addEventListener('abort', onStop, { once: true });
+    shutdownSignal.addEventListener('abort', onStop, { once: true });
     disconnected.addEventListener('abort', onDisconnect, { once: true });
-    if (stop.aborted) onStop();
+    if (shutdownSignal.aborted) onStop();
     if (disconnected.aborted) onDisconnect();
     try {
       call.sendMetadata(api.leaderMetadata());
-      const first = await this.next();
-      if (first) await this.runDryRun(first);
+      const firstRequest = await this.next();
+      if (firstRequest) await this.runDryRun(firstRequest);
       call.end(api.leaderMetadata());
     } catch (error) {
       const cause: unknown = endController.signal.aborted ? endController.signal.reason : error;
@@ -75,28 +75,28 @@ class DryRunSession {
       this.isComplete = true;
       // Read and discard any further requests. Otherwise the caller would never receive the status.
       call.resume();
-      stop.removeEventListener('abort', onStop);
+      shutdownSignal.removeEventListener('abort', onStop);
       disconnected.removeEventListener('abort', onDisconnect);
     }
   }
 
-  private async runDryRun(first: Buffer): Promise<void> {
+  private async runDryRun(firstRequest: Buffer): Promise<void> {
     const { api, call, endController } = this;
     const { node, limits } = api;
-    const consistency = decodeConsistency(consistencyOfDryRun(first));
+    const consistency = decodeConsistency(consistencyOfDryRun(firstRequest));
     const { signal } = endController;
     const deadlineMs = api.stepBudget(call).workMs;
     const lifetimeTimer = setTimeout(() => endController.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
       const dryRun = await node.ledger.beginDryRun({ consistency, deadlineMs, limits, signal });
-      await this.answerAll(dryRun, first).finally(() => dryRun.close());
+      await this.answerAll(dryRun, firstRequest).finally(() => dryRun.close());
     } finally {
       clearTimeout(lifetimeTimer);
     }
   }
 
-  private async answerAll(dryRun: DryRun, first: Buffer): Promise<void> {
-    for (let request: Buffer | undefined = first; request; request = await this.next()) {
+  private async answerAll(dryRun: DryRun, firstRequest: Buffer): Promise<void> {
+    for (let request: Buffer | undefined = firstRequest; request; request = await this.next()) {
       await this.write(await this.unlessEnded(dryRun.decide(request)));
     }
     for (;;) {
@@ -126,7 +126,7 @@ class DryRunSession {
 
   private async write(response: Buffer): Promise<void> {
     this.api.accessOf(this.call).revalidate();
-    if (!this.call.write(response)) await this.withIdleTimeout(drained(this.call, this.endController.signal));
+    if (!this.call.write(response)) await this.withIdleTimeout(waitForDrain(this.call, this.endController.signal));
   }
 
   /**

@@ -10,14 +10,14 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { type UnaryMethods } from '../../proto/methods-v1';
-import { Malformed } from '../../proto/malformed';
+import { MalformedRequest } from '../../proto/malformed';
 import { encodeRpcStatus, STATUS_DETAILS_KEY } from '../../proto/rpc-status';
 import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
 import { type CallContext } from '../../service/call-context';
-import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
+import { type CallTrace, type CallTracer, runTraced } from '../../service/call-trace';
 import { type Budget, budgetOf, stepBudget } from '../../service/deadline';
-import { type ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
+import { type ApiError, toApiError, type OnUnexpectedError, shuttingDownError } from '../../service/errors';
 import { type FeedClock, systemFeedClock } from '../../service/follow/wait-for-record';
 import { type Lease } from '../../service/limits/lease';
 import { type Limits } from '../../group/limits';
@@ -35,7 +35,7 @@ import { type Backend } from '../../service/backend';
 /** `domain` of every google.rpc.ErrorInfo. */
 export const ERROR_DOMAIN = 'ledger-node';
 /** Metadata key whose value is the name of the leader. */
-export const LEADER_KEY = 'ledger-leader';
+export const LEADER_METADATA_KEY = 'ledger-leader';
 
 type AnyCall =
   Pick<ServerUnaryCall<unknown, unknown>, 'getDeadline'> | Pick<ServerWritableStream<unknown, unknown>, 'getDeadline'>;
@@ -133,7 +133,7 @@ export class GrpcApi {
     handler: UnaryHandler<Request, Response>,
   ): Promise<Response> {
     const trace = tracer.begin(call.getPath().slice(1), call.metadata.get('traceparent').map(String));
-    return traced(trace, () => this.runHandler(call, handler, trace));
+    return runTraced(trace, () => this.runHandler(call, handler, trace));
   }
 
   private async runHandler<Request, Response>(
@@ -141,7 +141,7 @@ export class GrpcApi {
     handler: UnaryHandler<Request, Response>,
     trace?: CallTrace,
   ): Promise<Response> {
-    if (this.calls.stopping) throw shuttingDown();
+    if (this.calls.stopping) throw shuttingDownError();
     const context = this.contextOf(call, this.budget(call), trace);
     const response = await handler(requireDecoded(call.request), context);
     await context.access.checkBeforeResponse();
@@ -214,7 +214,7 @@ export class GrpcApi {
   leaderMetadata(): Metadata {
     const metadata = new Metadata();
     const leader = this.leaderName();
-    if (leader !== '') metadata.set(LEADER_KEY, printable(leader));
+    if (leader !== '') metadata.set(LEADER_METADATA_KEY, toPrintableAscii(leader));
     return metadata;
   }
 }
@@ -228,7 +228,7 @@ export function encodeFailure(error: ApiError): Buffer {
 
 /** Returns the request, or throws if it could not be decoded. */
 export function requireDecoded<T>(request: T): T {
-  if (request instanceof Malformed) throw undecodedRequestError(request);
+  if (request instanceof MalformedRequest) throw undecodedRequestError(request);
   return request;
 }
 
@@ -244,6 +244,6 @@ function remainingMs(call: AnyCall): number {
 }
 
 /** Percent-encodes all characters that gRPC metadata does not allow, which is everything but printable ASCII. */
-function printable(text: string): string {
+function toPrintableAscii(text: string): string {
   return text.replace(/[^ -~]+/gu, (part) => encodeURIComponent(part.replace(/\p{Surrogate}/gu, '\ufffd')));
 }

@@ -21,7 +21,7 @@ type WatchCall = ServerWritableStream<HealthRequest, HealthResponse>;
 export const HEALTH_SERVICES: readonly string[] = ['', 'log.v1.Log', 'ledger.v1.Ledger'];
 
 export class Health {
-  private serving = false;
+  private isServing = false;
   private readonly watchers = new Set<WatchCall>();
 
   constructor(private readonly api: GrpcApi) {}
@@ -34,9 +34,9 @@ export class Health {
     });
   }
 
-  setServing(serving: boolean): void {
-    if (serving === this.serving) return;
-    this.serving = serving;
+  setServing(isServing: boolean): void {
+    if (isServing === this.isServing) return;
+    this.isServing = isServing;
     for (const call of this.watchers) {
       if (HEALTH_SERVICES.includes(call.request.service)) call.write(this.response(call.request.service));
     }
@@ -44,7 +44,7 @@ export class Health {
 
   private response(name: string): HealthResponse {
     if (!HEALTH_SERVICES.includes(name)) return { status: ServingStatus.SERVICE_UNKNOWN };
-    return { status: this.serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING };
+    return { status: this.isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING };
   }
 
   private check(name: string, callback: sendUnaryData<HealthResponse>): void {

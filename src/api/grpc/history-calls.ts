@@ -43,11 +43,11 @@ export async function listTransfers(
   context: CallContext,
 ): Promise<ListTransfersResponse<Int64>> {
   const { node } = api;
-  const checked = checkTransferQuery(parseListRequest(request), api.limits);
+  const checkedQuery = checkTransferQuery(parseListRequest(request), api.limits);
   const consistency = (): Consistency => decodeConsistency(request.consistency);
   const { account, answer, nextPageToken, position } = await readTransferPage(
     node.ledger,
-    checked,
+    checkedQuery,
     consistency,
     context,
   );

@@ -14,7 +14,7 @@ import { recordFeed } from '../../service/follow/record-feed';
 import { serveStream } from './calls/subscription-stream';
 import { requireDecoded, type GrpcApi } from './grpc-api';
 import { offsetOf, recordToWire } from './record-codec';
-import { drained, StreamEnded } from './calls/stream-writer';
+import { waitForDrain, StreamEnded } from './calls/stream-writer';
 
 /** A partition that is being read. */
 interface Feed {
@@ -112,12 +112,12 @@ class ConsumerCall {
       throw invalid('consumer', 'CONSUMER_CHANGED', 'Only the first message names the consumer and its stream.');
     }
     const positions = done.map(({ partition, next_offset: next }) => ({ partition, next: offsetOf(next) }));
-    for (const { partition, next } of positions) this.requireSent(partition, next);
+    for (const { partition, next } of positions) this.requireOffsetWasSent(partition, next);
     for (const { partition, next } of positions) this.member?.done(partition, next);
   }
 
   /** Rejects an offset beyond the records sent, because committing it would skip records. */
-  private requireSent(partition: number, next: number): void {
+  private requireOffsetWasSent(partition: number, next: number): void {
     const sent = this.sent.get(partition);
     if (sent !== undefined && next <= sent) return;
     const description = sent === undefined ? 'nothing' : `only records before offset ${sent}`;
@@ -135,11 +135,11 @@ class ConsumerCall {
 
   private async watchAssignments(member: ConsumerMembership): Promise<void> {
     const { signal } = this.finishController;
-    let assigned: readonly AssignedPartition[] | undefined;
+    let assignedPartitions: readonly AssignedPartition[] | undefined;
     try {
       for (;;) {
-        assigned = await member.assigned(assigned, signal);
-        await this.applyAssignment(assigned);
+        assignedPartitions = await member.assigned(assignedPartitions, signal);
+        await this.applyAssignment(assignedPartitions);
       }
     } catch (error) {
       if (this.failure !== undefined) throw this.failure;
@@ -149,25 +149,25 @@ class ConsumerCall {
     }
   }
 
-  private async applyAssignment(assigned: readonly AssignedPartition[]): Promise<void> {
+  private async applyAssignment(assignedPartitions: readonly AssignedPartition[]): Promise<void> {
     for (const [partition, feed] of this.feeds) {
-      if (assigned.includes(partition)) continue;
+      if (assignedPartitions.includes(partition)) continue;
       feed.stop.abort();
       this.feeds.delete(partition);
     }
-    const added = assigned.filter((assignment) => !this.feeds.has(assignment));
-    const starts = await Promise.all(added.map((assignment) => this.startOffset(assignment)));
-    for (const [i, assignment] of added.entries()) {
-      this.markSent(assignment.partition, starts[i]!);
-      this.feeds.set(assignment, { nextOffset: starts[i]!, stop: new AbortController() });
+    const addedAssignments = assignedPartitions.filter((assignment) => !this.feeds.has(assignment));
+    const startOffsets = await Promise.all(addedAssignments.map((assignment) => this.startOffset(assignment)));
+    for (const [i, assignment] of addedAssignments.entries()) {
+      this.markSent(assignment.partition, startOffsets[i]!);
+      this.feeds.set(assignment, { nextOffset: startOffsets[i]!, stop: new AbortController() });
     }
     await this.write({
-      assigned: assigned.map((assignment) => ({
+      assigned: assignedPartitions.map((assignment) => ({
         partition: assignment.partition,
         next_offset: this.feeds.get(assignment)!.nextOffset,
       })),
     });
-    for (const assignment of added) this.read(assignment.partition, this.feeds.get(assignment)!);
+    for (const assignment of addedAssignments) this.read(assignment.partition, this.feeds.get(assignment)!);
   }
 
   /**
@@ -212,7 +212,7 @@ class ConsumerCall {
 
   private async write(response: JoinConsumerResponseOut): Promise<void> {
     this.finishController.signal.throwIfAborted();
-    if (!this.call.write(response)) await drained(this.call, this.finishController.signal);
+    if (!this.call.write(response)) await waitForDrain(this.call, this.finishController.signal);
   }
 
   private fail(error: unknown): void {

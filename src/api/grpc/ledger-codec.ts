@@ -97,28 +97,28 @@ export function accountToWire({ account }: AccountState): Account<Int64> {
 }
 
 export function balanceToWire({ account, balance }: AccountState): Balance<Int64> {
-  const text = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
+  const formatAmount = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
   return {
     account: account.name,
     ledger: account.ledger.code,
-    debits_posted: text(balance.debitsPosted),
-    credits_posted: text(balance.creditsPosted),
-    debits_pending: text(balance.debitsPending),
-    credits_pending: text(balance.creditsPending),
-    posted: text(balance.posted),
-    ...(balance.available === undefined ? {} : { available: text(balance.available) }),
+    debits_posted: formatAmount(balance.debitsPosted),
+    credits_posted: formatAmount(balance.creditsPosted),
+    debits_pending: formatAmount(balance.debitsPending),
+    credits_pending: formatAmount(balance.creditsPending),
+    posted: formatAmount(balance.posted),
+    ...(balance.available === undefined ? {} : { available: formatAmount(balance.available) }),
     version: balance.version,
     handle: account.handle,
   };
 }
 
 /** Placeholder for an account that does not exist. */
-export function noBalance(name: string): Balance<Int64> {
+export function emptyBalance(name: string): Balance<Int64> {
   const emptyTotals = { debits_posted: '', credits_posted: '', debits_pending: '', credits_pending: '', posted: '' };
   return { account: name, ledger: '', ...emptyTotals, version: 0, handle: 0 };
 }
 
-const KINDS: Record<TransferView['kind'], number> = {
+const WIRE_TRANSFER_KINDS: Record<TransferView['kind'], number> = {
   plain: TransferKind.PLAIN,
   reversal: TransferKind.PLAIN,
   pending: TransferKind.PENDING,
@@ -150,7 +150,7 @@ export function transferToWire(view: TransferView): TransferMessage<Int64> {
     offset: view.offset,
     timestamp: view.timestamp,
     result: resultName(view.result),
-    kind: KINDS[kind],
+    kind: WIRE_TRANSFER_KINDS[kind],
     balancing: view.balancing,
     pending_id: kind === 'reversal' ? '' : refersTo,
     reverses: kind === 'reversal' ? refersTo : '',

@@ -26,7 +26,7 @@ import {
   decodeConsistency,
   transactionResult,
   itemResult,
-  noBalance,
+  emptyBalance,
   openAccountResult,
   transferToWire,
   transferResult,
@@ -144,7 +144,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         (reader) =>
           names.map((name) => {
             const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
-            return state === undefined ? noBalance(name) : balanceToWire(state);
+            return state === undefined ? emptyBalance(name) : balanceToWire(state);
           }),
       );
       return { balances: value, position };

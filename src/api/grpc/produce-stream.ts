@@ -46,7 +46,7 @@ interface Chunk {
 class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   private readonly queue: QueuedRecord[] = [];
   private queuedBytes = 0;
-  private committed = 0;
+  private committedCount = 0;
   private lastOffset = -1;
   /** Whether records sent after the failed one may have been committed to other partitions. */
   private othersMayBeCommitted = false;
@@ -84,16 +84,16 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     return next;
   }
 
-  private async commit(waiting: readonly QueuedRecord[]): Promise<void> {
+  private async commit(queuedRecords: readonly QueuedRecord[]): Promise<void> {
     const { api, call } = this;
     const context = api.contextOf(call, api.stepBudget(call));
-    const places = waiting.map(({ place }) => place);
-    const chosen = await api.partitions.choose(places, context.budget);
+    const places = queuedRecords.map(({ place }) => place);
+    const chosenPartitions = await api.partitions.choose(places, context.budget);
     const chunks = new Map<number, Chunk>();
-    const chunkPerRecord = chosen.map(({ group, port, partition }, i) => {
+    const chunkPerRecord = chosenPartitions.map(({ group, port, partition }, i) => {
       let chunk = chunks.get(group);
       if (!chunk) chunks.set(group, (chunk = { port, partition, records: [], places: [], answeredCount: 0 }));
-      chunk.records.push(waiting[i]!.record);
+      chunk.records.push(queuedRecords[i]!.record);
       return chunk;
     });
     await Promise.all(Array.from(chunks.values(), (chunk) => this.append(chunk, context)));
@@ -115,7 +115,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   }
 
   private answer(place: AppendedRecord, partition: number): Promise<void> | undefined {
-    this.committed++;
+    this.committedCount++;
     this.lastOffset = place.offset;
     return this.write(produceResponse(place, partition));
   }
@@ -124,9 +124,9 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   protected override failure(error: unknown): ApiError {
     const apiError = this.api.apiError(error, 'ProduceStream');
     const committedText =
-      this.committed === 0
+      this.committedCount === 0
         ? 'nothing of this stream is committed'
-        : `the first ${this.committed} of this stream are committed, the last at offset ${this.lastOffset}`;
+        : `the first ${this.committedCount} of this stream are committed, the last at offset ${this.lastOffset}`;
     const { othersMayBeCommitted } = this;
     const isOutcomeUnknown = apiError.reason === 'OUTCOME_UNKNOWN' || othersMayBeCommitted;
     const unknownOutcomeText = isOutcomeUnknown ? '; the outcome of later records is unknown' : '';
@@ -137,7 +137,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
       code,
       fieldViolations: apiError.fieldViolations,
       retryAfterMs: apiError.retryAfterMs,
-      details: { ...apiError.details, committed: String(this.committed), last_offset: String(this.lastOffset) },
+      details: { ...apiError.details, committed: String(this.committedCount), last_offset: String(this.lastOffset) },
     });
   }
 }

@@ -61,8 +61,8 @@ function producerOf({
     const message = 'An epoch or a sequence number requires a producer id other than 0.';
     throw invalid('producer_id', 'PRODUCER_INVALID', message);
   }
-  const number = Number(sequence);
-  if (Number.isSafeInteger(number)) return { id: BigInt(id), epoch, sequence: number };
+  const sequenceNumber = Number(sequence);
+  if (Number.isSafeInteger(sequenceNumber)) return { id: BigInt(id), epoch, sequence: sequenceNumber };
   throw invalid('sequence', 'PRODUCER_INVALID', 'A sequence number must be below 2^53.');
 }
 

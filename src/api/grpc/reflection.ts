@@ -20,14 +20,14 @@ let loadedServices: readonly Service[] | undefined;
 export function addReflection(services: AdmittedServices, api: GrpcApi): void {
   // Building the descriptors would add noticeably to startup time, so it is deferred until the first call.
   for (const [at, { definition, handlers }] of servicesOf({}).entries()) {
-    const wrapped = Object.keys(handlers).map((name) => {
+    const wrappedHandlers = Object.keys(handlers).map((name) => {
       const handler: Handler = (call) => {
-        loadedServices ??= servicesOf(oncePerFile({ ...publishedPackage(), ...standardPackage() }));
+        loadedServices ??= servicesOf(oneDefinitionPerFile({ ...publishedPackage(), ...standardPackage() }));
         loadedServices[at]?.handlers[name]?.(call);
       };
       return [name, withStreamControl(handler, api)];
     });
-    services.add(definition, Object.fromEntries(wrapped) as UntypedServiceImplementation);
+    services.add(definition, Object.fromEntries(wrappedHandlers) as UntypedServiceImplementation);
   }
 }
 
@@ -47,15 +47,15 @@ function servicesOf(definitions: PackageDefinition): readonly Service[] {
  * files of its package, and the reflection library decodes each list. With hundreds of definitions, that would take a
  * second.
  */
-function oncePerFile(definitions: PackageDefinition): PackageDefinition {
-  const seen = new Set<Buffer>();
-  const distinct = Object.entries(definitions).filter(([, { fileDescriptorProtos }]) => {
+function oneDefinitionPerFile(definitions: PackageDefinition): PackageDefinition {
+  const seenDescriptors = new Set<Buffer>();
+  const distinctDefinitions = Object.entries(definitions).filter(([, { fileDescriptorProtos }]) => {
     if (!Array.isArray(fileDescriptorProtos)) return false;
-    const isNew = fileDescriptorProtos.some((file: Buffer) => !seen.has(file));
-    for (const file of fileDescriptorProtos) seen.add(file);
+    const isNew = fileDescriptorProtos.some((file: Buffer) => !seenDescriptors.has(file));
+    for (const file of fileDescriptorProtos) seenDescriptors.add(file);
     return isNew;
   });
-  return Object.fromEntries(distinct);
+  return Object.fromEntries(distinctDefinitions);
 }
 
 /**

@@ -15,9 +15,9 @@ import {
 } from '../../proto/ledger-v1';
 import { clientDefinition } from '../../proto/load';
 import { type Int64 } from '../../proto/log-v1';
-import { type Oversized } from '../../proto/oversized';
+import { type OversizedRequest } from '../../proto/oversized';
 import { type CallContext } from '../../service/call-context';
-import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
+import { type CallTrace, type CallTracer, runTraced } from '../../service/call-trace';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../../service/errors';
 import { PlainTransferReader, PlainTransfers } from '../../service/ledger/plain-transfers';
 import { checkBytes } from '../../service/ledger/submit-items';
@@ -28,7 +28,7 @@ import { transferResult } from './ledger-codec';
 import { undecodedRequestError } from './calls/undecoded-request';
 
 /** Byte offset of the flags in a packed row. */
-const FLAGS_AT = 60;
+const ROW_FLAGS_OFFSET = 60;
 
 type Response = SubmitBatchResponse<Int64>;
 type Request = SubmitBatchRequest | PlainTransfers;
@@ -45,8 +45,8 @@ export function withPlainBatches(definition: ServiceDefinition): ServiceDefiniti
   if (!SubmitBatches) throw new Error('The .proto files define no SubmitBatches.');
   const reader = new PlainTransferReader({ transfers: 3, sequence: 1 });
   const requestDeserialize = (bytes: Buffer): unknown => {
-    const plain = reader.read(bytes);
-    return plain?.transaction === '' ? plain : SubmitBatches.requestDeserialize(bytes);
+    const plainTransfers = reader.read(bytes);
+    return plainTransfers?.transaction === '' ? plainTransfers : SubmitBatches.requestDeserialize(bytes);
   };
   return { ...definition, SubmitBatches: { ...SubmitBatches, requestDeserialize } };
 }
@@ -64,18 +64,20 @@ class BatchSession extends DuplexSession<Request, Response> {
     else this.enqueueDecoded(request);
   }
 
-  private enqueuePlain(plain: PlainTransfers): void {
+  private enqueuePlain(plainTransfers: PlainTransfers): void {
     const { api, call } = this;
-    const { count, request, sequence } = plain;
+    const { count, request, sequence } = plainTransfers;
     const canUseFastPath =
-      count <= api.limits.batchItems && api.batches.maySubmitPlain(api.accessOf(call)) && api.batches.isValid(plain);
+      count <= api.limits.batchItems &&
+      api.batches.maySubmitPlain(api.accessOf(call)) &&
+      api.batches.isValid(plainTransfers);
     if (!canUseFastPath) {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;
     }
-    const submitted = api.batches.submitPlain([plain], api.contextOf(call, api.stepBudget(call)));
+    const submission = api.batches.submitPlain([plainTransfers], api.contextOf(call, api.stepBudget(call)));
     this.responses.push(
-      submitted.then(
+      submission.then(
         ({ outcomes, token, baseOffset, time }) => {
           const results = outcomes.map(transferResult);
           return { ...EMPTY_RESPONSE, sequence, count, base_offset: baseOffset, timestamp: time, results, token };
@@ -93,20 +95,22 @@ class BatchSession extends DuplexSession<Request, Response> {
   private enqueueDecoded(request: SubmitBatchRequest): void {
     const trace = this.api.tracer && this.traceOf(this.api.tracer, request);
     const context = this.api.contextOf(this.call, this.api.stepBudget(this.call), trace);
-    const submitted = trace
-      ? traced(trace, () => submitBatch(this.api, request, context))
+    const submission = trace
+      ? runTraced(trace, () => submitBatch(this.api, request, context))
       : submitBatch(this.api, request, context);
     this.responses.push(
-      submitted.catch((error: unknown) => errorResponse(request, this.api.apiError(error, 'SubmitBatches'))),
+      submission.catch((error: unknown) => errorResponse(request, this.api.apiError(error, 'SubmitBatches'))),
     );
   }
 
-  protected override enqueueOversized(request: Oversized): void {
-    const rest = request.decodeRest() as SubmitBatchRequest | undefined;
+  protected override enqueueOversized(request: OversizedRequest): void {
+    const partialRequest = request.decodeRest() as SubmitBatchRequest | undefined;
     const failure = undecodedRequestError(request);
-    if (rest === undefined) throw failure;
+    if (partialRequest === undefined) throw failure;
     const count = request.excess.field === 'transfers' ? request.excess.size : undefined;
-    this.responses.push(Promise.resolve({ ...errorResponse(rest, failure), ...(count !== undefined && { count }) }));
+    this.responses.push(
+      Promise.resolve({ ...errorResponse(partialRequest, failure), ...(count !== undefined && { count }) }),
+    );
   }
 
   /**
@@ -178,7 +182,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   return {
     ...EMPTY_RESPONSE,
     ...classifyRows(committed.outcomes),
-    amounts: balancedAmounts(rows, committed.outcomes),
+    amounts: balancingTransferAmounts(rows, committed.outcomes),
     sequence: request.sequence,
     count,
     base_offset: committed.baseOffset,
@@ -234,13 +238,13 @@ function classifyRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats:
 }
 
 /** Returns the amounts that balancing rows actually moved. The caller knows only the upper bound that it requested. */
-function balancedAmounts(rows: Buffer, outcomes: Buffer): RowAmount[] {
+function balancingTransferAmounts(rows: Buffer, outcomes: Buffer): RowAmount[] {
   const amounts: RowAmount[] = [];
   for (let at = 0, row = 0; at < rows.length; at += PACKED_ROW_BYTES, row++) {
-    if ((rows[at + FLAGS_AT]! & TransferFlag.BALANCING) === 0) continue;
-    const outcome = OUTCOME_ROW_BYTES * row;
-    if (outcomes.readUInt8(outcome) !== 0) continue;
-    amounts.push({ row, amount: Buffer.from(outcomes.subarray(outcome + 32, outcome + 48)) });
+    if ((rows[at + ROW_FLAGS_OFFSET]! & TransferFlag.BALANCING) === 0) continue;
+    const outcomeStart = OUTCOME_ROW_BYTES * row;
+    if (outcomes.readUInt8(outcomeStart) !== 0) continue;
+    amounts.push({ row, amount: Buffer.from(outcomes.subarray(outcomeStart + 32, outcomeStart + 48)) });
   }
   return amounts;
 }

@@ -4,7 +4,7 @@ import { type Int64 } from '../../proto/log-v1';
 import { type BalanceChanges, watchBalances, watchedNames } from '../../service/follow/balance-watch';
 import { type GrpcApi } from './grpc-api';
 import { type SubscriptionCall, subscriptionStream, writeAndFlush } from './calls/subscription-stream';
-import { balanceToWire, decodeConsistency, noBalance } from './ledger-codec';
+import { balanceToWire, decodeConsistency, emptyBalance } from './ledger-codec';
 
 type WatchResponse = WatchBalancesResponse<Int64>;
 
@@ -23,7 +23,7 @@ export function watchBalancesStream(
 
 function toResponse({ balances, position }: BalanceChanges): WatchResponse {
   return {
-    balances: balances.map(({ name, state }) => (state ? balanceToWire(state) : noBalance(name))),
+    balances: balances.map(({ name, state }) => (state ? balanceToWire(state) : emptyBalance(name))),
     position,
   };
 }

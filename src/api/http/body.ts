@@ -9,7 +9,7 @@ import { JsonTextError, parseJson } from '../../service/text/json-text';
  * If a body is too large, up to this many further bytes are read and discarded, so that the caller receives the 413
  * response instead of a broken connection.
  */
-const DISCARD_BYTES = 16 * 1024 * 1024;
+const MAX_DISCARDED_BYTES = 16 * 1024 * 1024;
 
 /** Returns the body size that the headers declare, or undefined for a chunked body. */
 export function declaredBodyBytes({ headers }: IncomingMessage): number | undefined {
@@ -21,9 +21,9 @@ export function declaredBodyBytes({ headers }: IncomingMessage): number | undefi
  * @param lease is notified as bytes arrive
  */
 export async function readBody(request: IncomingMessage, limit: number, lease: Lease): Promise<Buffer> {
-  const declared = declaredBodyBytes(request);
+  const declaredBytes = declaredBodyBytes(request);
   // Copy the parts as they arrive, because a list of very small buffers would use far more memory than their content.
-  let body = Buffer.allocUnsafe(Math.min(declared ?? 0, limit));
+  let body = Buffer.allocUnsafe(Math.min(declaredBytes ?? 0, limit));
   let bytes = 0;
   await receive(request, limit, (part) => {
     lease.onReceived(part.length);
@@ -48,7 +48,7 @@ function receive(request: IncomingMessage, limit: number, onPart: (part: Buffer)
     request.on('data', (part: Buffer) => {
       bytes += part.length;
       if (bytes <= limit) onPart(part);
-      else if (bytes > limit + DISCARD_BYTES) reject(bodyTooLarge(limit));
+      else if (bytes > limit + MAX_DISCARDED_BYTES) reject(bodyTooLarge(limit));
     });
     request.on('end', () => {
       if (bytes > limit) reject(bodyTooLarge(limit));

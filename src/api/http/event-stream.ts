@@ -3,8 +3,8 @@
  * nothing for a minute is disconnected.
  */
 import { type ServerResponse } from 'node:http';
-import { drained } from './streamed-reply';
-import { type ApiError, shuttingDown } from '../../service/errors';
+import { waitForDrain } from './streamed-reply';
+import { type ApiError, shuttingDownError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 
 /** Milliseconds without an event before a keep-alive comment is sent. */
@@ -33,24 +33,24 @@ export interface EventStreamTimings {
 export class EventStream {
   private readonly finishController = new AbortController();
   private readonly heartbeat: NodeJS.Timeout;
-  private stalled = false;
+  private isStalled = false;
 
   /**
    * Creates the event stream of one response.
-   * @param stop aborted when the server closes
+   * @param stopSignal aborted when the server closes
    */
   constructor(
     private readonly response: ServerResponse,
     private readonly lease: Lease,
-    private readonly stop: AbortSignal,
-    private readonly times: EventStreamTimings = {},
+    private readonly stopSignal: AbortSignal,
+    private readonly timings: EventStreamTimings = {},
   ) {
     response.once('close', this.abort);
-    stop.addEventListener('abort', this.abort, { once: true });
-    if (stop.aborted || response.destroyed) this.abort();
+    stopSignal.addEventListener('abort', this.abort, { once: true });
+    if (stopSignal.aborted || response.destroyed) this.abort();
     response.writeHead(200, EVENT_HEADERS);
     response.write(`retry: ${RETRY_MS}\n\n`);
-    this.heartbeat = setInterval(() => this.sendHeartbeat(), times.heartbeatMs ?? HEARTBEAT_MS);
+    this.heartbeat = setInterval(() => this.sendHeartbeat(), timings.heartbeatMs ?? HEARTBEAT_MS);
     this.heartbeat.unref();
   }
 
@@ -64,8 +64,10 @@ export class EventStream {
     this.signal.throwIfAborted();
     this.heartbeat.refresh();
     if (this.response.write(encode(event))) return;
-    this.stalled = true;
-    await drained(this.response, this.lease, this.signal, this.times.stallMs).finally(() => (this.stalled = false));
+    this.isStalled = true;
+    await waitForDrain(this.response, this.lease, this.signal, this.timings.stallMs).finally(
+      () => (this.isStalled = false),
+    );
   }
 
   /**
@@ -73,9 +75,9 @@ export class EventStream {
    */
   end(apiError: ApiError): void {
     clearInterval(this.heartbeat);
-    this.stop.removeEventListener('abort', this.abort);
+    this.stopSignal.removeEventListener('abort', this.abort);
     if (this.response.destroyed) return;
-    const { message, reason } = this.stop.aborted ? shuttingDown() : apiError;
+    const { message, reason } = this.stopSignal.aborted ? shuttingDownError() : apiError;
     this.response.end(`event: fault\ndata: ${JSON.stringify({ message, code: reason.toLowerCase() })}\n\n`);
   }
 
@@ -83,7 +85,7 @@ export class EventStream {
   readonly abort = (): void => this.finishController.abort();
 
   private sendHeartbeat(): void {
-    if (!this.stalled && !this.response.destroyed) this.response.write(':\n\n');
+    if (!this.isStalled && !this.response.destroyed) this.response.write(':\n\n');
   }
 }
 

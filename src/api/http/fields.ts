@@ -19,8 +19,8 @@ export function unboundedText(example = 'text'): z.ZodString {
 }
 
 export function text(example?: string): z.ZodString {
-  const tooLarge = failWith((field) => fieldTooLarge(field, MAX_TEXT_BYTES));
-  return unboundedText(example).refine((value) => value.length <= MAX_TEXT_BYTES, tooLarge);
+  const tooLargeFailure = failWith((field) => fieldTooLarge(field, MAX_TEXT_BYTES));
+  return unboundedText(example).refine((value) => value.length <= MAX_TEXT_BYTES, tooLargeFailure);
 }
 
 export function oneOf<const Word extends string>(words: readonly Word[]): z.ZodType<Word, string> {

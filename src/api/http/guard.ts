@@ -8,10 +8,10 @@ import { type IncomingMessage } from 'node:http';
 import { ApiError } from '../../service/errors';
 import { type ConsoleCors } from './console-cors';
 
-const WILDCARDS = new Set(['0.0.0.0', '::']);
+const WILDCARD_ADDRESSES = new Set(['0.0.0.0', '::']);
 
 export class RequestGuard {
-  private readonly names: ReadonlySet<string>;
+  private readonly allowedHostNames: ReadonlySet<string>;
   /** Allowed domain suffixes, each with a leading dot. */
   private readonly domains: readonly string[];
   private readonly allowsAnyAddress: boolean;
@@ -29,11 +29,13 @@ export class RequestGuard {
     bindHost: string,
     allowedHosts: readonly string[],
   ) {
-    this.names = new Set(['localhost', bindHost, ...allowedHosts].map((name) => unbracketed(name.toLowerCase())));
+    this.allowedHostNames = new Set(
+      ['localhost', bindHost, ...allowedHosts].map((name) => withoutBrackets(name.toLowerCase())),
+    );
     this.domains = allowedHosts.filter((name) => name.startsWith('*.')).map((name) => name.slice(1).toLowerCase());
     // If the server listens on all addresses, accept any IP address as the host. This is safe, because a page has an IP
     // address as its origin only if the page was served from that address.
-    this.allowsAnyAddress = WILDCARDS.has(unbracketed(bindHost));
+    this.allowsAnyAddress = WILDCARD_ADDRESSES.has(withoutBrackets(bindHost));
   }
 
   /** Throws PERMISSION_DENIED for a request that is not meant for this server or comes from another origin. */
@@ -49,7 +51,7 @@ export class RequestGuard {
 
   private checkHost(host: string): void {
     const name = parseHostName(host);
-    if (name === undefined || !this.isKnown(name)) {
+    if (name === undefined || !this.isAllowedHostName(name)) {
       throw new ApiError(
         'HOST_NOT_ALLOWED',
         `This server is not known as ${JSON.stringify(host)}. To allow that name, add it to --http-allowed-hosts.`,
@@ -58,9 +60,9 @@ export class RequestGuard {
     this.knownHost = host;
   }
 
-  private isKnown(name: string): boolean {
+  private isAllowedHostName(name: string): boolean {
     return (
-      this.names.has(name) ||
+      this.allowedHostNames.has(name) ||
       isLoopback(name) ||
       (this.allowsAnyAddress && isIP(name) !== 0) ||
       this.domains.some((domain) => name.endsWith(domain))
@@ -71,10 +73,10 @@ export class RequestGuard {
 /** The host name of a Host header, in lower case, without brackets and port; undefined if it is malformed. */
 function parseHostName(host: string): string | undefined {
   const parts = /^(\[[0-9a-f:.]+\]|[^:[\]/@\s]+)(?::\d{1,5})?$/i.exec(host);
-  return parts === null ? undefined : unbracketed(parts[1]!.toLowerCase());
+  return parts === null ? undefined : withoutBrackets(parts[1]!.toLowerCase());
 }
 
-function unbracketed(name: string): string {
+function withoutBrackets(name: string): string {
   return name.startsWith('[') && name.endsWith(']') ? name.slice(1, -1) : name;
 }
 

@@ -8,7 +8,7 @@ import { type ApiError, invalid } from '../../service/errors';
 import { type JsonObject } from './body';
 import { type Route } from './route';
 
-const HEADER = 'Idempotency-Key';
+const IDEMPOTENCY_HEADER = 'Idempotency-Key';
 
 /**
  * Returns the idempotency key of a write, or undefined if it has none. Throws INVALID_ARGUMENT if the call cannot
@@ -17,14 +17,16 @@ const HEADER = 'Idempotency-Key';
 export function idempotencyKeyOf(request: IncomingMessage, route: Route): string | undefined {
   if (request.headers['idempotency-key'] === undefined || route.method === 'GET') return undefined;
   if (route.idempotencyKey === undefined) {
-    const message = `Only transfers, transactions and records take the header ${HEADER}. Send this request without it.`;
-    throw invalid(HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
+    const message = `Only transfers, transactions and records take the header ${IDEMPOTENCY_HEADER}. Send this request without it.`;
+    throw invalid(IDEMPOTENCY_HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
   }
   const [value = '', ...more] = request.headersDistinct['idempotency-key'] ?? [];
   // Accept the key with or without quotes. The IETF draft for this header requires quotes, but most clients omit them.
   const key = /^"(.*)"$/.exec(value)?.[1] ?? value;
   if (more.length === 0 && /^[ !#-[\]-~]+$/.test(key)) return key;
-  throw invalidIdempotencyKey(`Give ${HEADER} once, in printable ASCII without quotes or backslashes inside.`);
+  throw invalidIdempotencyKey(
+    `Give ${IDEMPOTENCY_HEADER} once, in printable ASCII without quotes or backslashes inside.`,
+  );
 }
 
 /** Returns the body with the key as its id. Throws INVALID_ARGUMENT if the body has a different id. */
@@ -39,7 +41,9 @@ export function withIdempotencyKey(
   if (typeof bodyValue !== 'string') return body;
   if (bodyValue === '') return { ...body, [field]: key };
   if (bodyValue === key || (field !== 'idempotency_key' && canonicalId(bodyValue) === canonicalId(key))) return body;
-  throw invalidIdempotencyKey(`${HEADER} and ${field} differ. Give only one of them, or the same value in both.`);
+  throw invalidIdempotencyKey(
+    `${IDEMPOTENCY_HEADER} and ${field} differ. Give only one of them, or the same value in both.`,
+  );
 }
 
 /** Normalises an id for comparison, because a UUID has several spellings. */
@@ -49,5 +53,5 @@ function canonicalId(text: string): string {
 }
 
 export function invalidIdempotencyKey(message: string): ApiError {
-  return invalid(HEADER, 'IDEMPOTENCY_KEY_INVALID', message);
+  return invalid(IDEMPOTENCY_HEADER, 'IDEMPOTENCY_KEY_INVALID', message);
 }

@@ -23,27 +23,27 @@ export function checkJsonSize(body: Buffer, maxItems = DEFAULT_LIMITS.batchItems
    * because `maxItems` applies only to lists.
    */
   const outerCommaCounts: number[] = [];
-  let commas = -Infinity;
-  let containers = 0;
-  let values = 0;
+  let commaCount = -Infinity;
+  let containerCount = 0;
+  let valueCount = 0;
   for (let at = 0; at < body.length; at++) {
     const byte = body[at];
     if (byte === QUOTE) {
       for (at++; at < body.length && body[at] !== QUOTE; at++) if (body[at] === BACKSLASH) at++;
     } else if (byte === COMMA) {
-      if (++commas >= maxItems) throw tooManyError(`A list has at most ${maxItems} items.`);
-      values++;
+      if (++commaCount >= maxItems) throw tooManyValuesError(`A list has at most ${maxItems} items.`);
+      valueCount++;
     } else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
-      if (outerCommaCounts.push(commas) > MAX_DEPTH) throw tooDeepError();
-      commas = byte === OPEN_LIST ? 0 : -Infinity;
-      containers++;
-    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) commas = outerCommaCounts.pop() ?? -Infinity;
+      if (outerCommaCounts.push(commaCount) > MAX_DEPTH) throw tooDeepError();
+      commaCount = byte === OPEN_LIST ? 0 : -Infinity;
+      containerCount++;
+    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) commaCount = outerCommaCounts.pop() ?? -Infinity;
   }
-  if (values + containers > MAX_VALUES) throw tooManyError(`A body has at most ${MAX_VALUES} values.`);
-  return Math.min(containers, maxItems) * ITEM_BYTES + (values + containers) * VALUE_BYTES;
+  if (valueCount + containerCount > MAX_VALUES) throw tooManyValuesError(`A body has at most ${MAX_VALUES} values.`);
+  return Math.min(containerCount, maxItems) * ITEM_BYTES + (valueCount + containerCount) * VALUE_BYTES;
 }
 
-function tooManyError(message: string): ApiError {
+function tooManyValuesError(message: string): ApiError {
   return invalid('body', 'BATCH_TOO_LARGE', `${message} Send it in parts.`);
 }
 

@@ -14,7 +14,7 @@ export const LabelsJson = z.record(Text, Text).describe('The current labels.');
  * Returns the schema of a label object. It passes the object through unchanged, because zod would silently drop a key
  * named `__proto__`.
  */
-function labelObject<Value>(
+function labelObjectSchema<Value>(
   isValue: (value: unknown) => boolean,
   expected: string,
   type: string | string[],
@@ -25,7 +25,7 @@ function labelObject<Value>(
     .meta({ type: 'object', additionalProperties: { type } });
 }
 
-export const labelsField = labelObject<string>(
+export const labelsField = labelObjectSchema<string>(
   (value) => typeof value === 'string',
   'text, such as {"order": "1234"}',
   'string',
@@ -33,7 +33,7 @@ export const labelsField = labelObject<string>(
   .optional()
   .describe('Up to 32 key-value pairs of strings, with keys of up to 64 bytes and 2 KiB in all.');
 
-export const labelChangeField = labelObject<string | null>(
+export const labelChangeField = labelObjectSchema<string | null>(
   (value) => typeof value === 'string' || value === null,
   'text, or null to delete a label',
   ['string', 'null'],
@@ -56,7 +56,7 @@ export function labelsInQuery(query: URLSearchParams): Label[] {
     .map(([name, value]) => ({ key: name.slice(LABEL_PREFIX.length), value }));
 }
 
-const boundField = (description: string): z.ZodOptional<z.ZodString> =>
+const balanceBoundField = (description: string): z.ZodOptional<z.ZodString> =>
   field.text('10.00').optional().describe(description);
 
 const ConditionBody = requestBody(
@@ -64,9 +64,9 @@ const ConditionBody = requestBody(
   {
     account: field.text().default(''),
     version: field.wholeNumber.optional().describe('The version of its balance before the request.'),
-    available_gte: boundField('The least that must be available afterwards.'),
-    posted_gte: boundField('The lowest posted balance afterwards.'),
-    posted_lte: boundField('The highest posted balance afterwards.'),
+    available_gte: balanceBoundField('The least that must be available afterwards.'),
+    posted_gte: balanceBoundField('The lowest posted balance afterwards.'),
+    posted_lte: balanceBoundField('The highest posted balance afterwards.'),
   },
   { required: ['account'] },
 );

@@ -26,7 +26,7 @@ export class LimitedRequest implements LeaseHolder {
    * The lease is released after two events: the handler finishes, and the response closes. This counts how many of the
    * two are still to come.
    */
-  private pending = 2;
+  private remainingFinishSteps = 2;
 
   constructor(
     readonly request: IncomingMessage,
@@ -64,7 +64,7 @@ export class LimitedRequest implements LeaseHolder {
       await this.discardBody(maxBytes);
       return NO_BODY;
     }
-    if (bytes > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.RECEIVE, bytes);
+    if (bytes > SMALL_MESSAGE_BYTES) await claimMemory(lease, BufferShare.RECEIVE, bytes);
     this.isBodyConsumed = true;
     lease.beginReceiving();
     const body = await readBody(this.request, maxBytes, lease);
@@ -82,7 +82,7 @@ export class LimitedRequest implements LeaseHolder {
   /** Estimates the memory of the parsed body before it is parsed, and waits until that much is available. */
   reserveItems(lease: Lease, body: Buffer, maxItems: number | undefined): Promise<void> | undefined {
     return body.length > SMALL_MESSAGE_BYTES
-      ? claim(lease, BufferShare.WORK, checkJsonSize(body, maxItems))
+      ? claimMemory(lease, BufferShare.WORK, checkJsonSize(body, maxItems))
       : undefined;
   }
 
@@ -99,8 +99,8 @@ export class LimitedRequest implements LeaseHolder {
   /** Called when the whole response has been handed to the connection. */
   onResponded(): void {
     this.lease?.endReceiving();
-    const unsent = this.response.writableLength;
-    if (unsent > 0) this.lease?.beginSending(unsent);
+    const unsentBytes = this.response.writableLength;
+    if (unsentBytes > 0) this.lease?.beginSending(unsentBytes);
     this.finish();
   }
 
@@ -117,11 +117,11 @@ export class LimitedRequest implements LeaseHolder {
   }
 
   private finish(): void {
-    if (--this.pending === 0) this.lease?.close();
+    if (--this.remainingFinishSteps === 0) this.lease?.close();
   }
 }
 
-function claim(lease: Lease, share: number, bytes: number): Promise<void> {
+function claimMemory(lease: Lease, share: number, bytes: number): Promise<void> {
   return new Promise((resolve, refuse) => {
     const proceed = (): void => {
       lease.claim(bytes);

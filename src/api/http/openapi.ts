@@ -82,7 +82,9 @@ function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
 function operationOf(route: Route): object {
   const { id, summary, body, file, idempotencyKey } = route;
   const parameters = [...pathParameters(route), ...queryParameters(route), ...headerParameters(route)];
-  const responses: Record<string, object> = Object.fromEntries(commonErrors(route).map((code) => [code, COMMON_ERROR]));
+  const responses: Record<string, object> = Object.fromEntries(
+    commonErrorStatuses(route).map((code) => [code, COMMON_ERROR]),
+  );
   for (const [status, response] of Object.entries(route.responses)) {
     responses[status] = {
       ...responseOf(response),
@@ -147,7 +149,7 @@ function responseOf(response: Responses[number]): object {
 }
 
 /** Returns the HTTP statuses of the errors that a route can return regardless of what its handler does. */
-function commonErrors({ callClass, queryNames, body, file }: Route): number[] {
+function commonErrorStatuses({ callClass, queryNames, body, file }: Route): number[] {
   if (callClass === 'health') return [];
   const admissionStatuses = callClass === 'public' ? [429] : [401, 403, 429, 503, 504];
   return [...(queryNames ? [400] : []), ...(body || file ? [413] : []), ...admissionStatuses];

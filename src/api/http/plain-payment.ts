@@ -12,7 +12,7 @@ import { type JsonObject } from './body';
 
 const NO_METADATA = Buffer.alloc(0);
 
-export interface NamedTransfer extends TransferCommand {
+export interface TransferByAccountNames extends TransferCommand {
   readonly debit: { readonly name: string };
   readonly credit: { readonly name: string };
 }
@@ -22,7 +22,7 @@ export interface NamedTransfer extends TransferCommand {
  * @param json the request body, which must come from a caller that may make any transfer
  * @param reader a ledger state that contains all accounts
  */
-export function plainPayment(json: JsonObject, reader: LedgerReader): NamedTransfer | undefined {
+export function plainPayment(json: JsonObject, reader: LedgerReader): TransferByAccountNames | undefined {
   const { request_id: idText, from, to, amount: amountText, ledger: code } = json;
   if (Object.keys(json).length !== (code === undefined ? 4 : 5)) return undefined;
   if (typeof idText !== 'string' || typeof amountText !== 'string') return undefined;

@@ -62,7 +62,7 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists }:
     if (!once.includes(name.startsWith(LABEL_PREFIX) ? LABEL_PARAMETER : name)) {
       const allowedNames = [...once, ...lists];
       const hint = allowedNames.length === 0 ? '; this call takes none' : `, only ${allowedNames.join(', ')}`;
-      throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoted(name)} here${hint}.`);
+      throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoteTruncated(name)} here${hint}.`);
     }
     if (query.getAll(name).length > 1) throw invalid(name, 'QUERY_INVALID', `${name} is given more than once.`);
   }
@@ -93,7 +93,7 @@ export function fieldTooLarge(name: string, limit: number): ApiError {
 /** Maximum number of characters of the caller's input that an error message quotes. */
 const MAX_QUOTED_LENGTH = 64;
 
-export function quoted(word: string): string {
+export function quoteTruncated(word: string): string {
   return JSON.stringify(word.length > MAX_QUOTED_LENGTH ? `${word.slice(0, MAX_QUOTED_LENGTH)}…` : word);
 }
 
@@ -134,7 +134,7 @@ export function enumParameter<const T extends string>(
   choices: readonly T[],
 ): T | undefined {
   const text = query.get(name);
-  const chosen = choices.find((choice) => choice === text);
-  if (text === null || chosen !== undefined) return chosen;
-  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoted(text)}.`);
+  const matchingChoice = choices.find((choice) => choice === text);
+  if (text === null || matchingChoice !== undefined) return matchingChoice;
+  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoteTruncated(text)}.`);
 }

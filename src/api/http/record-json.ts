@@ -94,15 +94,15 @@ function outcomeJson(outcome: WireMessage): Record<string, JsonScalar> {
 
 /** Converts the scalar fields of a message to JSON values, omitting empty ones. */
 function scalarFields(message: WireMessage): Record<string, JsonScalar> {
-  const out: Record<string, JsonScalar> = {};
+  const scalarsByName: Record<string, JsonScalar> = {};
   for (const [name, value] of Object.entries(message)) {
     if (Buffer.isBuffer(value)) {
-      if (value.length > 0 && !OUTCOME_AMOUNT_FIELDS.has(name)) out[name] = bytesText(name, value);
+      if (value.length > 0 && !OUTCOME_AMOUNT_FIELDS.has(name)) scalarsByName[name] = bytesText(name, value);
     } else if (value !== '' && (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')) {
-      out[name] = value;
+      scalarsByName[name] = value;
     }
   }
-  return out;
+  return scalarsByName;
 }
 
 function bytesText(name: string, value: Buffer): string {

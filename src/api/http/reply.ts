@@ -32,7 +32,7 @@ const RETRYABLE_STATUSES = new Set([429, 503]);
 
 /** Builds the reply `{"message": …, "code": …}`, with Retry-After in whole seconds if a retry can help. */
 export function errorReply(apiError: ApiError, headers: ReplyHeaders = {}): Reply<Json<typeof ErrorBodySchema>> {
-  const retry = apiError.retryAfterMs ?? (RETRYABLE_STATUSES.has(apiError.httpStatus) ? 1000 : undefined);
+  const retryDelayMs = apiError.retryAfterMs ?? (RETRYABLE_STATUSES.has(apiError.httpStatus) ? 1000 : undefined);
   return {
     status: apiError.httpStatus,
     body: {
@@ -42,7 +42,7 @@ export function errorReply(apiError: ApiError, headers: ReplyHeaders = {}): Repl
     },
     headers: {
       ...headers,
-      ...(retry === undefined ? {} : { 'Retry-After': String(Math.max(1, Math.ceil(retry / 1000))) }),
+      ...(retryDelayMs === undefined ? {} : { 'Retry-After': String(Math.max(1, Math.ceil(retryDelayMs / 1000))) }),
     },
   };
 }

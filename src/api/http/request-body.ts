@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type ApiError, invalid } from '../../service/errors';
 import { asObject, invalidJson, type JsonObject } from './body';
-import { quoted } from './query';
+import { quoteTruncated } from './query';
 import { namedSchema } from './schemas';
 
 /** Options for `refine` that replace the usual JSON_INVALID error. */
@@ -57,7 +57,7 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
 ): RequestBody<z.output<z.ZodObject<Shape>>> {
   const { description, required, errorOrder = [], only = Object.keys(shape) } = options;
   const allowedFields = new Set(only);
-  const order = [...errorOrder, ...Object.keys(shape), UNKNOWN_FIELDS];
+  const fieldCheckOrder = [...errorOrder, ...Object.keys(shape), UNKNOWN_FIELDS];
   const validator = z.object(shape);
   const schema = z
     .strictObject(Object.fromEntries(Object.entries(shape).filter(([field]) => allowedFields.has(field))))
@@ -67,8 +67,8 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
     const result = validator.safeParse(withoutNulls(object, shape));
     const unknownName = Object.keys(object).find((field) => !allowedFields.has(field));
     if (result.success && unknownName === undefined) return result.data;
-    for (const field of order) {
-      if (field === UNKNOWN_FIELDS && unknownName !== undefined) throw unknownField(unknownName, only, where);
+    for (const field of fieldCheckOrder) {
+      if (field === UNKNOWN_FIELDS && unknownName !== undefined) throw unknownFieldError(unknownName, only, where);
       const issue = result.error?.issues.find(({ path }) => path[0] === field);
       if (issue) throw errorOfIssue(issue);
     }
@@ -88,9 +88,9 @@ function isNullable(schema: unknown): boolean {
   return schema instanceof z.ZodOptional ? isNullable(schema.unwrap()) : schema instanceof z.ZodNullable;
 }
 
-function unknownField(name: string, allowedFields: readonly string[], where: string): ApiError {
+function unknownFieldError(name: string, allowedFields: readonly string[], where: string): ApiError {
   const allowedText = allowedFields.length === 0 ? 'and no other one' : `only ${allowedFields.join(', ')}`;
-  return invalid(name, 'FIELD_UNKNOWN', `There is no field ${quoted(name)} ${where}, ${allowedText}.`);
+  return invalid(name, 'FIELD_UNKNOWN', `There is no field ${quoteTruncated(name)} ${where}, ${allowedText}.`);
 }
 
 function errorOfIssue(issue: z.core.$ZodIssue): ApiError {

@@ -123,8 +123,8 @@ export function route<Call extends `${Method} /${string}`, const R extends Respo
   const { permission, query = {} } = definition;
   const queryNames = query === ANY_PARAMETERS ? undefined : namesOf(query);
   // The cast is safe, because the router supplies the pattern's parameters and the server supplies the parsed body.
-  const untyped = definition as unknown as RouteDefinition;
-  return { ...untyped, call, method, path, callClass: classOfCall(call, permission), queryNames };
+  const untypedDefinition = definition as unknown as RouteDefinition;
+  return { ...untypedDefinition, call, method, path, callClass: classOfCall(call, permission), queryNames };
 }
 
 function namesOf(query: Readonly<Record<string, z.ZodType>>): QueryNames {

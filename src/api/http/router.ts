@@ -3,7 +3,7 @@ import { ApiError } from '../../service/errors';
 import { type Route } from './route';
 
 /** The routes that share a path pattern, by method. */
-type Methods = Map<string, Route>;
+type RoutesByMethod = Map<string, Route>;
 
 export interface Match {
   readonly route: Route;
@@ -12,8 +12,8 @@ export interface Match {
 }
 
 export class Router {
-  private readonly exact = new Map<string, Methods>();
-  private readonly patterns: (readonly [segments: readonly string[], Methods])[] = [];
+  private readonly exact = new Map<string, RoutesByMethod>();
+  private readonly patterns: (readonly [segments: readonly string[], RoutesByMethod])[] = [];
 
   constructor(routes: readonly Route[]) {
     for (const path of new Set(routes.map((route) => route.path))) {
@@ -50,7 +50,7 @@ export class MethodNotAllowed extends ApiError {
   }
 }
 
-function routeOf(methods: Methods, method: string): Route {
+function routeOf(methods: RoutesByMethod, method: string): Route {
   const find = (name: string): Route | undefined => methods.get(name === 'HEAD' ? 'GET' : name);
   const route = find(method);
   if (route) return route;

@@ -5,12 +5,12 @@ import { type AddressInfo, type Socket } from 'node:net';
 import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
 import { type CallContext } from '../../service/call-context';
-import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
+import { type CallTrace, type CallTracer, runTraced } from '../../service/call-trace';
 import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
 import { type Budget, budgetOf } from '../../service/deadline';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
+import { ApiError, toApiError, type OnUnexpectedError, shuttingDownError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 import { Limiter } from '../../service/limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
@@ -43,7 +43,7 @@ const REQUEST_TIMEOUT_MS = 30_000;
  * If the server closed the connection first, the load balancer's next request would fail.
  */
 const KEEP_ALIVE_MS = 75_000;
-const CHECK_INTERVAL_MS = 1_000;
+const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
 /** Safe methods, which a stopping node still answers. */
 const READ_METHODS = new Set(['GET', 'HEAD']);
 /**
@@ -98,7 +98,10 @@ export function createHttpServer(node: Backend, options: HttpServerOptions): Htt
       headersTimeout: options.headersTimeoutMs ?? HEADERS_TIMEOUT_MS,
       requestTimeout: options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS,
       keepAliveTimeout: options.keepAliveMs ?? KEEP_ALIVE_MS,
-      connectionsCheckingInterval: Math.min(CHECK_INTERVAL_MS, options.headersTimeoutMs ?? CHECK_INTERVAL_MS),
+      connectionsCheckingInterval: Math.min(
+        TIMEOUT_CHECK_INTERVAL_MS,
+        options.headersTimeoutMs ?? TIMEOUT_CHECK_INTERVAL_MS,
+      ),
     },
     (request, response) => api.serve(request, response),
   );
@@ -119,7 +122,7 @@ export function createHttpServer(node: Backend, options: HttpServerOptions): Htt
 }
 
 /** A reply that is sent over time, with the lease that counts its buffers. */
-type Leased<T = EventReply | StreamedReply> = T & { readonly lease: Lease; readonly access: Access };
+type LeasedReply<T = EventReply | StreamedReply> = T & { readonly lease: Lease; readonly access: Access };
 
 class HttpApi {
   readonly sockets: ClientSockets;
@@ -170,7 +173,7 @@ class HttpApi {
     for (const [name, value] of Object.entries(this.cors.headersFor(request))) response.setHeader(name, value);
     const { connection, caller } = this.sockets.of(response);
     const limitedRequest = new LimitedRequest(request, response, connection, this.limiter);
-    const onReply = async (reply: Reply | Leased): Promise<void> => {
+    const onReply = async (reply: Reply | LeasedReply): Promise<void> => {
       try {
         if ('follow' in reply) await this.stream(reply, request, response);
         else if ('parts' in reply) await this.respondInParts(reply, limitedRequest);
@@ -217,7 +220,7 @@ class HttpApi {
     }
   }
 
-  private async respondInParts(reply: Leased<StreamedReply>, limitedRequest: LimitedRequest): Promise<void> {
+  private async respondInParts(reply: LeasedReply<StreamedReply>, limitedRequest: LimitedRequest): Promise<void> {
     const { request, response } = limitedRequest;
     try {
       await sendParts(reply, response, this.stopController.signal);
@@ -248,7 +251,11 @@ class HttpApi {
    * Sends server-sent events. Resolves when the stream ends: the reader has disconnected, the server is closing, or an
    * error occurred.
    */
-  private async stream(reply: Leased<EventReply>, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async stream(
+    reply: LeasedReply<EventReply>,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
     if (request.method === 'HEAD') {
       response.writeHead(200, EVENT_HEADERS).end();
       return;
@@ -261,7 +268,7 @@ class HttpApi {
     } catch (error) {
       // If the stream ended because the reader disconnected or the server is closing, do not report an unexpected
       // error.
-      const cause: unknown = accessWatch.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
+      const cause: unknown = accessWatch.lost.reason ?? (stream.signal.aborted ? shuttingDownError() : error);
       stream.end(toApiError(cause, describeRequest(request), this.options.onUnexpectedError));
     } finally {
       accessWatch.release();
@@ -278,7 +285,7 @@ class HttpApi {
     limitedRequest: LimitedRequest,
     connection: ConnectionCaller,
     awaitsContinue: boolean,
-  ): Promise<Reply | Leased> {
+  ): Promise<Reply | LeasedReply> {
     const { request, response } = limitedRequest;
     let match: Match | Reply;
     try {
@@ -303,15 +310,20 @@ class HttpApi {
     if (!route.file) await limitedRequest.reserveItems(lease, bytes, route.maxItems);
     // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
     access.revalidate();
-    if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
+    if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDownError();
     const idempotencyKey = idempotencyKeyOf(request, route);
     const { caller } = access;
     const trace = this.traceOf(request, route.call);
     const owner = quotaOwner(caller, request.socket.remoteAddress);
     const context = { caller, access, quotaOwner: owner, budget: this.budget, receivedAt: performance.now(), trace };
-    const received = { lastEventId: request.headers['last-event-id']?.toString(), idempotencyKey, file: bytes, lease };
-    const run = (): ReturnType<Route['handle']> => this.runRoute({ route, params, query }, received, context);
-    const reply = await (trace ? traced(trace, run) : run());
+    const receivedInputs = {
+      lastEventId: request.headers['last-event-id']?.toString(),
+      idempotencyKey,
+      file: bytes,
+      lease,
+    };
+    const run = (): ReturnType<Route['handle']> => this.runRoute({ route, params, query }, receivedInputs, context);
+    const reply = await (trace ? runTraced(trace, run) : run());
     // A streamed reply checks the caller's permissions itself, while it produces its parts.
     if ('parts' in reply) return { ...reply, lease, access };
     await access.checkBeforeResponse();
@@ -330,8 +342,8 @@ class HttpApi {
   ): ReturnType<Route['handle']> {
     route.authorize?.(context.access, params);
     const json = jsonOf(route, file, idempotencyKey);
-    const plain = route.handlePlain?.(json, context, this.services);
-    if (plain) return plain;
+    const fastPathReply = route.handlePlain?.(json, context, this.services);
+    if (fastPathReply) return fastPathReply;
     const body = route.body?.parse(json);
     const request = { params, query, lastEventId, idempotencyKey, json, file, body, lease };
     return route.handle(Object.assign(request, context), this.services);

@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { type ServerResponse } from 'node:http';
 import { type Access } from '../../security/access';
-import { shuttingDown } from '../../service/errors';
+import { shuttingDownError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 
 /** How long a reader may take to accept one part. */
-const STALL_MS = 60_000;
+const STALL_TIMEOUT_MS = 60_000;
 
 export interface StreamedReply {
   readonly contentType: string;
@@ -45,11 +45,11 @@ export async function sendParts(
         });
       }
       if (response.req.method === 'HEAD') break;
-      if (!response.write(Buffer.from(part))) await drained(response, lease, endController.signal);
+      if (!response.write(Buffer.from(part))) await waitForDrain(response, lease, endController.signal);
     }
     response.end();
   } catch (error) {
-    throw accessWatch.lost.reason ?? (endController.signal.aborted ? shuttingDown() : error);
+    throw accessWatch.lost.reason ?? (endController.signal.aborted ? shuttingDownError() : error);
   } finally {
     accessWatch.release();
     stop.removeEventListener('abort', end);
@@ -57,11 +57,11 @@ export async function sendParts(
 }
 
 /** Waits until the client has read what was written, and closes the connection if that takes more than `stallMs`. */
-export async function drained(
+export async function waitForDrain(
   response: ServerResponse,
   lease: Lease,
   signal: AbortSignal,
-  stallMs = STALL_MS,
+  stallMs = STALL_TIMEOUT_MS,
 ): Promise<void> {
   const stallTimer = setTimeout(() => response.destroy(), stallMs).unref();
   lease.beginSending(response.writableLength);

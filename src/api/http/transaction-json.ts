@@ -93,13 +93,13 @@ export function flowReply(
   );
 }
 
-interface Committed extends Pick<FlowResult, 'id' | 'outcome' | 'position'> {
+interface CommittedTransaction extends Pick<FlowResult, 'id' | 'outcome' | 'position'> {
   readonly legs: readonly (FlowLeg & { readonly id: string })[];
 }
 
 export async function committedReply(
   ledger: Ledger,
-  { id, outcome, legs, position }: Committed,
+  { id, outcome, legs, position }: CommittedTransaction,
   context: CallContext,
 ): Promise<TransactionReply> {
   const headers = replayHeaders(isReplay(outcome));

@@ -128,7 +128,7 @@ export function hasExtendedFields(json: JsonObject): boolean {
 
 const KindSchema = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry']);
 const TextOrNull = Text.nullable();
-const OwnOffsetSchema = Integer.describe("The transfer's own offset in the log.");
+const TransferOffsetSchema = Integer.describe("The transfer's own offset in the log.");
 
 interface CompletedTransfer {
   readonly command: TransferItem;
@@ -149,7 +149,7 @@ export const COMPLETED_TRANSFER_VIEW = view<CompletedTransfer>()({
   ledger: [TextOrNull, ({ outcome, reader }) => reader.ledgerByNumber(outcome.ledgerNumber)?.code ?? null],
   amount_moved: [Decimal, ({ outcome }) => formatMinor(outcome.amountMoved, outcome.scale)],
   amount_held: [Decimal, ({ outcome }) => amountHeld(outcome)],
-  offset: [OwnOffsetSchema, ({ outcome }) => outcome.offset],
+  offset: [TransferOffsetSchema, ({ outcome }) => outcome.offset],
   timestamp: [Microseconds, ({ outcome }) => outcome.timestamp],
 });
 
@@ -218,7 +218,7 @@ export const STORED_TRANSFER_VIEW = view<TransferView>()({
   user_data: [UserData, (transfer) => transfer.userData.toString()],
   metadata: [Metadata, (transfer) => transfer.metadata.toString('base64')],
   labels: [LabelsJson, (transfer) => transfer.labels ?? {}],
-  offset: [OwnOffsetSchema, (transfer) => transfer.offset],
+  offset: [TransferOffsetSchema, (transfer) => transfer.offset],
   timestamp: [Microseconds, (transfer) => transfer.timestamp],
   ...attributesByName(
     ({ key }) => [Microseconds.nullable(), (transfer: TransferView) => transfer[key] ?? null] as const,

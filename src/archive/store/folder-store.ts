@@ -27,12 +27,12 @@ export class FolderStore implements ObjectStore {
     return this.run(key, 'written', async () => {
       const path = join(this.root, key);
       await this.makeFolder(dirname(key));
-      const temporary = `${path}.${randomBytes(4).toString('hex')}${TEMPORARY_SUFFIX}`;
+      const temporaryPath = `${path}.${randomBytes(4).toString('hex')}${TEMPORARY_SUFFIX}`;
       try {
-        await this.writeDurably(temporary, parts);
-        await rename(temporary, path);
+        await this.writeDurably(temporaryPath, parts);
+        await rename(temporaryPath, path);
       } catch (error) {
-        await rm(temporary, { force: true });
+        await rm(temporaryPath, { force: true });
         throw error;
       }
       await this.files.syncDirectory(dirname(path));
@@ -66,10 +66,10 @@ export class FolderStore implements ObjectStore {
     const file = await open(path, 'wx', 0o600);
     try {
       const position = await this.writeWholeBlocks(path, parts);
-      const rest = dropBytes(parts, position);
-      const { bytesWritten } = await file.writev(rest, position);
+      const remainingParts = dropBytes(parts, position);
+      const { bytesWritten } = await file.writev(remainingParts, position);
       // A write that fails halfway returns a smaller byte count instead of an error.
-      if (bytesWritten < rest.reduce((sum, { length }) => sum + length, 0))
+      if (bytesWritten < remainingParts.reduce((sum, { length }) => sum + length, 0))
         throw new Error('the disk is full or failing');
       await file.sync();
     } finally {
@@ -115,9 +115,9 @@ export class FolderStore implements ObjectStore {
     await this.files.syncDirectory(dirname(path));
   }
 
-  private async unlessMissing<T>(reading: Promise<T>): Promise<T | undefined> {
+  private async unlessMissing<T>(pendingRead: Promise<T>): Promise<T | undefined> {
     try {
-      return await reading;
+      return await pendingRead;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       if (await this.files.exists(this.root)) return undefined;

@@ -20,7 +20,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
  * Request bodies in this size range are assembled in reused buffers, because allocating a new buffer for each body
  * causes garbage collections.
  */
-const REUSED_BODY_BYTES = { min: 256 << 10, max: 6 << 20 };
+const POOLED_BODY_SIZE_RANGE = { min: 256 << 10, max: 6 << 20 };
 
 /** Stores objects in an S3-compatible bucket. */
 export class S3Store implements ObjectStore {
@@ -53,11 +53,11 @@ export class S3Store implements ObjectStore {
   put(key: string, parts: readonly Buffer[]): Promise<void> {
     return this.request(key, 'written', async (abortSignal) => {
       const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-      const { min, max } = REUSED_BODY_BYTES;
+      const { min, max } = POOLED_BODY_SIZE_RANGE;
       const usesPooledBuffer = bytes >= min && bytes <= max;
       const buffer = usesPooledBuffer ? (this.freeBuffers.pop() ?? Buffer.allocUnsafe(max)) : Buffer.allocUnsafe(bytes);
       parts.reduce((at, part) => at + copyInto(buffer, at, part), 0);
-      const command = new PutObjectCommand({ ...this.objectAt(key), Body: buffer.subarray(0, bytes) });
+      const command = new PutObjectCommand({ ...this.objectLocation(key), Body: buffer.subarray(0, bytes) });
       await this.client.send(command, { abortSignal });
       // The buffer is reused only after a success, because after a failure a socket may still be sending from it.
       if (usesPooledBuffer) this.freeBuffers.push(buffer);
@@ -67,7 +67,7 @@ export class S3Store implements ObjectStore {
   get(key: string): Promise<Buffer | undefined> {
     return this.request(key, 'read', async (abortSignal) => {
       try {
-        const { Body } = await this.client.send(new GetObjectCommand(this.objectAt(key)), { abortSignal });
+        const { Body } = await this.client.send(new GetObjectCommand(this.objectLocation(key)), { abortSignal });
         const bytes = (await Body?.transformToByteArray()) ?? new Uint8Array();
         return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
       } catch (error) {
@@ -98,7 +98,7 @@ export class S3Store implements ObjectStore {
   }
 
   private async *pages(folder: string, after: string): AsyncGenerator<Record<'objects' | 'folders', string[]>> {
-    const { Bucket, Key: Prefix } = this.objectAt(folder);
+    const { Bucket, Key: Prefix } = this.objectLocation(folder);
     const query = { Bucket, Prefix, Delimiter: '/', StartAfter: after === '' ? undefined : Prefix + after };
     let ContinuationToken: string | undefined;
     do {
@@ -112,7 +112,7 @@ export class S3Store implements ObjectStore {
     } while (ContinuationToken !== undefined);
   }
 
-  private objectAt(key: string): { readonly Bucket: string; readonly Key: string } {
+  private objectLocation(key: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.location.bucket, Key: this.location.prefix + key };
   }
 

@@ -25,25 +25,25 @@ interface ClosedLoop {
 export async function runClosedLoop(loop: ClosedLoop): Promise<LoadResult> {
   const latencies = new Latencies();
   let items = 0;
-  let next = 0;
+  let nextCallNumber = 0;
   const start = performance.now();
   const end = start + loop.seconds * 1000;
-  let failed = false;
+  let hasFailed = false;
   const runCaller = async (): Promise<void> => {
-    for (let now = performance.now(); now < end && !failed && !loop.signal.aborted;) {
-      const completedItems = await loop.call(next++);
+    for (let now = performance.now(); now < end && !hasFailed && !loop.signal.aborted;) {
+      const completedItems = await loop.call(nextCallNumber++);
       items += completedItems;
-      const after = performance.now();
-      latencies.record(after - now);
-      now = after;
+      const completedAt = performance.now();
+      latencies.record(completedAt - now);
+      now = completedAt;
     }
   };
-  const callOrFail = (): Promise<void> =>
+  const runCallerNotingFailure = (): Promise<void> =>
     runCaller().catch((error: unknown) => {
-      failed = true;
+      hasFailed = true;
       throw error;
     });
-  await Promise.all(Array.from({ length: loop.inFlight }, callOrFail));
+  await Promise.all(Array.from({ length: loop.inFlight }, runCallerNotingFailure));
   const seconds = (performance.now() - start) / 1000;
   return {
     items,

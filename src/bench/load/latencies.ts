@@ -22,10 +22,10 @@ export class Latencies {
   /** Returns the latency percentile for `fraction`, in milliseconds. Returns 0 if no latency was recorded. */
   percentile(fraction: number): number {
     const rank = Math.max(1, Math.ceil(this.total * fraction));
-    let seen = 0;
+    let cumulativeCount = 0;
     for (let bucket = 0; bucket < this.counts.length; bucket++) {
-      seen += this.counts[bucket]!;
-      if (seen >= rank) return middleOf(bucket) / 1000;
+      cumulativeCount += this.counts[bucket]!;
+      if (cumulativeCount >= rank) return bucketMidpoint(bucket) / 1000;
     }
     return 0;
   }
@@ -39,7 +39,7 @@ function bucketOf(microseconds: number): number {
   return Math.min(SUB_BUCKETS * EXPONENT_COUNT - 1, exponent * SUB_BUCKETS + subBucket);
 }
 
-function middleOf(bucket: number): number {
+function bucketMidpoint(bucket: number): number {
   const exponent = Math.floor(bucket / SUB_BUCKETS);
   const subBucket = bucket % SUB_BUCKETS;
   return exponent === 0 ? subBucket : (subBucket + 0.5) * 2 ** exponent;

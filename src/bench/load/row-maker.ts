@@ -16,7 +16,7 @@ interface RowKind {
  * CPU that it uses lowers the result.
  */
 export class RowMaker {
-  private readonly runBits: readonly [number, number];
+  private readonly runIdBits: readonly [number, number];
   /** The account handles, as two words per account. */
   private readonly handles: Uint32Array;
 
@@ -27,16 +27,16 @@ export class RowMaker {
     private readonly nowMs: () => number = Date.now,
   ) {
     const [first, second] = new Uint32Array(Uint8Array.from(prefix).buffer);
-    this.runBits = [first!, second!];
+    this.runIdBits = [first!, second!];
     this.handles = new Uint32Array(BigUint64Array.from(accounts).buffer);
   }
 
   /**
    * Returns rows `first` to `first + count - 1` of the run. Each row number has a unique id.
-   * @param reusable a buffer of the same size from an earlier call, which is overwritten
+   * @param reusableBuffer a buffer of the same size from an earlier call, which is overwritten
    */
-  rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}, reusable?: Buffer): Buffer {
-    const rows = reusable ?? Buffer.alloc(count * PACKED_ROW_BYTES);
+  rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}, reusableBuffer?: Buffer): Buffer {
+    const rows = reusableBuffer ?? Buffer.alloc(count * PACKED_ROW_BYTES);
     const words = new Uint32Array(rows.buffer, rows.byteOffset, count * PACKED_ROW_WORDS);
     const { handles } = this;
     const accounts = this.accounts.length;
@@ -59,12 +59,12 @@ export class RowMaker {
   private writeTimedIds(words: Uint32Array, first: number): void {
     const timeMs = this.nowMs();
     const firstWord = bigEndian(Math.floor(timeMs / 0x1_0000));
-    const secondWord = bigEndian(((timeMs % 0x1_0000) << 16) | 0x7000 | (this.runBits[0] & 0xfff));
+    const secondWord = bigEndian(((timeMs % 0x1_0000) << 16) | 0x7000 | (this.runIdBits[0] & 0xfff));
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
       words[at] = firstWord;
       words[at + 1] = secondWord;
       words[at + 2] = bigEndian(
-        UUID_VARIANT_BITS | ((this.runBits[1] + Math.floor(n / 2 ** 32)) & UUID_NON_VARIANT_MASK),
+        UUID_VARIANT_BITS | ((this.runIdBits[1] + Math.floor(n / 2 ** 32)) & UUID_NON_VARIANT_MASK),
       );
       words[at + 3] = bigEndian(n);
     }
@@ -75,7 +75,7 @@ export class RowMaker {
    * ids.
    */
   private writeRandomIds(words: Uint32Array, first: number): void {
-    const [a, b] = this.runBits;
+    const [a, b] = this.runIdBits;
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
       words[at] = mixed(n ^ a);
       words[at + 1] = bigEndian((mixed(n ^ b) & 0xffff_0fff) | 0x4000);

@@ -105,13 +105,13 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteStep[]> {
       if (signal.aborted || (options.only && !options.only.includes(name))) continue;
       options.onStep(name);
       await run(workload, seconds / 10);
-      const before = await options.readCounters?.();
-      const cpu = process.cpuUsage();
+      const countersBefore = await options.readCounters?.();
+      const cpuAtStart = process.cpuUsage();
       const result = await run(workload, seconds);
-      const { user, system } = process.cpuUsage(cpu);
-      const after = await options.readCounters?.();
+      const { user, system } = process.cpuUsage(cpuAtStart);
+      const countersAfter = await options.readCounters?.();
       options.onResult?.(name, result);
-      const counterFields = before && after && { counters: difference(before, after) };
+      const counterFields = countersBefore && countersAfter && { counters: difference(countersBefore, countersAfter) };
       completedSteps.push({ name, unit, inFlight, result, clientCpuSeconds: (user + system) / 1e6, ...counterFields });
     }
     return completedSteps;
@@ -120,10 +120,10 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteStep[]> {
   }
 }
 
-function difference(before: Counters, after: Counters): Counters {
+function difference(countersBefore: Counters, countersAfter: Counters): Counters {
   return {
-    fsyncs: after.fsyncs - before.fsyncs,
-    batches: after.batches - before.batches,
-    serverCpuSeconds: after.serverCpuSeconds - before.serverCpuSeconds,
+    fsyncs: countersAfter.fsyncs - countersBefore.fsyncs,
+    batches: countersAfter.batches - countersBefore.batches,
+    serverCpuSeconds: countersAfter.serverCpuSeconds - countersBefore.serverCpuSeconds,
   };
 }

@@ -4,7 +4,7 @@ import { runClosedLoop, type LoadResult } from './closed-loop';
 import { type IdKind, RowMaker } from './row-maker';
 
 const LEDGER = 'BENCH';
-const OPEN_BATCH_SIZE = 1_000;
+const ACCOUNTS_PER_BATCH = 1_000;
 /** Number of hex digits of the counter that follows the run's prefix in an id. */
 const COUNTER_HEX_DIGITS = 16;
 const VALUE_BYTES = 128;
@@ -70,12 +70,12 @@ export class Workload {
   private async openAccounts(): Promise<void> {
     const [ledger] = await this.client.createLedgers([{ code: LEDGER, scale: 2, defaultMinBalance: null }]);
     if (ledger?.result !== 'ok') throw new Error(`The ledger ${LEDGER} cannot be used: ${ledger?.message}`);
-    for (let at = 0; at < this.names.length; at += OPEN_BATCH_SIZE) {
-      const names = this.names.slice(at, at + OPEN_BATCH_SIZE);
-      const opened = await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER })));
-      const refused = opened.find((account) => account.result !== 'ok');
+    for (let at = 0; at < this.names.length; at += ACCOUNTS_PER_BATCH) {
+      const names = this.names.slice(at, at + ACCOUNTS_PER_BATCH);
+      const openOutcomes = await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER })));
+      const refused = openOutcomes.find((account) => account.result !== 'ok');
       if (refused) throw new Error(`An account could not be opened: ${refused.result}: ${refused.message}`);
-      this.handles.push(...opened.map((account) => account.handle));
+      this.handles.push(...openOutcomes.map((account) => account.handle));
     }
   }
 
@@ -87,8 +87,14 @@ export class Workload {
       const n = this.counter++;
       const debitAccount = names[n % names.length]!;
       const creditAccount = names[(n * 7 + 1) % names.length]!;
-      const other = debitAccount === creditAccount ? names[(n + 1) % names.length]! : creditAccount;
-      const transfer = { id: this.idText(n), debitAccount, creditAccount: other, amount: '0.01', ledger };
+      const distinctCreditAccount = debitAccount === creditAccount ? names[(n + 1) % names.length]! : creditAccount;
+      const transfer = {
+        id: this.idText(n),
+        debitAccount,
+        creditAccount: distinctCreditAccount,
+        amount: '0.01',
+        ledger,
+      };
       const outcome = await client.transfer(transfer);
       if (outcome.result !== 'ok') throw new Error(`A transfer was refused: ${outcome.result}.`);
       return outcome.replayed ? 0 : 1;

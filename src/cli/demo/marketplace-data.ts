@@ -9,7 +9,7 @@ const DAYS = 91;
 const DAY_MS = 86_400_000;
 const MAX_WRITE_MS = 120_000;
 const RETRY_MS = 100;
-const FIRST_ORDER = 1_001;
+const FIRST_ORDER_NUMBER = 1_001;
 const BONUS_CENTS = 1_000;
 const CUSTOMERS =
   'ada ben chloe david elif felix greta hugo ines jonas kira luca mara noah olga paul rosa sami tessa yusuf'.split(' ');
@@ -53,10 +53,10 @@ function assertSucceeded(outcome: Outcome): void {
 
 class Marketplace {
   private seed = 20_240_229;
-  private nextOrder = FIRST_ORDER;
-  private nextPayment = 1;
+  private nextOrderNumber = FIRST_ORDER_NUMBER;
+  private nextPaymentNumber = 1;
   /** What each customer can spend, in cents. */
-  private readonly funds = new Map<string, number>();
+  private readonly centsByCustomer = new Map<string, number>();
 
   constructor(private readonly client: LedgerClient) {}
 
@@ -92,15 +92,15 @@ class Marketplace {
     }));
     if (day % 7 === 6) await Promise.all(SELLERS.map((seller) => this.payOut(seller, startMs)));
     await Promise.all(orders.map(({ customer, cents, ms }) => this.topUp(customer, cents, ms - 120_000)));
-    const first = this.nextOrder;
+    const firstOrderNumber = this.nextOrderNumber;
     await Promise.all(orders.map(({ customer, cents, ms }) => this.order(customer, cents, ms)));
     if (day % 4 === 3) {
       const refund = {
-        id: `refund-${first}`,
+        id: `refund-${firstOrderNumber}`,
         effectiveTime: toMicros(startMs + DAY_MS - 600_000),
         ...(day % 8 === 3 && { amount: '3.00' }),
       };
-      await retryUntilComplete(() => this.client.reverseTransaction(`order-${first}`, refund));
+      await retryUntilComplete(() => this.client.reverseTransaction(`order-${firstOrderNumber}`, refund));
     }
     const redeemer = CUSTOMERS[day / 6];
     if (redeemer)
@@ -127,7 +127,7 @@ class Marketplace {
       creditAccount: bonusAccountOf('yusuf'),
       amount: '5.00',
     });
-    const first = this.nextOrder;
+    const firstOrderNumber = this.nextOrderNumber;
     for (const [customer, cents] of [
       ['ada', 4_990],
       ['ben', 8_450],
@@ -137,13 +137,17 @@ class Marketplace {
       await this.topUp(customer, cents, Date.now());
       await this.order(customer, cents, undefined);
     }
-    await retryUntilComplete(() => client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
-    await retryUntilComplete(() => client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
+    await retryUntilComplete(() =>
+      client.voidTransaction(`order-${firstOrderNumber}`, { id: `void-${firstOrderNumber}` }),
+    );
+    await retryUntilComplete(() =>
+      client.postTransaction(`order-${firstOrderNumber + 1}`, { id: `capture-${firstOrderNumber + 1}` }),
+    );
   }
 
   /** Places an order. If `ms` is undefined, the order has not been shipped yet, so its money is only put on hold. */
   private order(customer: string, cents: number, ms: number | undefined): Promise<void> {
-    const order = String(this.nextOrder++);
+    const order = String(this.nextOrderNumber++);
     const seller = this.pick(SELLERS);
     return retryUntilComplete(() =>
       this.client.send({
@@ -163,9 +167,9 @@ class Marketplace {
 
   /** Deducts an order's price from the customer's tracked funds. If the funds are too low, makes a deposit first. */
   private async topUp(customer: string, cents: number, ms: number): Promise<void> {
-    const remainingCents = (this.funds.get(customer) ?? 0) - cents;
+    const remainingCents = (this.centsByCustomer.get(customer) ?? 0) - cents;
     const deposit = remainingCents < 0 ? 25_000 + 5_000 * this.random(4) : 0;
-    this.funds.set(customer, remainingCents + deposit);
+    this.centsByCustomer.set(customer, remainingCents + deposit);
     if (deposit > 0) await this.pay('deposit', BANK_ACCOUNT, cashAccountOf(customer), formatEuros(deposit), ms);
   }
 
@@ -178,7 +182,7 @@ class Marketplace {
 
   /** Makes a customer try to withdraw more money than any customer has. The ledger refuses the withdrawal. */
   private async overdraw(ms: number): Promise<void> {
-    const id = `withdrawal-${this.nextPayment++}`;
+    const id = `withdrawal-${this.nextPaymentNumber++}`;
     await this.client.transfer({
       id,
       debitAccount: cashAccountOf(this.pick(CUSTOMERS)),
@@ -195,7 +199,7 @@ class Marketplace {
     amount: string,
     ms: number,
   ): Promise<void> {
-    const id = `${purpose}-${this.nextPayment++}`;
+    const id = `${purpose}-${this.nextPaymentNumber++}`;
     await retryUntilComplete(() =>
       this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: toMicros(ms) }),
     );

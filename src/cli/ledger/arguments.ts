@@ -54,16 +54,16 @@ export function limitOrNone(value: string | undefined): string | null | undefine
 /** Returns a parser for a log offset or a time. */
 export function pointParser(name: string, end: 'from' | 'to' = 'to'): (value: string) => Point {
   return (value) => {
-    const found = readPoint(value, end);
-    if (typeof found === 'string') throw new UsageError(`${name}: ${found}`);
-    return found;
+    const parsedPoint = readPoint(value, end);
+    if (typeof parsedPoint === 'string') throw new UsageError(`${name}: ${parsedPoint}`);
+    return parsedPoint;
   };
 }
 
 /** Returns a parser for `--from` or `--to`. An empty value leaves that end of the range open. */
 export function rangeEndParser(end: 'from' | 'to'): (value: string) => Point | undefined {
-  const read = pointParser(`--${end}`, end);
-  return (value) => (value === '' ? undefined : read(value));
+  const parsePoint = pointParser(`--${end}`, end);
+  return (value) => (value === '' ? undefined : parsePoint(value));
 }
 
 /** Rejects a date without separators, such as `--from 20240531`, which would otherwise be read as an offset. */

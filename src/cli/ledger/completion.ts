@@ -14,12 +14,12 @@ export function completionsOf(program: Command, words: readonly string[]): strin
     if (!isOptionValue && !word.startsWith('-'))
       command = command.commands.find((subcommand) => subcommand.name() === word) ?? command;
   }
-  const found = option
+  const candidates = option
     ? valuesOf(option)
     : currentWord.startsWith('-')
       ? [...command.options, ...program.options].flatMap(({ long }) => long ?? [])
       : command.commands.map((subcommand) => subcommand.name()).filter((name) => name !== COMPLETE_COMMAND);
-  return [...new Set(found)].filter((word) => word.startsWith(currentWord)).sort();
+  return [...new Set(candidates)].filter((word) => word.startsWith(currentWord)).sort();
 }
 
 /** Name of the hidden command that the completion scripts call. */

@@ -1,6 +1,11 @@
 /** The options that select the cluster to connect to and the credentials to use. */
 import { type Command } from 'commander';
-import { type ClientSettings, DEFAULT_ADDRESS, settingsWith, ENVIRONMENT_VARIABLES } from '../../client/settings';
+import {
+  type ClientSettings,
+  DEFAULT_ADDRESS,
+  settingsWithOverrides,
+  ENVIRONMENT_VARIABLES,
+} from '../../client/settings';
 import { type Context, type Environment } from '../../client/contexts';
 import { definedFields } from '../../platform/values';
 
@@ -44,5 +49,5 @@ export function contextFromOptions({ accessToken, accessTokenFile, addr, ca, cer
 
 /** Merges the connection settings. Options override environment variables, which override the context. */
 export function settingsOf(options: ConnectOptions, environment: Environment): ClientSettings {
-  return settingsWith(contextFromOptions(options), { context: options.context, environment });
+  return settingsWithOverrides(contextFromOptions(options), { context: options.context, environment });
 }

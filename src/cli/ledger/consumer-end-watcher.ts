@@ -10,10 +10,10 @@ const POLL_INTERVAL_MS = 1_000;
 export class ConsumerEndWatcher {
   /** Next offset to read in each partition assigned to this member. */
   private readonly positions = new Map<number, number>();
-  private readonly endReached = new AbortController();
+  private readonly endReachedController = new AbortController();
 
   private constructor(
-    private readonly ends: readonly number[],
+    private readonly endOffsets: readonly number[],
     private readonly group: string,
     private readonly describe: () => Promise<StreamDescription>,
   ) {}
@@ -21,13 +21,13 @@ export class ConsumerEndWatcher {
   /** Creates a watcher whose end offsets are the current ends of the partitions. */
   static async find(group: string, describe: () => Promise<StreamDescription>): Promise<ConsumerEndWatcher> {
     const { partitions } = await describe();
-    const ends = partitions.map(({ nextOffset }) => nextOffset);
-    return new ConsumerEndWatcher(ends, group, describe);
+    const endOffsets = partitions.map(({ nextOffset }) => nextOffset);
+    return new ConsumerEndWatcher(endOffsets, group, describe);
   }
 
   /** Signal that is aborted once the end offsets are reached. */
   get signal(): AbortSignal {
-    return this.endReached.signal;
+    return this.endReachedController.signal;
   }
 
   onAssigned(partitions: readonly AssignedPartition[]): void {
@@ -43,7 +43,7 @@ export class ConsumerEndWatcher {
 
   /** Call this when the member has stopped reading. */
   stop(): void {
-    this.endReached.abort();
+    this.endReachedController.abort();
   }
 
   /**
@@ -54,19 +54,19 @@ export class ConsumerEndWatcher {
     for (;;) {
       await sleep(POLL_INTERVAL_MS, signal);
       if (signal.aborted) return;
-      if (this.positions.size === 0 && (await this.isDoneByOthers())) this.endReached.abort();
+      if (this.positions.size === 0 && (await this.isDoneByOthers())) this.endReachedController.abort();
     }
   }
 
   private check(): void {
-    const isAtEnd = [...this.positions].every(([partition, next]) => next >= (this.ends[partition] ?? 0));
-    if (this.positions.size > 0 && isAtEnd) this.endReached.abort();
+    const isAtEnd = [...this.positions].every(([partition, next]) => next >= (this.endOffsets[partition] ?? 0));
+    if (this.positions.size > 0 && isAtEnd) this.endReachedController.abort();
   }
 
   private async isDoneByOthers(): Promise<boolean> {
     const { positions } = await this.describe();
     const groupPositions = positions.filter(({ consumer }) => consumer === this.group);
-    return this.ends.every((end, partition) => {
+    return this.endOffsets.every((end, partition) => {
       const position = groupPositions.find((candidate) => candidate.partition === partition);
       return (position?.nextOffset ?? 0) >= end;
     });

@@ -3,7 +3,7 @@ import { type DryRunInput, type DryRunOutcome } from '../../client';
 import { balanceJson } from './commands/accounts';
 import { amountCell, type Output } from './output';
 import { type Session } from './session';
-import { Refused } from './terminal';
+import { CommandRefusedError } from './terminal';
 
 /**
  * Runs a dry run and prints the outcomes. If a transfer would be refused, the command fails just as it would without
@@ -27,8 +27,8 @@ export async function runDryRun(session: Session, items: DryRunInput): Promise<v
     );
     printBalances(session.output, outcome);
   }
-  const refused = transfers.find(({ result }) => result !== 'ok' && result !== 'linked_transfer_failed');
-  if (refused) throw new Refused(refused.result, refused.message);
+  const refusedTransfer = transfers.find(({ result }) => result !== 'ok' && result !== 'linked_transfer_failed');
+  if (refusedTransfer) throw new CommandRefusedError(refusedTransfer.result, refusedTransfer.message);
 }
 
 /**

@@ -71,16 +71,16 @@ export function accountListRow({ account, balance }: ListedAccount): Cell[] {
   return [account.name, account.handle, account.ledger, balance.posted, balance.available ?? 'no limit'];
 }
 
-export function accountExportRow(listed: ListedAccount): Cell[] {
-  const { closed, importedTime, maxBalance, metadata, minBalance, userData } = listed.account;
+export function accountExportRow(listedAccount: ListedAccount): Cell[] {
+  const { closed, importedTime, maxBalance, metadata, minBalance, userData } = listedAccount.account;
   return [
-    ...accountListRow(listed),
+    ...accountListRow(listedAccount),
     minBalance ?? 'none',
     maxBalance,
     closed,
     userData,
     metadata.toString('base64') || undefined,
     importedTime === 0 ? undefined : timeText(importedTime),
-    labelsCell(listed.account.labels),
+    labelsCell(listedAccount.account.labels),
   ];
 }

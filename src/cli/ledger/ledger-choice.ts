@@ -1,17 +1,20 @@
 import { type LedgerClient, type LedgerInfo } from '../../client';
-import { Refused, UsageError } from './terminal';
+import { CommandRefusedError, UsageError } from './terminal';
 
 export const LEDGER_OPTION = ['--ledger <code>', 'ledger (default: the only one)'] as const;
 
 /** Finds the ledger that `--ledger` names. Without the option, exactly one ledger must be visible to the caller. */
 export async function chosenLedger(client: LedgerClient, code: string | undefined): Promise<LedgerInfo> {
   const ledgers = await client.accounting.ledgers();
-  const chosen = ledgers.find((ledger) => (code === undefined ? ledgers.length === 1 : ledger.code === code));
-  if (chosen) return chosen;
+  const matchingLedger = ledgers.find((ledger) => (code === undefined ? ledgers.length === 1 : ledger.code === code));
+  if (matchingLedger) return matchingLedger;
   const ledgerCodes = ledgers
     .slice(0, 20)
     .map((ledger) => ledger.code)
     .join(', ');
   if (code === undefined) throw new UsageError(`choose a ledger with --ledger: ${ledgerCodes}`);
-  throw new Refused('ledger_not_found', `there is no ledger ${code} that you may read; the ledgers are ${ledgerCodes}`);
+  throw new CommandRefusedError(
+    'ledger_not_found',
+    `there is no ledger ${code} that you may read; the ledgers are ${ledgerCodes}`,
+  );
 }

@@ -6,7 +6,7 @@ import { type ImportOptions } from './import/import-options';
 import { type Output } from './output';
 import { readBytes } from './read-document';
 import { type Session } from './session';
-import { Refused, UsageError } from './terminal';
+import { CommandRefusedError, UsageError } from './terminal';
 
 export type ReconcileFlags = ImportOptions & Omit<ReconcileOptions, 'profile'> & { readonly account: string };
 
@@ -27,7 +27,11 @@ export async function runReconcile(session: Session, file: string, flags: Reconc
   );
   print(session.output, result);
   const { 0: first, length } = result.refused;
-  if (first) throw new Refused(first.result, `${length} lines were not applied; line ${first.line}: ${first.message}`);
+  if (first)
+    throw new CommandRefusedError(
+      first.result,
+      `${length} lines were not applied; line ${first.line}: ${first.message}`,
+    );
 }
 
 function print(output: Output, result: Reconciliation): void {

@@ -115,9 +115,9 @@ export class Session {
 
   /** Runs `work`, which must not print anything. After one second, a terminal shows the label and the elapsed time. */
   async waiting<T>(label: string, work: () => Promise<T>): Promise<T> {
-    const from = performance.now();
+    const startedAt = performance.now();
     const timer = setInterval(() => {
-      this.progress.showText(`${label}: ${Math.round((performance.now() - from) / 1000)} s`);
+      this.progress.showText(`${label}: ${Math.round((performance.now() - startedAt) / 1000)} s`);
     }, WAITING_MESSAGE_DELAY_MS);
     try {
       return await work();

@@ -1,7 +1,7 @@
 import { type Readable, type Writable } from 'node:stream';
-import { Refused } from '../../errors/command-errors';
+import { CommandRefusedError } from '../../errors/command-errors';
 
-export { Refused, UsageError } from '../../errors/command-errors';
+export { CommandRefusedError, UsageError } from '../../errors/command-errors';
 
 /** The input and output of a command: the process's own streams, or those of a test. */
 export interface Terminal {
@@ -28,5 +28,5 @@ export interface Terminal {
 
 /** Stops a long listing after Ctrl-C, with an exit status that shows that the output is incomplete. */
 export function throwIfInterrupted({ signal }: Terminal): void {
-  if (signal.aborted) throw new Refused('interrupted', 'the list is incomplete');
+  if (signal.aborted) throw new CommandRefusedError('interrupted', 'the list is incomplete');
 }

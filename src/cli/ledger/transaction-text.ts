@@ -131,9 +131,9 @@ function documentOf(root: JsonObject, transfers: readonly unknown[], id: string 
     throw new UsageError('transaction: its id must be text');
   if (documentId === '') throw new UsageError('transaction: its "id" is empty; an id has 1 to 64 bytes');
   if (typeof dryRun !== 'boolean') throw new UsageError('transaction: its dry_run must be true or false');
-  const effectiveId = id ?? documentId;
+  const transactionId = id ?? documentId;
   return {
-    ...(effectiveId === undefined ? {} : { id: effectiveId }),
+    ...(transactionId === undefined ? {} : { id: transactionId }),
     transfers: transfers.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`)),
     ...fieldOf('labels', root['labels'] ?? null, 'the document'),
     ...fieldOf('if', root['if'] ?? null, 'the document'),

@@ -8,7 +8,7 @@ import {
 } from '../../archive/restore-source';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { OptionError } from '../../node/config/units';
-import { restore, type Restored } from '../../offline/restore';
+import { restore, type RestoreResult } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
 import { readPoint } from '../../text/time-text';
 import { type ArchiveOptions, withArchive } from './archive-options';
@@ -35,7 +35,7 @@ interface RestoredGroup {
 }
 
 export interface ArchiveRestore {
-  readonly restored: Restored;
+  readonly restored: RestoreResult;
   readonly oldClusterId: string;
   readonly groups: readonly RestoredGroup[];
   /** A human-readable summary of the restore. */
@@ -103,6 +103,6 @@ function groupLine({
   archivedUntil,
 }: RestoredGroup): string {
   const name = group < FIRST_STREAM_GROUP ? `partition ${group}` : `stream group ${group}`;
-  const start = snapshotIndex === 0 ? 'the log' : `the snapshot at entry ${snapshotIndex} and the log`;
-  return `${name}: ${start} up to entry ${lastIndex}, next offset ${nextOffset}; ${recordsLeftOut} later records left out; archived until ${archivedUntil}`;
+  const startDescription = snapshotIndex === 0 ? 'the log' : `the snapshot at entry ${snapshotIndex} and the log`;
+  return `${name}: ${startDescription} up to entry ${lastIndex}, next offset ${nextOffset}; ${recordsLeftOut} later records left out; archived until ${archivedUntil}`;
 }

@@ -17,16 +17,19 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
       },
       onProgress: printer.progress,
     });
-    const clean = damage.size === 0;
-    const range = clean ? restorableRange(groups) : undefined;
+    const isClean = damage.size === 0;
+    const range = isClean ? restorableRange(groups) : undefined;
     const lines = [
       `cluster ${clusterId} in ${archive.url}`,
       ...groups.map(groupLine),
       ...(range ? [`it can be restored to any time from ${range.from} until ${range.until}`] : []),
-      clean ? 'clean' : `DAMAGED: ${damage.size} faults`,
+      isClean ? 'clean' : `DAMAGED: ${damage.size} faults`,
     ];
-    printer.print({ type: 'summary', clean, damaged: damage.size, clusterId, ...range, groups }, lines.join('\n'));
-    return clean;
+    printer.print(
+      { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups },
+      lines.join('\n'),
+    );
+    return isClean;
   });
 }
 

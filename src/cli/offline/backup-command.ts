@@ -5,7 +5,7 @@ import { OptionError, parseAddress } from '../../node/config/units';
 import { DirectorySource } from '../../offline/directory-source';
 import { withDirectoryLocks } from '../../offline/locked-directory';
 import { type BackupHeader, writeBackup } from '../../raft/backup';
-import { STDIO_PATH, writeBackupTo } from './backup-file';
+import { STDIO_PATH, writeBackupToTarget } from './backup-file';
 import { onlineBackup } from './online-backup';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { bytesText } from './progress-bar';
@@ -36,21 +36,28 @@ export function addBackupCommand(program: Command): void {
 async function backup(options: BackupOptions): Promise<void> {
   // If the backup is written to stdout, messages go to stderr.
   const printer = new Printer(options, options.to === STDIO_PATH ? process.stderr : process.stdout);
-  let done = 0;
-  let expected = 0;
+  let doneBytes = 0;
+  let expectedTotalBytes = 0;
   const withProgress = async function* (bytes: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
     for await (const piece of bytes) {
-      done += piece.length;
-      printer.progress(Math.min(done, expected || done), expected, 'backup');
+      doneBytes += piece.length;
+      printer.progress(Math.min(doneBytes, expectedTotalBytes || doneBytes), expectedTotalBytes, 'backup');
       yield piece;
     }
   };
-  const header = await save(options, printer, withProgress, (bytes) => (expected = bytes));
+  const header = await save(options, printer, withProgress, (bytes) => (expectedTotalBytes = bytes));
   const { clusterId, nodeName, lastIndex, nextOffset, snapshot } = header;
   printer.print(
-    { type: 'summary', to: options.to, bytes: done, ...header, before: undefined, firstIndex: header.before.index + 1 },
+    {
+      type: 'summary',
+      to: options.to,
+      bytes: doneBytes,
+      ...header,
+      before: undefined,
+      firstIndex: header.before.index + 1,
+    },
     `saved node ${nodeName} of cluster ${clusterId}: entries ${header.before.index + 1} to ${lastIndex}, next offset ${nextOffset}, ` +
-      `${snapshot ? `with a snapshot at entry ${snapshot.index}` : 'no snapshot'}; ${bytesText(done)}`,
+      `${snapshot ? `with a snapshot at entry ${snapshot.index}` : 'no snapshot'}; ${bytesText(doneBytes)}`,
   );
 }
 
@@ -61,7 +68,7 @@ async function save(
   onExpected: (bytes: number) => void,
 ): Promise<BackupHeader> {
   if (addr !== undefined) {
-    return writeBackupTo(to, withProgress(onlineBackup(formatAddress(parseAddress(addr)), onExpected)));
+    return writeBackupToTarget(to, withProgress(onlineBackup(formatAddress(parseAddress(addr)), onExpected)));
   }
   if (dataDir === undefined) {
     throw new OptionError('backup: give --addr HOST:PORT of a running node, or --data-dir DIR of a stopped one');
@@ -74,6 +81,6 @@ async function save(
       partitionsFrom,
     );
     onExpected(source.expectedBytes);
-    return writeBackupTo(to, withProgress(writeBackup(source)));
+    return writeBackupToTarget(to, withProgress(writeBackup(source)));
   });
 }

@@ -14,14 +14,14 @@ import { type Printer } from './printer';
 /** The file name that stands for stdin or stdout. */
 export const STDIO_PATH = '-';
 const PARTIAL_SUFFIX = '.part';
-const READ_BYTES = 1024 * 1024;
+const READ_CHUNK_BYTES = 1024 * 1024;
 /** The file mode of a backup. Only the owner can read the file, because a backup contains all transfers. */
 const FILE_MODE = 0o600;
 
 /**
  * Writes a backup to stdout or to a file. The file is renamed to its final name only once it is complete and durable.
  */
-export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
+export async function writeBackupToTarget(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
   if (target === STDIO_PATH) return writeToStdout(bytes);
   if (await new NodeFiles().exists(target)) {
     throw new StartupError(`${target} already exists; choose a new file, since backups are never overwritten`, 2);
@@ -71,7 +71,7 @@ async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader
 
 /** Yields the bytes of a backup from a file or from stdin. */
 async function* backupBytes(source: string): AsyncGenerator<Buffer, void, undefined> {
-  const stream = source === STDIO_PATH ? process.stdin : createReadStream(source, { highWaterMark: READ_BYTES });
+  const stream = source === STDIO_PATH ? process.stdin : createReadStream(source, { highWaterMark: READ_CHUNK_BYTES });
   try {
     yield* stream as AsyncIterable<Buffer>;
   } catch (error) {

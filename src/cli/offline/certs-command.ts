@@ -27,17 +27,17 @@ export function addCertsCommand(program: Command): void {
   const certs = program
     .command('certs')
     .description('create certificates for a small cluster, or renew them before they expire');
-  add(certs, 'node', '<NAME[=HOST,...]...>')
+  addCertsSubcommand(certs, 'node', '<NAME[=HOST,...]...>')
     .description(
       'create the certificates and keys for nodes, one folder per node. HOST is a name or address that clients use to reach the node',
     )
-    .action((nodes: string[], options: CertsOptions) => makeNodes(nodes, options));
-  add(certs, 'client', '<NAME...>')
+    .action((nodes: string[], options: CertsOptions) => makeNodeCertificates(nodes, options));
+  addCertsSubcommand(certs, 'client', '<NAME...>')
     .description('create client certificates for people and services; the policy grants permissions to NAME')
-    .action((clients: string[], options: CertsOptions) => makeClients(clients, options));
+    .action((clients: string[], options: CertsOptions) => makeClientCertificates(clients, options));
 }
 
-function add(certs: Command, kind: string, names: string): Command {
+function addCertsSubcommand(certs: Command, kind: string, names: string): Command {
   return certs
     .command(kind)
     .argument(names)
@@ -46,8 +46,8 @@ function add(certs: Command, kind: string, names: string): Command {
     .option('--json', 'print one JSON document per line', false);
 }
 
-async function makeNodes(nodes: readonly string[], options: CertsOptions): Promise<void> {
-  const requested = nodes.map((text) => {
+async function makeNodeCertificates(nodes: readonly string[], options: CertsOptions): Promise<void> {
+  const requestedNodes = nodes.map((text) => {
     const [, name, hosts = ''] = NODE_ARGUMENT_PATTERN.exec(text) ?? [];
     const list = hosts.split(',').filter((host) => host !== '');
     if (name === undefined || !list.every((host) => isIP(host) !== 0 || HOST_NAME_PATTERN.test(host))) {
@@ -61,7 +61,7 @@ async function makeNodes(nodes: readonly string[], options: CertsOptions): Promi
   const days = daysOf(options.days);
   const printer = new Printer(options);
   const folder = await open(options.dir);
-  for (const [index, { name, hosts }] of requested.entries()) {
+  for (const [index, { name, hosts }] of requestedNodes.entries()) {
     const { flags, folder: path } = await folder.addNode(name, hosts, days);
     const settings = stringify({ 'node-name': name, ...flags }, YAML_STYLE).trimEnd();
     // Each node has its own configuration file, so each gets a separate YAML document.
@@ -69,7 +69,7 @@ async function makeNodes(nodes: readonly string[], options: CertsOptions): Promi
   }
 }
 
-async function makeClients(clients: readonly string[], options: CertsOptions): Promise<void> {
+async function makeClientCertificates(clients: readonly string[], options: CertsOptions): Promise<void> {
   const invalidName = clients.find((name) => !CLIENT_NAME_PATTERN.test(name));
   if (invalidName !== undefined) {
     throw new StartupError(

@@ -141,8 +141,8 @@ function ledgerText({ command, fields, outcome }: LedgerRecord): string {
 
 /** Formats fields as `name=value`. Omits empty fields, because most transfers use only a few. */
 function formatFields(fields: Readonly<Record<string, string | number | boolean>>): string {
-  const nonEmpty = Object.entries(fields).filter(([, value]) => value !== '' && value !== false && value !== '0');
-  return nonEmpty
+  const nonEmptyFields = Object.entries(fields).filter(([, value]) => value !== '' && value !== false && value !== '0');
+  return nonEmptyFields
     .map(([name, value]) => `${name}=${typeof value === 'string' ? JSON.stringify(value) : value}`)
     .join(' ');
 }

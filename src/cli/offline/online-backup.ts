@@ -1,7 +1,7 @@
 import type { ClientReadableStream } from '@grpc/grpc-js';
 import { Connection } from '../../client/connection';
 import { ClientCredentials } from '../../client/credentials';
-import { settingsWith } from '../../client/settings';
+import { settingsWithOverrides } from '../../client/settings';
 import { fromServiceError, LedgerError } from '../../client/errors';
 import { StartupError } from '../../platform/startup-error';
 import { clientDefinition } from '../../proto/load';
@@ -28,8 +28,8 @@ export async function* onlineBackup(
     await connection.untilReady(CONNECT_TIMEOUT_MS);
     stream = connection.openServerStream(clientDefinition('cluster.v1.Cluster').Backup, {});
     for await (const chunk of stream as AsyncIterable<BackupChunk>) {
-      const expected = Number(chunk.expected_bytes);
-      if (expected > 0) onExpected(expected);
+      const expectedBytes = Number(chunk.expected_bytes);
+      if (expectedBytes > 0) onExpected(expectedBytes);
       yield chunk.data;
     }
   } catch (error) {
@@ -48,7 +48,7 @@ export async function* onlineBackup(
  */
 function credentialsFor(address: string): ClientCredentials {
   try {
-    return new ClientCredentials(settingsWith({ addr: address }, {}));
+    return new ClientCredentials(settingsWithOverrides({ addr: address }, {}));
   } catch (error) {
     throw new StartupError((error as Error).message, 2);
   }

@@ -47,8 +47,8 @@ export class ProgressBar {
 function progressLine(done: number, total: number, label: string): string {
   if (total === 0) return `${label} ${bytesText(done)}`;
   const fraction = Math.min(1, done / total);
-  const filled = Math.round(fraction * WIDTH);
-  const bar = '█'.repeat(filled) + '░'.repeat(WIDTH - filled);
+  const filledWidth = Math.round(fraction * WIDTH);
+  const bar = '█'.repeat(filledWidth) + '░'.repeat(WIDTH - filledWidth);
   return `${bar} ${String(Math.floor(fraction * 100)).padStart(3)} %  ${bytesText(done)} of ${bytesText(total)}  ${label}`;
 }
 

@@ -36,7 +36,7 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
   // Loaded lazily, so that it does not slow down node startup.
   const { rebuildProjection } = await import('../../offline/projection.js');
   const startedAt = performance.now();
-  const rebuilt = await withDirectoryLock(dataDir, () =>
+  const rebuildResult = await withDirectoryLock(dataDir, () =>
     rebuildProjection(
       {
         dataDir,
@@ -48,7 +48,7 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
     ),
   );
   const seconds = (performance.now() - startedAt) / 1000;
-  const { index, offset, records } = rebuilt;
+  const { index, offset, records } = rebuildResult;
   printer.print(
     { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
     `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,

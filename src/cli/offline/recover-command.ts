@@ -29,7 +29,7 @@ export function addRecoverCommand(program: Command): void {
 async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...output }: RecoverOptions): Promise<void> {
   if (!forceNewCluster) throw new OptionError('recover: add --force-new-cluster; there is no other way to recover');
   const printer = new Printer(output);
-  const recovered = await recover({
+  const recoveryResult = await recover({
     dataDir,
     partitionsFrom,
     files: new NodeFiles(),
@@ -42,12 +42,12 @@ async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...outp
     },
   });
   printer.end();
-  if (!recovered) throw new StartupError('recover: nothing was done', 1);
+  if (!recoveryResult) throw new StartupError('recover: nothing was done', 1);
   printer.print(
-    { type: 'summary', dataDir, ...recovered },
+    { type: 'summary', dataDir, ...recoveryResult },
     [
-      ...newClusterLines(recovered, dataDir),
-      `the old directory is kept as ${recovered.keptAs}: remove it once you have checked the new cluster`,
+      ...newClusterLines(recoveryResult, dataDir),
+      `the old directory is kept as ${recoveryResult.keptAs}: remove it once you have checked the new cluster`,
     ].join('\n'),
   );
 }

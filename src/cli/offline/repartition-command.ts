@@ -1,7 +1,7 @@
 import { type Command } from 'commander';
 import { MAX_TOKEN_POSITIONS } from '../../group/consistency-token';
 import { StartupError } from '../../platform/startup-error';
-import { repartition, type Repartitioned } from '../../offline/repartition/repartition';
+import { repartition, type RepartitionResult } from '../../offline/repartition/repartition';
 import { withBackup } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { newClusterLines } from './restore-command';
@@ -46,7 +46,7 @@ async function run(options: RepartitionOptions): Promise<void> {
   });
 }
 
-function reportLines({ ledgers, changedRefusals }: Repartitioned, partitions: number): string[] {
+function reportLines({ ledgers, changedRefusals }: RepartitionResult, partitions: number): string[] {
   const lines = ledgers.map(
     ({ ledger, accounts, held, pending }) =>
       `${ledger}: ${accounts} accounts with ${held} together, ${pending} on hold: the same as in the backup`,

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { restore, type Restored } from '../../offline/restore';
+import { restore, type RestoreResult } from '../../offline/restore';
 import { OptionError } from '../../node/config/units';
 import { addArchiveOptions, isArchive } from './archive-options';
 import { type ArchiveRestoreOptions, restoreFromArchive } from './archive-restore';
@@ -51,7 +51,7 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
   });
 }
 
-export function newClusterLines({ nodeName, clusterId, verified }: Restored, dataDir: string): string[] {
+export function newClusterLines({ nodeName, clusterId, verified }: RestoreResult, dataDir: string): string[] {
   return [
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,

@@ -82,16 +82,16 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     const description = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
     printer.print({ type: 'note', what: description }, `note: ${description}`);
   }
-  const clean = found === 0;
+  const isClean = found === 0;
   const differenceCountText = found === 1 ? '1 place' : `${found} places`;
-  const verdict = clean
+  const verdict = isClean
     ? 'equal'
     : `DIFFERENT in ${differenceCountText}: rebuild them with "ledger-node rebuild-projection"`;
   printer.print(
-    { type: 'summary', clean, index, accounts, transfers, differences: found, comparedFrom },
+    { type: 'summary', clean: isClean, index, accounts, transfers, differences: found, comparedFrom },
     `rows at entry ${index}: ${accounts} accounts, ${transfers} transfers, ${verdict}`,
   );
-  if (!clean) process.exitCode = EXIT_DAMAGED;
+  if (!isClean) process.exitCode = EXIT_DAMAGED;
 }
 
 function summaryOf(report: VerifyReport): string {

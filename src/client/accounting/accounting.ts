@@ -11,7 +11,7 @@ import { type UnaryMethod } from '../connection';
 import { type SeenPosition } from '../seen-position';
 import { checked, type ObjectShape } from '../shape';
 import { type CallOptions, type ReadOptions, type Timed } from '../types';
-import { consistencyToWire, type ConsistencyOut, pointToWire, positionOf } from '../wire-views';
+import { consistencyToWire, type OutgoingConsistency, pointToWire, positionOf } from '../wire-views';
 import * as shapes from './accounting-arguments';
 import {
   type BalanceProofOptions,
@@ -212,10 +212,10 @@ export class Accounting {
     const { signal, timeoutMs } = timed;
     const plan = { target: 'follower', kind: timed.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
     const parts = await this.host.caller.call(plan, async (server, connectMs) => {
-      const received: wire.ReconcileResponse[] = [];
+      const receivedParts: wire.ReconcileResponse[] = [];
       for await (const part of finiteStream(server, ACCOUNTING_SERVICE.Reconcile, request, { connectMs, signal }))
-        received.push(part);
-      return received;
+        receivedParts.push(part);
+      return receivedParts;
     });
     const { token, offset } = positionOf(parts[0]?.position ?? null);
     this.host.seen.observe(token, offset);
@@ -278,7 +278,7 @@ export class Accounting {
     };
   }
 
-  private consistency({ consistency }: ReadOptions): ConsistencyOut {
+  private consistency({ consistency }: ReadOptions): OutgoingConsistency {
     return consistencyToWire(consistency, this.host.seen.token);
   }
 
@@ -329,8 +329,8 @@ function reportRow(row: wire.ReportRow): ReportRow {
 }
 
 function signedSeal({ cluster_id, node_id, totals_hash, before, accounts, ...seal }: wire.SignedSeal): SignedSeal {
-  const numbers = { before: Number(before), accounts: Number(accounts) };
-  return { ...seal, ...numbers, clusterId: cluster_id, nodeId: node_id, totalsHash: totals_hash };
+  const numericFields = { before: Number(before), accounts: Number(accounts) };
+  return { ...seal, ...numericFields, clusterId: cluster_id, nodeId: node_id, totalsHash: totals_hash };
 }
 
 function closedPeriod(period: wire.ClosedPeriodInfo): ClosedPeriod {

@@ -24,7 +24,7 @@ export async function reconcileRequest(
   } = options;
   return {
     account,
-    file: await withinLimit(Buffer.from(file)),
+    file: await compressToFitUpload(Buffer.from(file)),
     ...(days !== undefined && { days }),
     ...(moneyIn && { money_in: moneyIn === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT }),
     apply,
@@ -37,9 +37,9 @@ export async function reconcileRequest(
   };
 }
 
-async function withinLimit(file: Buffer): Promise<Buffer> {
-  const sent = file.length > MAX_UPLOAD_BYTES ? await promisify(gzip)(file) : file;
-  if (sent.length <= MAX_UPLOAD_BYTES) return sent;
+async function compressToFitUpload(file: Buffer): Promise<Buffer> {
+  const uploadBytes = file.length > MAX_UPLOAD_BYTES ? await promisify(gzip)(file) : file;
+  if (uploadBytes.length <= MAX_UPLOAD_BYTES) return uploadBytes;
   throw invalidArgument(`file has more than ${MAX_UPLOAD_BYTES} bytes even when it is compressed. Split it.`, {
     field: 'file',
   });

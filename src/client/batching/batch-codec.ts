@@ -176,7 +176,7 @@ export function decodeBatchResponse(bytes: Buffer): BatchResponse {
 
 function readRow(reader: ProtobufReader): RowNote {
   const row = { row: 0, result: 0, replayed: false, offset: 0 };
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) row.row = reader.uint();
     else if (reader.field === 2) row.result = reader.uint();
@@ -184,19 +184,19 @@ function readRow(reader: ProtobufReader): RowNote {
     else if (reader.field === 4) row.offset = reader.int();
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
   return row;
 }
 
 function readAmount(reader: ProtobufReader): RowAmount {
   const amount = { row: 0, amountMinor: 0n };
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) amount.row = reader.uint();
     else if (reader.field === 2) amount.amountMinor = decodeMinorUnits(reader.blob());
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
   return amount;
 }
 
@@ -211,19 +211,19 @@ export function newBatchItem(): BatchItem {
 
 export function readTransferResult(reader: ProtobufReader): BatchItem {
   const item = newBatchItem();
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) readItemResult(reader, item);
     else if (reader.field === 2) item.amountMoved = reader.text();
     else if (reader.field === 3) item.amountHeld = reader.text();
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
   return item;
 }
 
 export function readItemResult(reader: ProtobufReader, item: BatchItem): void {
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) item.result = reader.isOk() ? 'ok' : reader.text();
     else if (reader.field === 2) item.message = reader.text();
@@ -232,12 +232,12 @@ export function readItemResult(reader: ProtobufReader, item: BatchItem): void {
     else if (reader.field === 5) item.replayed = reader.bool();
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
 }
 
 function readFailure(reader: ProtobufReader): BatchFailure {
   const failure = { code: 0, reason: '', message: '', retryAfterMs: 0 };
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) failure.code = reader.uint();
     else if (reader.field === 2) failure.reason = reader.text();
@@ -245,6 +245,6 @@ function readFailure(reader: ProtobufReader): BatchFailure {
     else if (reader.field === 4) failure.retryAfterMs = reader.uint();
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
   return failure;
 }

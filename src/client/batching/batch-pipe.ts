@@ -75,7 +75,7 @@ export class BatchPipe {
   private readonly inFlight = new Map<number, InFlightBatch>();
   private stream: BatchStream | undefined;
   private stopSweeping: (() => void) | undefined;
-  private recovering = false;
+  private isRecovering = false;
   private failures = 0;
   private leaderCheckedAt = 0;
   private drainWaiters: (() => void)[] = [];
@@ -93,7 +93,7 @@ export class BatchPipe {
     const entry: InFlightBatch = { batch, stream: undefined, sentAt: 0, unknown: false, lastError: undefined };
     this.inFlight.set(batch.sequence, entry);
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
-    if (this.recovering && this.stream === undefined) return;
+    if (this.isRecovering && this.stream === undefined) return;
     this.transmit(entry);
   }
 
@@ -133,8 +133,8 @@ export class BatchPipe {
   private transmit(entry: InFlightBatch): void {
     try {
       this.stream ??= new BatchStream(this.options.directory.forWrite(this.options.partition), {
-        answered: (response) => this.answered(response),
-        ended: (stream, error) => this.ended(stream, error),
+        answered: (response) => this.handleResponse(response),
+        ended: (stream, error) => this.handleStreamEnd(stream, error),
       });
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
@@ -146,7 +146,7 @@ export class BatchPipe {
     this.stream.send(entry.batch.bytes);
   }
 
-  private answered(response: BatchResponse): void {
+  private handleResponse(response: BatchResponse): void {
     const entry = this.inFlight.get(response.sequence);
     // The batch is already settled. This happens when it was sent twice and both attempts get a response.
     if (!entry) return;
@@ -171,13 +171,13 @@ export class BatchPipe {
     else this.scheduleRecovery(error);
   }
 
-  private ended(stream: BatchStream, error: LedgerError): void {
+  private handleStreamEnd(stream: BatchStream, error: LedgerError): void {
     if (this.stream === stream) this.stream = undefined;
-    const affected = [...this.inFlight.values()].filter((entry) => entry.stream === stream);
-    if (affected.length === 0) return;
+    const affectedBatches = [...this.inFlight.values()].filter((entry) => entry.stream === stream);
+    if (affectedBatches.length === 0) return;
     const isRefused = isAuthError(error);
     if (!isRefused) this.options.directory.failed(stream.connection);
-    for (const entry of affected) {
+    for (const entry of affectedBatches) {
       entry.stream = undefined;
       entry.unknown ||= stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
       entry.lastError = error;
@@ -187,22 +187,22 @@ export class BatchPipe {
   }
 
   private scheduleRecovery(error: LedgerError): void {
-    if (this.recovering || this.inFlight.size === 0) return;
-    this.recovering = true;
+    if (this.isRecovering || this.inFlight.size === 0) return;
+    this.isRecovering = true;
     const exponentialMs = MIN_BACKOFF_MS * 2 ** Math.min(this.failures++, 8);
     const backoff = Math.min(MAX_BACKOFF_MS, exponentialMs) * (0.5 + this.options.random() / 2);
-    const pause =
+    const pauseMs =
       retryStrategyOf(error) === 'later'
         ? Math.min(MAX_RETRY_AFTER_MS, Math.max(backoff, error.retryAfterMs ?? 0))
         : backoff;
-    this.options.timers.after(pause, () => void this.recover());
+    this.options.timers.after(pauseMs, () => void this.recover());
   }
 
   /** Finds the current leader and resends the waiting batches in order. */
   private async recover(): Promise<void> {
     // A failed refresh can be ignored: if no server is reachable, sending the batches fails and reports that.
     await this.options.directory.refresh().catch(() => undefined);
-    this.recovering = false;
+    this.isRecovering = false;
     this.followLeader();
     for (const entry of [...this.inFlight.values()]) {
       if (entry.stream === undefined && this.inFlight.has(entry.batch.sequence)) this.transmit(entry);
@@ -236,7 +236,7 @@ export class BatchPipe {
     if (!stream || !this.inFlight.has(oldest.batch.sequence) || !leader || leader === stream.connection) return;
     stream.cancel();
     const { address } = stream.connection;
-    this.ended(
+    this.handleStreamEnd(
       stream,
       new LedgerError('UNAVAILABLE', 'CONNECTION_LOST', `${address} is not responding and is no longer the leader.`),
     );

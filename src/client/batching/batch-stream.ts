@@ -16,7 +16,7 @@ interface BatchStreamEvents {
 /** One SubmitBatches call. Buffers encoded batches until the connection is ready, and decodes the responses. */
 export class BatchStream {
   private stream: BytesDuplex | undefined;
-  private waiting: Buffer[] = [];
+  private unsentBatches: Buffer[] = [];
   private isFinished = false;
   private hasEnded = false;
 
@@ -42,7 +42,7 @@ export class BatchStream {
   send(batch: Buffer): void {
     if (this.hasEnded) return;
     if (this.stream) this.stream.write(batch);
-    else this.waiting.push(batch);
+    else this.unsentBatches.push(batch);
   }
 
   /** Half-closes the stream. Batches that were already sent still get their responses. */
@@ -63,7 +63,7 @@ export class BatchStream {
     stream.on('error', (error: ServiceError) => this.end(fromServiceError(error, this.connection.address)));
     stream.on('end', () => this.end(this.connectionLostError('The server ended the stream.')));
     this.stream = stream;
-    for (const batch of this.waiting.splice(0)) stream.write(batch);
+    for (const batch of this.unsentBatches.splice(0)) stream.write(batch);
     if (this.isFinished) stream.end();
   }
 

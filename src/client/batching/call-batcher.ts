@@ -36,7 +36,7 @@ const IDLE_MS = 250;
  * How long the client falls back to unary calls after a server has refused the stream. It then tries again, because the
  * server may have been upgraded.
  */
-const UNARY_PERIOD_MS = 10_000;
+const UNARY_FALLBACK_MS = 10_000;
 
 export interface CallBatcherOptions {
   readonly now: () => number;
@@ -69,7 +69,7 @@ interface CallStream {
 export class CallBatcher {
   private queue: PendingCall[] = [];
   /** The stream for new calls. */
-  private current: CallStream | undefined;
+  private currentStream: CallStream | undefined;
   /** All open streams, including streams that take no new calls and are waiting for their last results. */
   private readonly streams = new Set<CallStream>();
   private unaryUntil: number | undefined;
@@ -95,12 +95,12 @@ export class CallBatcher {
   /** Sends the queued calls and half-closes the stream. Calls in flight still get their results. */
   finish(): void {
     this.flush();
-    if (this.current) this.retire(this.current);
+    if (this.currentStream) this.retire(this.currentStream);
   }
 
   private unary<Response>(method: Method<Response>, bytes: Buffer, deadline: number): Promise<Response> {
-    const encoded = { ...method, requestSerialize: () => bytes };
-    return this.connection.unary<unknown, Response>(encoded, bytes, this.remainingMs(deadline));
+    const preEncodedMethod = { ...method, requestSerialize: () => bytes };
+    return this.connection.unary<unknown, Response>(preEncodedMethod, bytes, this.remainingMs(deadline));
   }
 
   private remainingMs(deadline: number): number {
@@ -124,12 +124,12 @@ export class CallBatcher {
     if (calls.length === 0) return;
     this.queue = [];
     try {
-      this.current ??= this.open();
+      this.currentStream ??= this.open();
     } catch (error) {
       for (const call of calls) call.reject(error);
       return;
     }
-    this.send(this.current, calls);
+    this.send(this.currentStream, calls);
   }
 
   private send(stream: CallStream, calls: readonly PendingCall[]): void {
@@ -162,7 +162,7 @@ export class CallBatcher {
     const stream: CallStream = { duplex, calls: new Map(), nextId: 0, answeredAt: -Infinity };
     duplex.on('data', (bytes) => this.handleResponse(stream, bytes));
     duplex.on('error', (error) => this.handleError(stream, error));
-    duplex.on('end', () => this.failAll(stream, this.connectionLost('The server ended the stream.')));
+    duplex.on('end', () => this.failAll(stream, this.connectionLostError('The server ended the stream.')));
     this.streams.add(stream);
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
     return stream;
@@ -187,7 +187,7 @@ export class CallBatcher {
       this.settle(call, result);
     }
     if (response.closing_status.length > 0) this.resendUnstarted(stream, this.errorOf(response.closing_status));
-    else if (stream !== this.current && stream.calls.size === 0) this.forget(stream);
+    else if (stream !== this.currentStream && stream.calls.size === 0) this.forget(stream);
   }
 
   private settle(call: PendingCall, result: BatchedResult): void {
@@ -221,10 +221,10 @@ export class CallBatcher {
       error.reason === ClientReason.NOT_CONNECTED ||
       statusOf(serviceError)?.errorInfo !== undefined;
     if (isRefusal && stream.answeredAt === -Infinity) {
-      if (error.code !== 'UNAVAILABLE') this.unaryUntil = this.options.now() + UNARY_PERIOD_MS;
+      if (error.code !== 'UNAVAILABLE') this.unaryUntil = this.options.now() + UNARY_FALLBACK_MS;
       this.resendUnstarted(stream, error);
     } else if (error.reason === ClientReason.CONNECTION_LOST) this.failAll(stream, error);
-    else this.failAll(stream, this.connectionLost(serviceError.details));
+    else this.failAll(stream, this.connectionLostError(serviceError.details));
   }
 
   /**
@@ -248,7 +248,7 @@ export class CallBatcher {
     const now = this.options.now();
     for (const stream of this.streams) {
       const hasExpired = this.expireCalls(stream, now);
-      if (now - stream.answeredAt < IDLE_MS && stream === this.current) continue;
+      if (now - stream.answeredAt < IDLE_MS && stream === this.currentStream) continue;
       if (hasExpired && stream.calls.size === 0) {
         // Cancelling discards the requests that a stalled server has not read.
         this.forget(stream);
@@ -272,8 +272,8 @@ export class CallBatcher {
 
   /** Stops using the stream for new calls. */
   private retire(stream: CallStream): void {
-    if (this.current === stream) {
-      this.current = undefined;
+    if (this.currentStream === stream) {
+      this.currentStream = undefined;
       stream.duplex.end();
     }
     if (stream.calls.size === 0) this.forget(stream);
@@ -287,7 +287,7 @@ export class CallBatcher {
   private forget(stream: CallStream): PendingCall[] {
     const calls = [...stream.calls.values()];
     stream.calls.clear();
-    if (this.current === stream) this.current = undefined;
+    if (this.currentStream === stream) this.currentStream = undefined;
     this.streams.delete(stream);
     if (this.streams.size === 0) {
       this.stopSweeping?.();
@@ -296,7 +296,7 @@ export class CallBatcher {
     return calls;
   }
 
-  private connectionLost(message: string): LedgerError {
+  private connectionLostError(message: string): LedgerError {
     const { address } = this.connection;
     return new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, `${address}: ${message}`, { address });
   }

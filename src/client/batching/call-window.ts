@@ -15,18 +15,18 @@ interface CallWindowOptions {
 
 /** Limits the number of calls in flight. Further calls wait in order, and are not encoded or sent until their turn. */
 export class CallWindow {
-  private readonly waiting: WaitQueue;
+  private readonly waitQueue: WaitQueue;
   private inFlight = 0;
   private isAdmitting = false;
   private stopSweeping: (() => void) | undefined;
 
   constructor(private readonly options: CallWindowOptions) {
-    this.waiting = new WaitQueue(options.maxWaiting);
+    this.waitQueue = new WaitQueue(options.maxWaiting);
   }
 
   /** Takes a slot if one is free and no call is waiting. The caller must then call `leave`. */
   tryEnter(): boolean {
-    if (this.inFlight >= this.options.maxInFlight || this.waiting.size > 0) return false;
+    if (this.inFlight >= this.options.maxInFlight || this.waitQueue.size > 0) return false;
     this.inFlight += 1;
     return true;
   }
@@ -34,12 +34,12 @@ export class CallWindow {
   /** Resolves when the caller has a slot, which it must release with `leave`. Rejects with a LedgerError. */
   enter(deadline: number, limits: WaitLimits): Promise<void> {
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
-    return this.waiting.wait(deadline, limits);
+    return this.waitQueue.wait(deadline, limits);
   }
 
   leave(): void {
     this.inFlight -= 1;
-    if (this.isAdmitting || this.waiting.size === 0) return;
+    if (this.isAdmitting || this.waitQueue.size === 0) return;
     this.isAdmitting = true;
     // Admit the waiting calls together later, because removing calls one at a time from a long queue takes quadratic
     // time.
@@ -48,20 +48,20 @@ export class CallWindow {
 
   /** Rejects the waiting calls. */
   close(): void {
-    this.waiting.rejectAll(closedError());
+    this.waitQueue.rejectAll(closedError());
     this.sweep();
   }
 
   private admitWaiting(): void {
     this.isAdmitting = false;
-    const count = Math.min(this.options.maxInFlight - this.inFlight, this.waiting.size);
+    const count = Math.min(this.options.maxInFlight - this.inFlight, this.waitQueue.size);
     this.inFlight += count;
-    this.waiting.admit(count);
+    this.waitQueue.admit(count);
   }
 
   private sweep(): void {
-    this.waiting.expire(this.options.now());
-    if (this.waiting.size > 0) return;
+    this.waitQueue.expire(this.options.now());
+    if (this.waitQueue.size > 0) return;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
   }

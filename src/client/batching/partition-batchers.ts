@@ -20,7 +20,7 @@ interface PartitionBatcher {
 export class PartitionBatchers {
   private readonly main: PartitionBatcher;
   /** The batcher and connection of each partition, keyed by partition number. Partition 0 uses `main` instead. */
-  private readonly byPartition = new Map<number, PartitionBatcher>();
+  private readonly batchersByPartition = new Map<number, PartitionBatcher>();
   private isClosing = false;
 
   constructor(private readonly options: PartitionBatchersOptions) {
@@ -41,16 +41,16 @@ export class PartitionBatchers {
   }
 
   followLeaders(): void {
-    for (const { pipe } of this.byPartition.values()) pipe.followLeader();
+    for (const { pipe } of this.batchersByPartition.values()) pipe.followLeader();
   }
 
   async drain(): Promise<void> {
     this.isClosing = true;
-    await Promise.all(Array.from(this.byPartition.values(), ({ batcher }) => batcher.drain()));
+    await Promise.all(Array.from(this.batchersByPartition.values(), ({ batcher }) => batcher.drain()));
   }
 
   close(): void {
-    for (const { pipe } of this.byPartition.values()) pipe.close();
+    for (const { pipe } of this.batchersByPartition.values()) pipe.close();
   }
 
   private batcherFor(transfer: TransferInput): PartitionBatcher {
@@ -58,14 +58,14 @@ export class PartitionBatchers {
     // While the client is closing, the main batcher is used, which then rejects the transfer.
     if (!directory.hasPartitionLeaders || this.isClosing) return this.main;
     const partition = payerPartition(transfer, directory.placement) ?? 0;
-    return this.byPartition.get(partition) ?? this.open(partition);
+    return this.batchersByPartition.get(partition) ?? this.open(partition);
   }
 
   private open(partition: number): PartitionBatcher {
     const { options } = this;
     const pipe: BatchPipe = new BatchPipe({ ...options, partition, onCapacity: () => batcher.flushSoon() });
     const batcher = new TransferBatcher({ ...options, pipe, placement: () => options.directory.placement });
-    this.byPartition.set(partition, { pipe, batcher });
+    this.batchersByPartition.set(partition, { pipe, batcher });
     return { pipe, batcher };
   }
 }

@@ -24,14 +24,14 @@ export interface RowSenderOptions {
 
 /** Sends packed rows, one batch per call. Calls wait while the maximum number of batches is in flight. */
 export class RowSender {
-  private readonly waiting: WaitQueue;
+  private readonly waitQueue: WaitQueue;
   private stopSweeping: (() => void) | undefined;
   private closing = false;
   /** Number of calls that have left the wait queue but have not sent their batch yet. */
-  private admitted = 0;
+  private admittedCount = 0;
 
   constructor(private readonly options: RowSenderOptions) {
-    this.waiting = new WaitQueue(options.maxWaiting);
+    this.waitQueue = new WaitQueue(options.maxWaiting);
   }
 
   /** Sends one batch. Rejects with a LedgerError. `rows` must not be modified until the promise settles. */
@@ -42,10 +42,10 @@ export class RowSender {
     checkRows(rows);
     const { pipe, now } = this.options;
     const deadline = now() + timeoutMs;
-    if (pipe.capacity - this.admitted <= 0 || this.waiting.size > 0) {
+    if (pipe.capacity - this.admittedCount <= 0 || this.waitQueue.size > 0) {
       this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
-      await this.waiting.wait(deadline, limits);
-      this.admitted -= 1;
+      await this.waitQueue.wait(deadline, limits);
+      this.admittedCount -= 1;
       if (this.closing) throw closedError();
     }
     return awaitSentWrite(this.send(rows, deadline, timeoutMs), signal);
@@ -53,10 +53,10 @@ export class RowSender {
 
   /** Admits waiting calls. Call this when the pipe has free capacity again. */
   admitWaiting(): void {
-    const count = Math.min(this.options.pipe.capacity - this.admitted, this.waiting.size);
+    const count = Math.min(this.options.pipe.capacity - this.admittedCount, this.waitQueue.size);
     if (count <= 0) return;
-    this.admitted += count;
-    this.waiting.admit(count);
+    this.admittedCount += count;
+    this.waitQueue.admit(count);
   }
 
   /** Rejects new and waiting calls. Resolves when all batches in flight have settled. */
@@ -69,7 +69,7 @@ export class RowSender {
     this.closing = true;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
-    this.waiting.rejectAll(closedError());
+    this.waitQueue.rejectAll(closedError());
   }
 
   private send(rows: Uint8Array, deadline: number, timeoutMs: number): Promise<RowsOutcome> {
@@ -86,8 +86,8 @@ export class RowSender {
   }
 
   private sweep(): void {
-    this.waiting.expire(this.options.now());
-    if (this.waiting.size > 0) return;
+    this.waitQueue.expire(this.options.now());
+    if (this.waitQueue.size > 0) return;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
   }

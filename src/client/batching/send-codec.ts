@@ -42,7 +42,7 @@ function readLeg(reader: ProtobufReader): FlowTransfer {
   let from = '';
   let to = '';
   let item: BatchItem | undefined;
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) id = reader.text();
     else if (reader.field === 2) from = reader.text();
@@ -50,7 +50,7 @@ function readLeg(reader: ProtobufReader): FlowTransfer {
     else if (reader.field === 4) item = readTransferResult(reader);
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
   if (item === undefined) throw new ProtobufFormatError('a transfer has no result');
   const { amountMoved, amountHeld, result, message, offset, timestamp, replayed } = item;
   return { id, from, to, amountMoved, amountHeld, result, message, offset, timestamp, replayed };

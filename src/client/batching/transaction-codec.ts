@@ -11,7 +11,7 @@ export interface TransactionResponse {
   readonly items: BatchItem[];
   readonly result: BatchItem;
   /** Index of the transfer that was refused, or -1. */
-  failed: number;
+  failedIndex: number;
   token: string;
   offset: number;
 }
@@ -46,13 +46,13 @@ export function transactionOutcome(
     return { id: ids[i] ?? '', result, message, offset, timestamp, replayed, amountMoved, amountHeld, token };
   });
   const { result, message, offset, timestamp, replayed } = response.result;
-  const failed = response.failed < 0 ? undefined : response.failed;
-  return { id, result, message, offset, timestamp, replayed, failed, transfers, token };
+  const failedIndex = response.failedIndex < 0 ? undefined : response.failedIndex;
+  return { id, result, message, offset, timestamp, replayed, failed: failedIndex, transfers, token };
 }
 
 function decodeResponse(bytes: Buffer): TransactionResponse {
   const reader = new ProtobufReader(bytes);
-  const response: TransactionResponse = { items: [], result: newBatchItem(), failed: 0, token: '', offset: 0 };
+  const response: TransactionResponse = { items: [], result: newBatchItem(), failedIndex: 0, token: '', offset: 0 };
   while (reader.next()) {
     if (reader.field === 1) response.items.push(readTransferResult(reader));
     else if (reader.field === 2) readPosition(reader, response);
@@ -64,21 +64,21 @@ function decodeResponse(bytes: Buffer): TransactionResponse {
 }
 
 export function readPosition(reader: ProtobufReader, response: Pick<TransactionResponse, 'token' | 'offset'>): void {
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) response.token = reader.text();
     else if (reader.field === 2) response.offset = reader.int();
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
 }
 
 function readGroupResult(reader: ProtobufReader, response: TransactionResponse): void {
-  const outer = reader.enter();
+  const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 2) readItemResult(reader, response.result);
-    else if (reader.field === 5) response.failed = reader.int32();
+    else if (reader.field === 5) response.failedIndex = reader.int32();
     else reader.skip();
   }
-  reader.leave(outer);
+  reader.leave(outerEnd);
 }

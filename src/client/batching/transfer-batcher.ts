@@ -64,15 +64,15 @@ export class TransferBatcher {
   private readonly writer = new ProtobufWriter(MAX_BYTES + 64 * 1024);
   private readonly waitQueue: WaitQueue;
   /** Batches that are closed but not yet sent. */
-  private sealed: TransferBatch[] = [];
-  private readonly sent = new Set<TransferBatch>();
+  private sealedBatches: TransferBatch[] = [];
+  private readonly sentBatches = new Set<TransferBatch>();
   /** The transfers of the open batch, in order. */
   private items: PendingTransfer[] = [];
   /** Number of trace contexts in the open batch. */
-  private traces = 0;
+  private traceCount = 0;
   private sequence: number;
-  private queued = 0;
-  private flushing = false;
+  private queuedCount = 0;
+  private isFlushScheduled = false;
   private closing = false;
   private stopSweeping: (() => void) | undefined;
 
@@ -97,7 +97,12 @@ export class TransferBatcher {
   ): Promise<TransferOutcome> {
     const id = transfer.id ?? newTransferId(transfer, this.options.placement?.() ?? SINGLE_PARTITION);
     const deadline = this.options.now() + timeoutMs;
-    if (signal === undefined && !this.closing && this.queued < this.options.maxQueued && this.waitQueue.size === 0) {
+    if (
+      signal === undefined &&
+      !this.closing &&
+      this.queuedCount < this.options.maxQueued &&
+      this.waitQueue.size === 0
+    ) {
       return this.enqueue(id, transfer, deadline, timeoutMs, traceparent);
     }
     return this.submitLater(id, transfer, deadline, { timeoutMs, signal }, traceparent);
@@ -118,7 +123,7 @@ export class TransferBatcher {
       // Copy the transfer, because the caller may reuse the object while it waits.
       const { metadata, ...fields } = fieldsOf(args.transfer, transfer);
       const copy = metadata === undefined ? fields : { ...fields, metadata: Buffer.from(metadata) };
-      if (this.queued >= this.options.maxQueued || this.waitQueue.size > 0) {
+      if (this.queuedCount >= this.options.maxQueued || this.waitQueue.size > 0) {
         this.ensureSweeping();
         await this.waitQueue.wait(deadline, limits);
       }
@@ -130,8 +135,8 @@ export class TransferBatcher {
 
   /** Schedules a flush. Call this when the pipe has free capacity again. */
   flushSoon(): void {
-    if (this.flushing || this.queued + this.waitQueue.size === 0) return;
-    this.flushing = true;
+    if (this.isFlushScheduled || this.queuedCount + this.waitQueue.size === 0) return;
+    this.isFlushScheduled = true;
     // Flush at the end of the event loop iteration, so that callers who got their responses together share the next
     // batch.
     this.options.timers.soon(() => this.flush());
@@ -143,7 +148,7 @@ export class TransferBatcher {
     this.waitQueue.rejectAll(closedError());
     for (;;) {
       this.flush();
-      if (this.queued === 0) break;
+      if (this.queuedCount === 0) break;
       await this.options.pipe.waitForCapacity();
     }
     await this.options.pipe.drain();
@@ -157,8 +162,8 @@ export class TransferBatcher {
     this.stopSweeping = undefined;
     this.waitQueue.rejectAll(closedError());
     this.seal();
-    this.queued = 0;
-    for (const batch of this.sealed.splice(0)) batch.fail(closedError());
+    this.queuedCount = 0;
+    for (const batch of this.sealedBatches.splice(0)) batch.fail(closedError());
   }
 
   private enqueue(
@@ -174,9 +179,9 @@ export class TransferBatcher {
       appendTransfer(this.writer, id, transfer);
       if (traceparent !== undefined) this.appendTrace(traceparent);
       this.items.push({ id, deadline, timeoutMs, resolve, reject });
-      this.queued += 1;
+      this.queuedCount += 1;
       if (this.items.length >= MAX_ITEMS || this.writer.length >= MAX_BYTES) this.seal();
-      if (!this.flushing && this.options.pipe.capacity > 0) this.flushSoon();
+      if (!this.isFlushScheduled && this.options.pipe.capacity > 0) this.flushSoon();
     });
   }
 
@@ -185,8 +190,8 @@ export class TransferBatcher {
    * for each context.
    */
   private appendTrace(traceparent: string): void {
-    if (this.traces >= MAX_TRACES) return;
-    this.traces += 1;
+    if (this.traceCount >= MAX_TRACES) return;
+    this.traceCount += 1;
     appendTraceparent(this.writer, traceparent);
   }
 
@@ -197,29 +202,29 @@ export class TransferBatcher {
   private begin(): number {
     const sequence = this.options.nextSequence();
     beginTransferBatch(this.writer, sequence);
-    this.traces = 0;
+    this.traceCount = 0;
     return sequence;
   }
 
   /** Closes the open batch. */
   private seal(): void {
     if (this.items.length === 0) return;
-    this.sealed.push(this.createBatch(this.sequence, this.writer.copy(), this.items));
+    this.sealedBatches.push(this.createBatch(this.sequence, this.writer.copy(), this.items));
     this.items = [];
     this.sequence = this.begin();
   }
 
   private flush(): void {
-    this.flushing = false;
+    this.isFlushScheduled = false;
     const { pipe, maxQueued } = this.options;
-    while (pipe.capacity > 0 && this.queued > 0) {
-      if (this.sealed.length === 0) this.seal();
-      const batch = this.sealed.shift()!;
-      this.queued -= batch.items.length;
-      this.sent.add(batch);
+    while (pipe.capacity > 0 && this.queuedCount > 0) {
+      if (this.sealedBatches.length === 0) this.seal();
+      const batch = this.sealedBatches.shift()!;
+      this.queuedCount -= batch.items.length;
+      this.sentBatches.add(batch);
       pipe.send(batch);
     }
-    this.waitQueue.admit(maxQueued - this.queued);
+    this.waitQueue.admit(maxQueued - this.queuedCount);
   }
 
   private createBatch(sequence: number, bytes: Buffer, items: readonly PendingTransfer[]): TransferBatch {
@@ -250,7 +255,7 @@ export class TransferBatcher {
       this.fail(batch, unknownOutcome(new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message)));
       return;
     }
-    this.sent.delete(batch);
+    this.sentBatches.delete(batch);
     const { token } = response;
     // There is no base offset if the batch was not logged, or was split across several partitions.
     this.options.onPosition(token, response.baseOffset >= 0 ? response.baseOffset + items.length - 1 : -1);
@@ -262,7 +267,7 @@ export class TransferBatcher {
   }
 
   private fail(batch: TransferBatch, error: LedgerError): void {
-    this.sent.delete(batch);
+    this.sentBatches.delete(batch);
     for (const { id, reject } of batch.items) reject(withRetryAdvice(error, retryWithId(id)));
   }
 
@@ -270,16 +275,16 @@ export class TransferBatcher {
     const now = this.options.now();
     this.waitQueue.expire(now);
     if (this.items.some((item) => item.deadline <= now)) this.seal();
-    const expired = this.sealed.filter((batch) => batch.deadline <= now);
-    if (expired.length > 0) {
-      this.sealed = this.sealed.filter((batch) => batch.deadline > now);
-      for (const batch of expired) {
-        this.queued -= batch.items.length;
+    const expiredBatches = this.sealedBatches.filter((batch) => batch.deadline <= now);
+    if (expiredBatches.length > 0) {
+      this.sealedBatches = this.sealedBatches.filter((batch) => batch.deadline > now);
+      for (const batch of expiredBatches) {
+        this.queuedCount -= batch.items.length;
         batch.fail(timeoutError(batch.timeoutMs, false, undefined));
       }
     }
-    for (const batch of [...this.sealed, ...this.sent]) this.expireItems(batch, now);
-    if (this.queued + this.sent.size + this.waitQueue.size > 0) return;
+    for (const batch of [...this.sealedBatches, ...this.sentBatches]) this.expireItems(batch, now);
+    if (this.queuedCount + this.sentBatches.size + this.waitQueue.size > 0) return;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
   }

@@ -67,9 +67,9 @@ export class WaitQueue {
   /** Rejects the callers that have timed out. Their requests were never sent. */
   expire(now: number): void {
     if (!this.callers.some((caller) => caller.deadline <= now)) return;
-    const expired = this.callers.filter((caller) => caller.deadline <= now);
+    const expiredWaiters = this.callers.filter((caller) => caller.deadline <= now);
     this.callers = this.callers.filter((caller) => caller.deadline > now);
-    for (const caller of expired) caller.refuse(timeoutError(caller.timeoutMs, false, undefined));
+    for (const caller of expiredWaiters) caller.refuse(timeoutError(caller.timeoutMs, false, undefined));
   }
 
   rejectAll(error: LedgerError): void {

@@ -17,7 +17,7 @@ export function balanceStream(
   seen: SeenPosition,
   options: Pick<WatchOptions, 'consistency'>,
 ): AsyncGenerator<BalanceChanges, void, undefined> {
-  const lastYielded = new Map<string, string>();
+  const lastFingerprints = new Map<string, string>();
   let latestToken: string | undefined;
   return resumableStream(resumeOptions, async function* (open) {
     const consistency = consistencyToWire(
@@ -28,15 +28,17 @@ export function balanceStream(
       const position = positionOf(response.position);
       latestToken = position.token;
       seen.observe(position.token, position.offset);
-      const balances = response.balances.map(balanceView).filter((balance) => recordIfChanged(lastYielded, balance));
+      const balances = response.balances
+        .map(balanceView)
+        .filter((balance) => recordIfChanged(lastFingerprints, balance));
       if (balances.length > 0) yield { balances, position };
     }
   });
 }
 
-function recordIfChanged(lastYielded: Map<string, string>, balance: BalanceView): boolean {
+function recordIfChanged(lastFingerprints: Map<string, string>, balance: BalanceView): boolean {
   const fingerprint = `${balance.ledger} ${balance.version} ${balance.available}`;
-  if (lastYielded.get(balance.account) === fingerprint) return false;
-  lastYielded.set(balance.account, fingerprint);
+  if (lastFingerprints.get(balance.account) === fingerprint) return false;
+  lastFingerprints.set(balance.account, fingerprint);
   return true;
 }

@@ -18,7 +18,7 @@ import { type AssignedPartition, type ConsumedRecord } from '../types';
 
 const LOG_SERVICE = clientDefinition('log.v1.Log');
 
-type Call = ClientDuplexStream<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
+type JoinConsumerCall = ClientDuplexStream<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
 
 /** Interval between progress reports. The servers commit the reported positions once a second. */
 const REPORT_INTERVAL_MS = 250;
@@ -67,7 +67,8 @@ export function consumerBatches(
     if (resumeOptions.signal.aborted) leave();
     try {
       for await (const responses of responseBatches(call, maxRecords)) {
-        for (const { record, assigned } of responses) if (record === null) onAssigned?.(assigned.map(assignedView));
+        for (const { record, assigned } of responses)
+          if (record === null) onAssigned?.(assigned.map(assignedPartitionView));
         const records = responses.flatMap(({ record, partition }) =>
           record === null ? [] : [{ ...recordView(record), partition }],
         );
@@ -91,27 +92,27 @@ export function consumerBatches(
 
 /** Yields the buffered responses, at most `maxRecords` at a time. Leaves the call open when the iteration ends. */
 async function* responseBatches(
-  call: Call,
+  call: JoinConsumerCall,
   maxRecords: number,
 ): AsyncGenerator<readonly JoinConsumerResponse[], void, undefined> {
   let bytes = 0;
-  let arrived: JoinConsumerResponse[] = [];
+  let bufferedResponses: JoinConsumerResponse[] = [];
   // By default, leaving the loop would cancel the call before the final progress report is sent.
   for await (const response of call.iterator({ destroyOnReturn: false }) as AsyncIterable<JoinConsumerResponse>) {
-    arrived.push(response);
+    bufferedResponses.push(response);
     bytes += response.record?.value.length ?? 0;
-    const hasCapacity = arrived.length < maxRecords && bytes < MAX_BATCH_BYTES;
+    const hasCapacity = bufferedResponses.length < maxRecords && bytes < MAX_BATCH_BYTES;
     // gRPC buffers only a few responses. Yield to the event loop so that gRPC can buffer any further responses that
     // have arrived.
     if (hasCapacity && call.readableLength === 0) await yieldToEventLoop();
     if (hasCapacity && call.readableLength > 0) continue;
-    yield arrived;
-    arrived = [];
+    yield bufferedResponses;
+    bufferedResponses = [];
     bytes = 0;
   }
 }
 
-function assignedView({ partition, next_offset: next }: PartitionPosition): AssignedPartition {
+function assignedPartitionView({ partition, next_offset: next }: PartitionPosition): AssignedPartition {
   return { partition, nextOffset: Number(next) };
 }
 
@@ -120,14 +121,14 @@ class ProgressReporter {
   private readonly positions = new Map<number, number>();
   private readonly stop: () => void;
   private hasLeft = false;
-  private readonly ended: Promise<void>;
+  private readonly callEnded: Promise<void>;
 
   constructor(
-    private readonly call: Call,
+    private readonly call: JoinConsumerCall,
     private readonly timers: Timers,
   ) {
     this.stop = timers.every(REPORT_INTERVAL_MS, () => this.report());
-    this.ended = new Promise((resolve) => call.once('status', () => resolve()));
+    this.callEnded = new Promise((resolve) => call.once('status', () => resolve()));
   }
 
   done(partition: number, nextOffset: number): void {
@@ -148,7 +149,7 @@ class ProgressReporter {
     const cancelTimeout = this.timers.after(LEAVE_TIMEOUT_MS, () => this.call.cancel());
     // Discard the remaining responses, because the call does not end until all of them have been read.
     this.call.resume();
-    await this.ended;
+    await this.callEnded;
     cancelTimeout();
   }
 

@@ -96,16 +96,16 @@ function commandFields({ transfer, starts, result, ...fields }: WireFields): Pla
 }
 
 function plainFields(fields: WireFields): PlainFields {
-  const plain: PlainFields = {};
+  const convertedFields: PlainFields = {};
   const isInTransaction = Number(fields['group_size'] ?? 0) > 0;
   for (const [name, value] of Object.entries(fields)) {
-    const converted = Buffer.isBuffer(value) ? formatBytesField(name, value) : value;
-    if (typeof converted !== 'string' && typeof converted !== 'number' && typeof converted !== 'boolean') continue;
+    const plainValue = Buffer.isBuffer(value) ? formatBytesField(name, value) : value;
+    if (typeof plainValue !== 'string' && typeof plainValue !== 'number' && typeof plainValue !== 'boolean') continue;
     // Within a transaction, 0 is the index of the first transfer, not an empty value.
-    const hasValue = converted !== '' && converted !== '0' && (converted !== 0 || isInTransaction);
-    if (hasValue || !OMITTED_WHEN_EMPTY.has(name)) plain[name] = converted;
+    const hasValue = plainValue !== '' && plainValue !== '0' && (plainValue !== 0 || isInTransaction);
+    if (hasValue || !OMITTED_WHEN_EMPTY.has(name)) convertedFields[name] = plainValue;
   }
-  return plain;
+  return convertedFields;
 }
 
 /** Formats ids as UUIDs and amounts as integers in minor units. Any other bytes are user data, and become base64. */
@@ -117,13 +117,14 @@ function formatBytesField(name: string, value: Buffer): string {
 
 function outcomeFields({ debit_account, credit_account, ...outcome }: Outcome): PlainFields {
   const { amount_moved, amount_held, amount_released, hold, hold_id, hold_text_id, result, ...rest } = outcome;
-  const amount = (bytes: Buffer): string => formatMinor(bytes.length === 16 ? u128FromBytes(bytes) : 0n, outcome.scale);
+  const formatAmountBytes = (bytes: Buffer): string =>
+    formatMinor(bytes.length === 16 ? u128FromBytes(bytes) : 0n, outcome.scale);
   return {
     ...rest,
     result: resultName(result),
-    amount_moved: amount(amount_moved),
-    ...(amount_held.length === 0 ? {} : { amount_held: amount(amount_held) }),
-    ...(amount_released.length === 0 ? {} : { amount_released: amount(amount_released) }),
+    amount_moved: formatAmountBytes(amount_moved),
+    ...(amount_held.length === 0 ? {} : { amount_held: formatAmountBytes(amount_held) }),
+    ...(amount_released.length === 0 ? {} : { amount_released: formatAmountBytes(amount_released) }),
     ...(hold === '0' ? {} : { hold }),
     ...(hold_id.length === 16 ? { hold_id: formatUuid(hold_id) } : {}),
     ...(hold_text_id === '' ? {} : { hold_text_id }),

@@ -57,7 +57,7 @@ export async function* produceStream(
   await connection.untilReady(connectTimeoutMs);
   const stream = connection.openTypedDuplex(LOG_SERVICE.ProduceStream);
   const window = { sent: 0, acknowledged: 0, failure: undefined as Error | undefined, wake: (): void => undefined };
-  const pumping = pump(stream, values, window, name).catch((error: unknown) => {
+  const sendLoop = sendValues(stream, values, window, name).catch((error: unknown) => {
     window.failure = asError(error);
     stream.cancel();
   });
@@ -67,7 +67,7 @@ export async function* produceStream(
       window.wake();
       yield toRecordPlace(response);
     }
-    await pumping;
+    await sendLoop;
   } catch (error) {
     if (window.failure === undefined) throw withAcknowledgedCount(streamError(error, connection), window);
   } finally {
@@ -86,7 +86,7 @@ interface SendWindow {
   wake: () => void;
 }
 
-async function pump(
+async function sendValues(
   stream: ClientDuplexStream<ProduceRequestOut, ProduceResponse>,
   values: Values<StreamValue>,
   window: SendWindow,

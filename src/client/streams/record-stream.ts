@@ -18,29 +18,30 @@ export async function* recordStream(
   { filter, until: deadline = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
   log: PartitionName = {},
 ): AsyncGenerator<RecordView, void, undefined> {
-  let next = from;
-  if (next >= deadline) return;
+  let expectedOffset = from;
+  if (expectedOffset >= deadline) return;
   const request = { ...log, max_records: RECORDS_PER_RESPONSE, ...(filter && { filter: filterToWire(filter) }) };
   for await (const response of resumableStream(resumeOptions, (open) =>
-    open(LOG_SERVICE.ConsumeStream, { ...request, offset: next }),
+    open(LOG_SERVICE.ConsumeStream, { ...request, offset: expectedOffset }),
   )) {
     const records = response.record === null ? response.records : [response.record];
     const reportedOffset = Number(response.next_offset);
     for (const record of records) {
       const view = recordView(record);
-      if (view.offset < next || (!filter && view.offset !== next)) throw unexpectedOffsetError(view.offset, next);
+      if (view.offset < expectedOffset || (!filter && view.offset !== expectedOffset))
+        throw unexpectedOffsetError(view.offset, expectedOffset);
       if (view.offset >= deadline || resumeOptions.signal.aborted) return;
       // A server that is too old to support filters sends every record and does not report its progress.
       if (filter && reportedOffset <= view.offset) throw filterUnsupportedError();
       yield view;
-      next = view.offset + 1;
-      onProgress?.(next);
+      expectedOffset = view.offset + 1;
+      onProgress?.(expectedOffset);
     }
-    if (filter && reportedOffset > next) {
-      next = reportedOffset;
-      onProgress?.(next);
+    if (filter && reportedOffset > expectedOffset) {
+      expectedOffset = reportedOffset;
+      onProgress?.(expectedOffset);
     }
-    if (next >= deadline) return;
+    if (expectedOffset >= deadline) return;
   }
 }
 
@@ -56,8 +57,8 @@ export function filterToWire(filter: RecordFilter): NonNullable<ConsumeRequestOu
   };
 }
 
-function unexpectedOffsetError(offset: number, next: number): LedgerError {
-  const message = `The stream has offset ${offset} where ${next} was expected.`;
+function unexpectedOffsetError(offset: number, expectedOffset: number): LedgerError {
+  const message = `The stream has offset ${offset} where ${expectedOffset} was expected.`;
   return new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message);
 }
 

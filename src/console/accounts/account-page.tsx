@@ -99,7 +99,7 @@ function OpenHolds({ account: { name, balance } }: { account: Account }) {
     <Card title="Open holds">
       <Loading of={pages}>
         {({ items }) => (
-          <TransactionTable label="Open holds" transfers={items} empty={<Empty title="No open holds" />} />
+          <TransactionTable label="Open holds" transfers={items} emptyState={<Empty title="No open holds" />} />
         )}
       </Loading>
       <LoadMore loadMore={isComplete ? undefined : pages.loadMore} />
@@ -117,12 +117,12 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
   const { from = '' } = query;
   const csvPath = statementPath(name, query, { format: 'csv', page_size: 1_000 });
   const { opening, closing } = pages.value?.last ?? {};
-  const amount = (value: string) => <Amount value={value} ledger={ledger} />;
+  const renderAmount = (value: string) => <Amount value={value} ledger={ledger} />;
   const stats: Fact[] = [
-    ['Balance', amount(balance.posted)],
-    ['Available', balance.available === null ? 'No limit' : amount(balance.available)],
-    ['Outgoing holds', amount(balance.debits_pending)],
-    ['Incoming holds', amount(balance.credits_pending)],
+    ['Balance', renderAmount(balance.posted)],
+    ['Available', balance.available === null ? 'No limit' : renderAmount(balance.available)],
+    ['Outgoing holds', renderAmount(balance.debits_pending)],
+    ['Incoming holds', renderAmount(balance.credits_pending)],
   ];
   return (
     <>
@@ -150,7 +150,7 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
           <Filter label="To date (UTC)" name="to" type="date" />
           {opening && closing && (
             <p class="muted range">
-              Opening {amount(opening.posted)} · Closing {amount(closing.posted)}
+              Opening {renderAmount(opening.posted)} · Closing {renderAmount(closing.posted)}
             </p>
           )}
         </div>
@@ -161,7 +161,7 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
               columns={statementColumns(ledger)}
               rows={items}
               hasRowLinks
-              empty={<Empty title="No entries in this period" />}
+              emptyState={<Empty title="No entries in this period" />}
             />
           )}
         </Loading>
@@ -172,10 +172,10 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
 }
 
 export function AccountPage({ name }: { name: string }) {
-  const loaded = useLoaded<Account>(apiPath(['accounts', name]), REFRESH_MS);
+  const accountLoad = useLoaded<Account>(apiPath(['accounts', name]), REFRESH_MS);
   const path = statementPath(name, useRoute().query, { newest_first: true, page_size: PAGE_SIZE });
   const pages = usePages(path, (page: Statement) => page.entries);
-  const account = loaded.value;
+  const account = accountLoad.value;
   return (
     <Page
       title={name}
@@ -202,7 +202,7 @@ export function AccountPage({ name }: { name: string }) {
         )
       }
     >
-      <Loading of={loaded}>{(found) => <AccountDetails account={found} pages={pages} />}</Loading>
+      <Loading of={accountLoad}>{(found) => <AccountDetails account={found} pages={pages} />}</Loading>
     </Page>
   );
 }

@@ -67,7 +67,7 @@ export function AccountList({
             columns={columnsFor(items)}
             rows={items}
             hasRowLinks
-            empty={<Empty title="No accounts found" />}
+            emptyState={<Empty title="No accounts found" />}
           />
         )}
       </Loading>

@@ -16,19 +16,19 @@ function pointOf({ effective_time: micros, balance }: Entry): Point {
 }
 
 async function samplePoints({ account, entries }: Statement, from: string): Promise<Point[]> {
-  const oldest = await get<Statement>(
+  const oldestEntryPage = await get<Statement>(
     apiPath(['accounts', account, 'statement'], { by: 'effective', from, page_size: 1 }),
   );
-  const last = pointOf(entries[0]!);
-  const start = (oldest.entries[0]?.effective_time ?? 0) / 1_000;
+  const newestPoint = pointOf(entries[0]!);
+  const start = (oldestEntryPage.entries[0]?.effective_time ?? 0) / 1_000;
   const times = Array.from({ length: SAMPLE_COUNT }, (_, i) =>
-    Math.ceil(start + ((last[0] - start) * i) / SAMPLE_COUNT),
+    Math.ceil(start + ((newestPoint[0] - start) * i) / SAMPLE_COUNT),
   );
   const points = await inParallel(times, async (ms): Promise<Point> => {
     const query = { by: 'effective', at: new Date(ms).toISOString(), consistency: 'stale' };
     return [ms, (await get<{ posted: string }>(apiPath(['accounts', account, 'balance'], query))).posted];
   });
-  return [...points, last];
+  return [...points, newestPoint];
 }
 
 /**

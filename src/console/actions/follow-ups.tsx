@@ -4,7 +4,7 @@ import { inParallel } from '../api/in-parallel';
 import { type Access, type Transfer } from '../api/types';
 import { useAccess } from '../api/use-access';
 import { useAsync } from '../api/use-loaded';
-import { formatAmount, half, isPositive } from '../format/money';
+import { formatAmount, halveAmount, isPositive } from '../format/money';
 import { type Payment, paymentTotals } from '../transactions/payment';
 import { distinct } from '../transactions/transfer-groups';
 import { type FormValues, WithDialog } from '../ui/dialog';
@@ -60,7 +60,7 @@ function AmountField({ total, ledger }: { total: string | undefined; ledger: str
       label={`Amount in ${ledger}`}
       name="amount"
       initial={total}
-      hint={`At most ${formatAmount(total)}. Half is ${formatAmount(half(total))}.`}
+      hint={`At most ${formatAmount(total)}. Half is ${formatAmount(halveAmount(total))}.`}
       isAmount
       required
     />
@@ -79,7 +79,7 @@ export function FollowUps({ payment }: { payment: Payment }) {
     false,
   );
   const mayRefund = useMayTransfer(refundableTransfers, true) && (!totals || isPositive(totals.refundable));
-  const dialog = (action: Action, title: string, close: () => void) => ({
+  const dialogProps = (action: Action, title: string, close: () => void) => ({
     title,
     close,
     requestOf: (values: FormValues, id: string) => requestOf(payment, action, values, id),
@@ -90,14 +90,14 @@ export function FollowUps({ payment }: { payment: Payment }) {
         <>
           <WithDialog label="Void">
             {(close) => (
-              <MoneyDialog {...dialog('void', 'Void the hold', close)}>
+              <MoneyDialog {...dialogProps('void', 'Void the hold', close)}>
                 <p>The money on hold becomes available to the payer again.</p>
               </MoneyDialog>
             )}
           </WithDialog>
           <WithDialog label="Capture" isPrimary>
             {(close) => (
-              <MoneyDialog {...dialog('post', 'Capture the hold', close)}>
+              <MoneyDialog {...dialogProps('post', 'Capture the hold', close)}>
                 <AmountField total={totals?.held} ledger={totals?.ledger} />
                 {totals && (
                   <label class="check">
@@ -112,7 +112,7 @@ export function FollowUps({ payment }: { payment: Payment }) {
       {mayRefund && (
         <WithDialog label="Refund" isPrimary={!mayResolve}>
           {(close) => (
-            <MoneyDialog {...dialog('reverse', 'Refund', close)}>
+            <MoneyDialog {...dialogProps('reverse', 'Refund', close)}>
               <AmountField total={totals?.refundable} ledger={totals?.ledger} />
               {refundableTransfers.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
             </MoneyDialog>

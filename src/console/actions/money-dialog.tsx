@@ -11,11 +11,11 @@ import { type Column, Table } from '../ui/table';
 import { Amount, Name } from '../ui/values';
 import { forgetId, idFor, rememberId } from './request-ids';
 
-type Call = readonly [path: string, body: object];
+type PathAndBody = readonly [path: string, body: object];
 
 export interface MoneyRequest {
-  readonly dryRun: Call;
-  readonly commit: Call;
+  readonly dryRun: PathAndBody;
+  readonly commit: PathAndBody;
   /** The page to open afterwards. */
   readonly href?: string;
   /** The accounts of a single transfer. They are given here because the result of its dry run does not name them. */

@@ -1,6 +1,6 @@
 /** Polls the status of all nodes once a second, and chooses the node that the console calls. */
 import { type CallError, getFrom } from './http';
-import { currentNode, HOME, nodeUrl } from './node';
+import { currentNode, HOME_NODE_URL, nodeUrl } from './node';
 import { isReachable, updateReachableNodes } from './reach';
 import { Store } from './store';
 import { type Cluster } from './types';
@@ -44,7 +44,7 @@ export const clusterState = new Store<ClusterState>({ nodes: new Map() });
  * The number of connection attempts, keyed by node URL. The count is set to -Infinity once a node has answered, so that
  * the node is always polled.
  */
-const attempts = new Map<string, number>();
+const attemptsByUrl = new Map<string, number>();
 
 export async function monitorCluster(): Promise<void> {
   for (;;) {
@@ -57,37 +57,37 @@ export async function monitorCluster(): Promise<void> {
 async function poll(before: ClusterState): Promise<ClusterState> {
   const others = otherUrls(before);
   const timeoutMs = others.length === 0 ? ONLY_NODE_TIMEOUT_MS : TIMEOUT_MS;
-  const answers = await Promise.allSettled([HOME, ...others].map((url) => fetchStatus(url, timeoutMs)));
-  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  const answers = await Promise.allSettled([HOME_NODE_URL, ...others].map((url) => fetchStatus(url, timeoutMs)));
+  const nodeStatuses = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const nodes = new Map([...before.nodes].map(([name, node]) => [name, { ...node, isAnswering: false }]));
-  for (const node of found) nodes.set(node.cluster.node.name, node);
-  const chosen = preferredNode(found);
-  if (!chosen) return { ...before, nodes, error: errorOf(answers) };
-  const { url, cluster } = chosen;
-  if (url === HOME) updateReachableNodes(urlsOf(cluster));
+  for (const node of nodeStatuses) nodes.set(node.cluster.node.name, node);
+  const chosenNode = preferredNode(nodeStatuses);
+  if (!chosenNode) return { ...before, nodes, error: errorOf(answers) };
+  const { url, cluster } = chosenNode;
+  if (url === HOME_NODE_URL) updateReachableNodes(urlsOf(cluster));
   if (url !== currentNode()) nodeUrl.set(url);
   const name = cluster.leader;
-  const isNew = name !== null && name !== before.leader?.name;
-  const leader = isNew ? { name, since: Date.now(), before: before.leader?.name } : before.leader;
-  return { cluster, nodes, leader, homeName: url === HOME ? cluster.node.name : before.homeName };
+  const isNewLeader = name !== null && name !== before.leader?.name;
+  const leader = isNewLeader ? { name, since: Date.now(), before: before.leader?.name } : before.leader;
+  return { cluster, nodes, leader, homeName: url === HOME_NODE_URL ? cluster.node.name : before.homeName };
 }
 
 function otherUrls({ cluster, homeName }: ClusterState): string[] {
   const others = (cluster?.members ?? []).filter(({ name, liveness }) => name !== homeName && liveness === 'alive');
   const urls = others.flatMap(({ page_url: url }) => url ?? []);
-  return urls.filter((url) => isReachable(url) && (attempts.get(url) ?? 0) < MAX_ATTEMPTS);
+  return urls.filter((url) => isReachable(url) && (attemptsByUrl.get(url) ?? 0) < MAX_ATTEMPTS);
 }
 
 async function fetchStatus(url: string, timeoutMs: number): Promise<NodeStatus> {
-  const count = attempts.get(url) ?? 0;
-  attempts.set(url, count + 1);
+  const count = attemptsByUrl.get(url) ?? 0;
+  attemptsByUrl.set(url, count + 1);
   // The first request to a node also has to open the connection, so it may take longer.
   const cluster = await getFrom<Cluster>(
     url,
     '/api/v1/cluster',
     count < 0 ? timeoutMs : Math.max(timeoutMs, 3 * TIMEOUT_MS),
   );
-  attempts.set(url, -Infinity);
+  attemptsByUrl.set(url, -Infinity);
   return { url, cluster, isAnswering: true };
 }
 
@@ -100,10 +100,10 @@ function urlsOf({ members }: Cluster): string[] {
  * Chooses the node to call. Prefers a node that knows a leader, then the node that served the page, then the current
  * node.
  */
-function preferredNode(found: readonly NodeStatus[]): NodeStatus | undefined {
+function preferredNode(nodeStatuses: readonly NodeStatus[]): NodeStatus | undefined {
   const rank = ({ url, cluster }: NodeStatus): number =>
-    (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
-  return found.toSorted((a, b) => rank(b) - rank(a))[0];
+    (cluster.leader === null ? 0 : 4) + (url === HOME_NODE_URL ? 2 : url === currentNode() ? 1 : 0);
+  return nodeStatuses.toSorted((a, b) => rank(b) - rank(a))[0];
 }
 
 /**

@@ -1,5 +1,5 @@
 /** HTTP calls to the node that the console currently uses. */
-import { currentNode, HOME } from './node';
+import { currentNode, HOME_NODE_URL } from './node';
 import { fetchFromOtherNode } from './reach';
 
 const TOKEN_KEY = 'token';
@@ -84,7 +84,7 @@ async function request(path: string, init: RequestInit, node = currentNode()): P
   try {
     // Cookies and client certificates go only to the node that served the page.
     const options = { ...init, headers: headers(), credentials: 'same-origin' } as const;
-    response = await (node === HOME ? fetch(path, options) : fetchFromOtherNode(node + path, options));
+    response = await (node === HOME_NODE_URL ? fetch(path, options) : fetchFromOtherNode(node + path, options));
   } catch (error) {
     if (init.signal?.aborted === true) throw error;
     throw new CallError('This node does not answer.', 0, 'no_answer');
@@ -118,7 +118,7 @@ function throwAsTimeout(error: unknown): never {
  * page.
  */
 export async function write<T>(path: string, body: object, method: 'POST' | 'PATCH' = 'POST'): Promise<T> {
-  if (currentNode() !== HOME) {
+  if (currentNode() !== HOME_NODE_URL) {
     throw new CallError(
       'The node that served this page is unreachable. To make changes, open the console of another node.',
       0,
@@ -150,10 +150,10 @@ export async function downloadPages(path: string, name: string): Promise<void> {
     parts.push(await response.blob());
     token = response.headers.get('Ledger-Next-Page-Token') ?? '';
   }
-  save(new Blob(parts, { type: 'text/csv' }), name);
+  saveAsDownload(new Blob(parts, { type: 'text/csv' }), name);
 }
 
-export function save(content: Blob, name: string): void {
+export function saveAsDownload(content: Blob, name: string): void {
   const url = URL.createObjectURL(content);
   const link = Object.assign(document.createElement('a'), { href: url, download: name });
   link.click();
@@ -169,10 +169,10 @@ export interface ServerEvent {
 export async function* events(path: string, signal: AbortSignal): AsyncGenerator<ServerEvent> {
   const response = await request(path, { signal });
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
+  let incompleteBlock = '';
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    const blocks = (rest + part.value).split('\n\n');
-    rest = blocks.pop() ?? '';
+    const blocks = (incompleteBlock + part.value).split('\n\n');
+    incompleteBlock = blocks.pop() ?? '';
     for (const block of blocks) {
       const fieldValue = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(block)?.[1] ?? '';
       if (fieldValue('event') !== '') yield { event: fieldValue('event'), data: fieldValue('data') };

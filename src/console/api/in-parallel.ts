@@ -10,10 +10,10 @@ const MAX_CONCURRENT_REQUESTS = 5;
  */
 export async function inParallel<Item, T>(items: readonly Item[], load: (item: Item) => Promise<T>): Promise<T[]> {
   const results: T[] = [];
-  const waiting = [...items.entries()].reverse();
-  const work = async (): Promise<void> => {
-    for (let next = waiting.pop(); next; next = waiting.pop()) results[next[0]] = await load(next[1]);
+  const queuedItems = [...items.entries()].reverse();
+  const drainQueue = async (): Promise<void> => {
+    for (let next = queuedItems.pop(); next; next = queuedItems.pop()) results[next[0]] = await load(next[1]);
   };
-  await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, work)).finally(() => waiting.splice(0));
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, drainQueue)).finally(() => queuedItems.splice(0));
   return results;
 }

@@ -5,7 +5,7 @@
  */
 let frame: HTMLIFrameElement | undefined;
 let requestedUrls = '';
-let reachable: ReadonlySet<string> = new Set();
+let reachableUrls: ReadonlySet<string> = new Set();
 
 /**
  * Reloads the frame if the member URLs have changed. Call it with the URLs that the page's own node has just reported.
@@ -28,13 +28,13 @@ export function updateReachableNodes(urls: readonly string[]): void {
     // Removing the old frame aborts its requests in flight. The log view then reconnects.
     frame?.remove();
     frame = newFrame;
-    reachable = new Set(urls);
+    reachableUrls = new Set(urls);
   });
   document.body.append(newFrame);
 }
 
 export function isReachable(url: string): boolean {
-  return reachable.has(url);
+  return reachableUrls.has(url);
 }
 
 /** Like `fetch`, but for a URL on another node. */

@@ -9,14 +9,14 @@ const TABS = { ...REPORT_TITLES, periods: 'Closed periods', reconcile: 'Reconcil
 
 export function BooksPage({ tab = '' }: { tab: string | undefined }) {
   const { query } = useRoute();
-  const current = Object.hasOwn(TABS, tab) ? (tab as keyof typeof TABS) : 'balance-sheet';
+  const currentTab = Object.hasOwn(TABS, tab) ? (tab as keyof typeof TABS) : 'balance-sheet';
   const tabs = Object.entries(TABS).map(([path, title]) => ({
     title,
     href: link(['books', path], query),
-    isCurrent: path === current,
+    isCurrent: path === currentTab,
   }));
   // Reconciliation needs no choice of ledger, because the statement's account determines it.
-  if (current === 'reconcile')
+  if (currentTab === 'reconcile')
     return (
       <Page title="Books">
         <Tabs label="Reports" tabs={tabs} />
@@ -28,7 +28,11 @@ export function BooksPage({ tab = '' }: { tab: string | undefined }) {
       {(ledger) => (
         <>
           <Tabs label="Reports" tabs={tabs} />
-          {current === 'periods' ? <PeriodsView ledger={ledger} /> : <ReportView kind={current} ledger={ledger} />}
+          {currentTab === 'periods' ? (
+            <PeriodsView ledger={ledger} />
+          ) : (
+            <ReportView kind={currentTab} ledger={ledger} />
+          )}
         </>
       )}
     </LedgerPage>

@@ -48,22 +48,22 @@ export async function loadLevel(
     get<Accounts>(apiPath(['accounts'], { ledger, prefix, page_size: MAX_LOADED_NAMES })),
   ]);
   const rows = [...report.rows];
-  const listed = new Set(rows.map(({ name }) => name));
-  const zero = report.total.opening.replace(/^-?\d+/, '0').replaceAll(/\d/g, '0');
+  const listedNames = new Set(rows.map(({ name }) => name));
+  const zeroAmount = report.total.opening.replace(/^-?\d+/, '0').replaceAll(/\d/g, '0');
   for (const account of withUnused ? accounts : []) {
     const name = account.name.split(SEPARATOR).slice(0, depth).join(SEPARATOR);
-    if (!listed.has(name))
+    if (!listedNames.has(name))
       rows.push({
         name,
         type: null,
         accounts: 0,
-        opening: zero,
-        debits: zero,
-        credits: zero,
-        closing: zero,
-        amount: zero,
+        opening: zeroAmount,
+        debits: zeroAmount,
+        credits: zeroAmount,
+        closing: zeroAmount,
+        amount: zeroAmount,
       });
-    listed.add(name);
+    listedNames.add(name);
   }
   rows.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   return { report, rows, names: accounts.map(({ name }) => name), hasAllNames: next === '' };
@@ -110,9 +110,9 @@ export function TreeRows({ tree, level, type }: RowsProps) {
   const [count, setCount] = useState(ROWS_PER_STEP);
   const rows = level.rows.filter((row) => type === undefined || row.type === type);
   const showMore = (button: Element): void => {
-    const last = button.closest('tr')?.previousElementSibling;
+    const lastShownRow = button.closest('tr')?.previousElementSibling;
     setCount(count + ROWS_PER_STEP);
-    focusAfterRender(() => last?.nextElementSibling);
+    focusAfterRender(() => lastShownRow?.nextElementSibling);
   };
   return (
     <>

@@ -64,18 +64,23 @@ function columnsOf(ledger: string): Column<ClosedPeriods['periods'][number]>[] {
 }
 
 export function PeriodsView({ ledger }: { ledger: string }) {
-  const closed = useLoaded<ClosedPeriods>(apiPath(['ledgers', ledger, 'periods']));
+  const closedPeriods = useLoaded<ClosedPeriods>(apiPath(['ledgers', ledger, 'periods']));
   const action = useIsAllowed('open') && (
     <WithDialog label="Close a period" isPrimary>
       {(close) => <CloseDialog ledger={ledger} close={close} />}
     </WithDialog>
   );
-  const empty = <Empty title="No period is closed">Once a period is closed, its reports never change.</Empty>;
+  const emptyState = <Empty title="No period is closed">Once a period is closed, its reports never change.</Empty>;
   return (
     <Card title="Closed periods" aside={action}>
-      <Loading of={closed}>
+      <Loading of={closedPeriods}>
         {({ periods }) => (
-          <Table label="Closed periods" columns={columnsOf(ledger)} rows={periods.toReversed()} empty={empty} />
+          <Table
+            label="Closed periods"
+            columns={columnsOf(ledger)}
+            rows={periods.toReversed()}
+            emptyState={emptyState}
+          />
         )}
       </Loading>
     </Card>

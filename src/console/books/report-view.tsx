@@ -1,5 +1,5 @@
 import { Fragment } from 'preact';
-import { apiPath, get, save } from '../api/http';
+import { apiPath, get, saveAsDownload } from '../api/http';
 import { type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { csvLine } from '../format/csv';
@@ -116,7 +116,7 @@ async function exportReport({ report: kind, ledger, parameters }: Tree): Promise
     csvLine([...fields, 'ledger']),
     ...rows.map((row) => csvLine([...fields.map((field) => row[field]), ledger])),
   ];
-  save(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
+  saveAsDownload(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
 }
 
 export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string }) {
@@ -136,7 +136,7 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
       <TaskButton run={() => exportReport(tree)}>Export CSV</TaskButton>
     </>
   );
-  const empty = (
+  const emptyState = (
     <Empty title="Nothing to report">
       {kind === 'income'
         ? 'No account of the type income or expense has postings. The chart of accounts sets the types.'
@@ -150,7 +150,7 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
         <Loading of={topLevel}>
           {(level) =>
             level.rows.length === 0 ? (
-              empty
+              emptyState
             ) : (
               <TreeTable tree={tree} label={REPORT_TITLES[kind]}>
                 <Sections tree={tree} level={level} />

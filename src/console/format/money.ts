@@ -40,7 +40,7 @@ export function negate(amount: string): string {
 }
 
 /** Returns half of an amount, rounded down to a minor unit. */
-export function half(amount: string): string {
+export function halveAmount(amount: string): string {
   return fromMinor(toMinor(amount, scaleOf(amount)) / 2n, scaleOf(amount));
 }
 

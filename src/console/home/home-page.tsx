@@ -53,7 +53,7 @@ function TypeTotals({ report, ledger }: { report: Loaded<Report>; ledger: string
       ],
     ];
   };
-  return <Loading of={report}>{(found) => <Facts look="stats" facts={factsOf(found)} />}</Loading>;
+  return <Loading of={report}>{(loadedActivity) => <Facts look="stats" facts={factsOf(loadedActivity)} />}</Loading>;
 }
 
 function Volume({ activity: { days, complete }, ledger }: { activity: Activity; ledger: string }) {
@@ -98,25 +98,25 @@ function Refusals({ activity: { refusals }, ledger, from }: { activity: Activity
 }
 
 function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>; ledger: string; from: string }) {
-  const found = activity.value;
+  const loadedActivity = activity.value;
   return (
     <div class="columns even-height">
       <Card title={`Volume, last ${ACTIVITY_DAYS} days`}>
         <Loading of={activity}>{(value) => <Volume activity={value} ledger={ledger} />}</Loading>
       </Card>
-      {found && (
+      {loadedActivity && (
         <div class="stack">
           <Card
             title="Open holds"
             aside={<a href={link(['transactions'], { kind: OPEN_HOLDS_FILTER, ledger })}>View holds</a>}
           >
             <p class="figure">
-              <Amount value={found.holds.amount} ledger={ledger} />
-              <small>in {countWithNoun(found.holds.count, 'hold')}</small>
+              <Amount value={loadedActivity.holds.amount} ledger={ledger} />
+              <small>in {countWithNoun(loadedActivity.holds.count, 'hold')}</small>
             </p>
           </Card>
           <Card title={`Refusals, last ${ACTIVITY_DAYS} days`}>
-            <Refusals activity={found} ledger={ledger} from={from} />
+            <Refusals activity={loadedActivity} ledger={ledger} from={from} />
           </Card>
         </div>
       )}
@@ -135,10 +135,10 @@ function areTotalsUnavailable(error: Error | undefined): boolean {
 function LedgerHome({ ledger }: { ledger: string }) {
   const from = dayOf(Date.now() - (ACTIVITY_DAYS - 1) * DAY_MS);
   // The list is requested first, because the embedded database answers one query at a time.
-  const latest = useLoaded<TransferPage>(transfersPath({ ledger }, 60), LIST_REFRESH_MS);
+  const latestTransfers = useLoaded<TransferPage>(transfersPath({ ledger }, 60), LIST_REFRESH_MS);
   const activity = useLoaded<Activity>(apiPath(['ledgers', ledger, 'activity'], { from }), SUMS_REFRESH_MS);
   const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);
-  const empty = <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>;
+  const emptyState = <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>;
   return (
     <>
       <Health />
@@ -151,14 +151,14 @@ function LedgerHome({ ledger }: { ledger: string }) {
         </>
       )}
       <Card title="Latest transactions" aside={<a href="#/transactions">View all</a>}>
-        <Loading of={latest}>
+        <Loading of={latestTransfers}>
           {({ transfers, next_page_token: next }) => (
             <TransactionTable
               label="Latest transactions"
               transfers={transfers}
               hasMore={next !== ''}
               limit={MAX_LISTED_TRANSACTIONS}
-              empty={empty}
+              emptyState={emptyState}
             />
           )}
         </Loading>

@@ -16,7 +16,7 @@ import { StorageTable } from './storage-table';
 
 function nodeColumns(state: ClusterState): Column<Member>[] {
   const reportOf = ({ name }: Member): Cluster | undefined => state.nodes.get(name)?.cluster;
-  const status = (member: Member) => {
+  const renderStatus = (member: Member) => {
     const { tone, text } = nodeStatus(state, member);
     return <Badge tone={tone}>{text}</Badge>;
   };
@@ -36,7 +36,7 @@ function nodeColumns(state: ClusterState): Column<Member>[] {
       cell: ({ is_leader: isLeader, suffrage }) =>
         isLeader ? 'Leader' : suffrage === 'none' ? 'Not a member' : sentenceCase(suffrage),
     },
-    { title: 'Status', cell: status },
+    { title: 'Status', cell: renderStatus },
     { title: 'Version', isOptional: true, cell: (member) => reportOf(member)?.node.version ?? '–' },
     { title: 'Partitions', isNumber: true, isOptional: true, cell: (member) => reportOf(member)?.groups.length ?? '–' },
     {

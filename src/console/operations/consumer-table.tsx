@@ -36,5 +36,7 @@ export function ConsumerTable({ positions }: Consumers) {
     consumers.set(name, { name, lag: lag + position.lag, slowest: position.lag > slowest.lag ? position : slowest });
   }
   const rows = [...consumers.values()].sort((a, b) => b.lag - a.lag);
-  return <LongTable label="Consumers" columns={COLUMNS} rows={rows} empty={<Empty title="No named consumers" />} />;
+  return (
+    <LongTable label="Consumers" columns={COLUMNS} rows={rows} emptyState={<Empty title="No named consumers" />} />
+  );
 }

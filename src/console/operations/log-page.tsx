@@ -71,8 +71,8 @@ function Records({ partition, nextOffset }: { partition: number; nextOffset: num
   const [error, setError] = useState<Error>();
   const nextOffsetRef = useRef(nextOffset && Math.max(0, nextOffset - INITIAL_RECORDS));
   useEffect(() => {
-    const unmounted = new AbortController();
-    const { signal } = unmounted;
+    const unmountController = new AbortController();
+    const { signal } = unmountController;
     const streamRecords = async (): Promise<void> => {
       for await (const { event, data } of events(
         apiPath(['records', 'events'], { partition, from: nextOffsetRef.current }),
@@ -92,7 +92,7 @@ function Records({ partition, nextOffset }: { partition: number; nextOffset: num
       }
     };
     void run();
-    return () => unmounted.abort();
+    return () => unmountController.abort();
   }, [useDataVersion()]);
   return (
     <>
@@ -101,7 +101,7 @@ function Records({ partition, nextOffset }: { partition: number; nextOffset: num
         label="Records, newest first"
         columns={COLUMNS}
         rows={records}
-        empty={!error && <Empty title="Waiting for records" />}
+        emptyState={!error && <Empty title="Waiting for records" />}
       />
     </>
   );

@@ -35,9 +35,9 @@ async function loadHistories(): Promise<MetricsHistory[]> {
   const answers = await Promise.allSettled(
     urls.map((url) => getFrom<MetricsHistory>(url, apiPath(['cluster', 'history']), REFRESH_MS)),
   );
-  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  if (found.length === 0 && answers[0]?.status === 'rejected') throw answers[0].reason;
-  return found.sort((a, b) => a.node.localeCompare(b.node));
+  const fetchedHistories = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  if (fetchedHistories.length === 0 && answers[0]?.status === 'rejected') throw answers[0].reason;
+  return fetchedHistories.sort((a, b) => a.node.localeCompare(b.node));
 }
 
 function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
@@ -49,14 +49,14 @@ function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
         <Empty title="Collecting metrics">The first values appear a few seconds after a node has started.</Empty>
       </Card>
     );
-  const byTime = histories.map(({ node, samples }) => ({
+  const nodeSamplesByTime = histories.map(({ node, samples }) => ({
     node,
     samples: new Map(samples.map((sample) => [sample.time, sample])),
   }));
   return (
     <div class="charts">
       {CHARTS.map(([title, field, format]) => {
-        const series = byTime.map(({ node, samples }) => ({
+        const series = nodeSamplesByTime.map(({ node, samples }) => ({
           name: node,
           values: times.map((time) => valueOf(samples.get(time), field)),
         }));
@@ -85,5 +85,5 @@ function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
 /** Charts the metrics of the last hour. Each node keeps these metrics in memory. */
 export function MetricCharts() {
   const histories = useAsync('metrics', loadHistories, REFRESH_MS);
-  return <Loading of={histories}>{(found) => <Charts histories={found} />}</Loading>;
+  return <Loading of={histories}>{(fetchedHistories) => <Charts histories={fetchedHistories} />}</Loading>;
 }

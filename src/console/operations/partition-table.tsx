@@ -53,7 +53,7 @@ export function PartitionTable({ state }: { state: ClusterState }) {
       label="Partitions"
       columns={columns}
       rows={state.cluster?.partitions ?? []}
-      empty={<Empty title="This node does not know the partitions yet" />}
+      emptyState={<Empty title="This node does not know the partitions yet" />}
     />
   );
 }

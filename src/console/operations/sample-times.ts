@@ -7,7 +7,7 @@ const SAMPLES_PER_HOUR = 720;
  */
 export function sampleTimes(times: readonly number[]): number[] {
   if (times.length === 0) return [];
-  const last = Math.max(...times);
-  const length = Math.min(SAMPLES_PER_HOUR, 1 + (last - Math.min(...times)) / INTERVAL_MICROS);
-  return Array.from({ length }, (_, i) => last - (length - 1 - i) * INTERVAL_MICROS);
+  const newestTime = Math.max(...times);
+  const length = Math.min(SAMPLES_PER_HOUR, 1 + (newestTime - Math.min(...times)) / INTERVAL_MICROS);
+  return Array.from({ length }, (_, i) => newestTime - (length - 1 - i) * INTERVAL_MICROS);
 }

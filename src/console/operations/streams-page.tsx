@@ -54,19 +54,19 @@ const SAGA_COLUMNS: readonly Column<Sagas['sagas'][number]>[] = [
 
 function CrossTransfers({ partitions }: { partitions: number }) {
   const paths = Array.from({ length: partitions }, (_, partition) => apiPath(['sagas'], { partition }));
-  const found = useAsync('sagas', () => inParallel(paths, get<Sagas>), REFRESH_MS);
+  const loadedSagas = useAsync('sagas', () => inParallel(paths, get<Sagas>), REFRESH_MS);
   const title = 'Cross-partition transfers in progress';
   const rowsOf = (pages: readonly Sagas[]) =>
     pages.flatMap(({ sagas }) => sagas).filter(({ side }) => side === 'payer');
   return (
     <Card title={title}>
-      <Loading of={found}>
+      <Loading of={loadedSagas}>
         {(pages) => (
           <LongTable
             label={title}
             columns={SAGA_COLUMNS}
             rows={rowsOf(pages)}
-            empty={<Empty title="None in progress" />}
+            emptyState={<Empty title="None in progress" />}
           />
         )}
       </Loading>
@@ -79,7 +79,7 @@ export function StreamsPage() {
   const consumers = useLoaded<Consumers>(apiPath(['consumers']), REFRESH_MS);
   const partitions = useStore(clusterState).cluster?.ledger_partitions ?? 1;
   const { everywhere = [] } = useAccess() ?? {};
-  const empty = (
+  const emptyState = (
     <Empty title="No streams">
       Create one with <code>ledger stream create</code>.
     </Empty>
@@ -88,8 +88,14 @@ export function StreamsPage() {
     <Page title="Streams">
       <Card title="Streams">
         <Loading of={streams}>
-          {(found) => (
-            <LongTable label="Streams" columns={STREAM_COLUMNS} rows={found.streams} hasRowLinks empty={empty} />
+          {(loadedSagas) => (
+            <LongTable
+              label="Streams"
+              columns={STREAM_COLUMNS}
+              rows={loadedSagas.streams}
+              hasRowLinks
+              emptyState={emptyState}
+            />
           )}
         </Loading>
       </Card>

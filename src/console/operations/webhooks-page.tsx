@@ -35,8 +35,8 @@ const COLUMNS: readonly Column<Webhooks['webhooks'][number]>[] = [
 ];
 
 export function WebhooksPage() {
-  const found = useLoaded<Webhooks>(apiPath(['webhooks']), REFRESH_MS);
-  const empty = (
+  const loadedWebhooks = useLoaded<Webhooks>(apiPath(['webhooks']), REFRESH_MS);
+  const emptyState = (
     <Empty title="No webhooks">
       Create one with <code>ledger webhook create</code> to post records to your service.
     </Empty>
@@ -44,8 +44,8 @@ export function WebhooksPage() {
   return (
     <Page title="Webhooks">
       <Card>
-        <Loading of={found}>
-          {({ webhooks }) => <LongTable label="Webhooks" columns={COLUMNS} rows={webhooks} empty={empty} />}
+        <Loading of={loadedWebhooks}>
+          {({ webhooks }) => <LongTable label="Webhooks" columns={COLUMNS} rows={webhooks} emptyState={emptyState} />}
         </Loading>
       </Card>
     </Page>

@@ -29,8 +29,8 @@ interface Review {
 function Preview({ result, book, isBookUnknown }: Review) {
   const { account, ledger, money_in: moneyIn } = result;
   const { matches, lines } = pendingActions(result);
-  const booked = book === '' ? [] : lines;
-  const parties = ({ amount }: { amount: string }) => {
+  const linesToBook = book === '' ? [] : lines;
+  const renderParties = ({ amount }: { amount: string }) => {
     const [from, to] = isPositive(amount) === (moneyIn === 'debit') ? [account, book] : [book, account];
     return (
       <>
@@ -43,13 +43,13 @@ function Preview({ result, book, isBookUnknown }: Review) {
   };
   const columns: Column<(typeof lines)[number]>[] = [
     LINE_COLUMN,
-    { title: 'New transfer', isNumber: true, cell: parties },
+    { title: 'New transfer', isNumber: true, cell: renderParties },
   ];
   return (
     <>
       <Notice tone="info">
         Confirming marks {countWithNoun(matches.length, 'transfer')} as reconciled, and books{' '}
-        {countWithNoun(booked.length, 'line')}. Nothing changes until then.
+        {countWithNoun(linesToBook.length, 'line')}. Nothing changes until then.
       </Notice>
       {isBookUnknown && (
         <Notice tone="warning">
@@ -57,7 +57,7 @@ function Preview({ result, book, isBookUnknown }: Review) {
         </Notice>
       )}
       <div>
-        <LongTable label="New transfers" columns={columns} rows={booked} />
+        <LongTable label="New transfers" columns={columns} rows={linesToBook} />
       </div>
     </>
   );

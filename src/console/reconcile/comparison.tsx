@@ -56,7 +56,7 @@ function amountColumns<Row extends Item>(ledger: string, status?: (row: Row) => 
 function List<Row>({ title, columns, rows }: { title: string; columns: readonly Column<Row>[]; rows: readonly Row[] }) {
   return (
     <Card title={title} aside={<Badge tone="neutral">{formatCount(rows.length)}</Badge>}>
-      <LongTable label={title} columns={columns} rows={rows} empty={<p class="muted inset">None.</p>} />
+      <LongTable label={title} columns={columns} rows={rows} emptyState={<p class="muted inset">None.</p>} />
     </Card>
   );
 }
@@ -69,10 +69,10 @@ function Lists({ result }: { result: Reconciliation }) {
     ) : (
       <Badge tone="warning">{UNMATCHED_REASONS[doubt]}</Badge>
     );
-  const matchBadge = ({ by }: (typeof matched)[number]) => (
+  const renderMatchBadge = ({ by }: (typeof matched)[number]) => (
     <Badge tone={by === 'earlier' ? 'good' : 'info'}>{MATCH_LABELS[by]}</Badge>
   );
-  const transferAndDate = (row: (typeof onlyInLedger)[number]) => (
+  const renderTransferAndDate = (row: (typeof onlyInLedger)[number]) => (
     <>
       {transferLink(row)}
       <small>{dateOf(row)}</small>
@@ -88,7 +88,7 @@ function Lists({ result }: { result: Reconciliation }) {
       />
       <List
         title="Only in the ledger"
-        columns={[{ title: 'Transfer', cell: transferAndDate }, ...amountColumns(ledger)]}
+        columns={[{ title: 'Transfer', cell: renderTransferAndDate }, ...amountColumns(ledger)]}
         rows={onlyInLedger}
       />
       <List
@@ -96,7 +96,7 @@ function Lists({ result }: { result: Reconciliation }) {
         columns={[
           LINE_COLUMN,
           { title: 'Transfer', isOptional: true, cell: transferLink },
-          ...amountColumns(ledger, matchBadge),
+          ...amountColumns(ledger, renderMatchBadge),
         ]}
         rows={matched}
       />
@@ -133,9 +133,9 @@ function Difference({ result: { ledger, balances } }: { result: Reconciliation }
 
 function Summary({ result }: { result: Reconciliation }) {
   const { matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, applied, refused, balances } = result;
-  const isEqual = onlyAtBank.length + onlyInLedger.length === 0 && isZero(balances.difference ?? '0');
+  const isFullyReconciled = onlyAtBank.length + onlyInLedger.length === 0 && isZero(balances.difference ?? '0');
   return (
-    <Notice tone={refused.length > 0 ? 'bad' : isEqual ? 'good' : 'info'}>
+    <Notice tone={refused.length > 0 ? 'bad' : isFullyReconciled ? 'good' : 'info'}>
       <strong>
         {formatCount(matched.length)} of {countWithNoun(matched.length + onlyAtBank.length, 'line')} matched.
       </strong>{' '}

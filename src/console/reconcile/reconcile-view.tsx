@@ -61,23 +61,23 @@ interface State {
 
 function useComparison() {
   const [state, setState] = useState<State>({});
-  const attempt = useRef(0);
+  const latestAttempt = useRef(0);
   /** Clears the result when the form changes, because the result no longer matches the form. */
   const clear = (): void => {
-    attempt.current++;
+    latestAttempt.current++;
     setState({});
   };
-  const show = (next: State): void => {
-    setState(next);
-    if (next.compared) focusAfterRender(() => document.querySelector('.comparison .notice'));
+  const show = (nextState: State): void => {
+    setState(nextState);
+    if (nextState.compared) focusAfterRender(() => document.querySelector('.comparison .notice'));
   };
   const compare = async (form: HTMLFormElement): Promise<void> => {
-    const thisAttempt = ++attempt.current;
+    const thisAttempt = ++latestAttempt.current;
     setState({ isBusy: true });
-    const next = await readUpload(new FormData(form))
+    const nextState = await readUpload(new FormData(form))
       .then(async (upload): Promise<State> => ({ compared: { upload, result: await reconcile(upload) } }))
       .catch((error: Error): State => ({ error }));
-    if (thisAttempt === attempt.current) show(next);
+    if (thisAttempt === latestAttempt.current) show(nextState);
   };
   return { ...state, clear, show, compare };
 }

@@ -9,7 +9,7 @@ import { setQuery, useRoute } from './router';
 const LAST_LEDGER_KEY = 'ledger';
 
 /** The ledger codes that the previous page loaded. They are kept so that the next page can request its data at once. */
-let knownCodes: readonly string[] | undefined;
+let cachedLedgerCodes: readonly string[] | undefined;
 
 /**
  * Returns the codes of the ledgers. The ledger of the oldest account comes first, so that an unused ledger does not
@@ -20,8 +20,8 @@ async function loadLedgers(): Promise<readonly string[]> {
     get<{ ledgers: { code: string }[] }>(apiPath(['ledgers'])),
     get<Accounts>(apiPath(['accounts'], { page_size: 1 })),
   ]);
-  knownCodes = [...new Set([...accounts.map(({ ledger }) => ledger), ...ledgers.map(({ code }) => code)])];
-  return knownCodes;
+  cachedLedgerCodes = [...new Set([...accounts.map(({ ledger }) => ledger), ...ledgers.map(({ code }) => code)])];
+  return cachedLedgerCodes;
 }
 
 interface LedgerPageProps {
@@ -35,7 +35,7 @@ export function LedgerPage({ title, actions, children }: LedgerPageProps) {
   const ledgerInUrl = useRoute().query['ledger'];
   const { value, error } = useAsync('ledgers', loadLedgers);
   const ledgers = {
-    value: error ? value : (value ?? knownCodes ?? (ledgerInUrl === undefined ? undefined : [ledgerInUrl])),
+    value: error ? value : (value ?? cachedLedgerCodes ?? (ledgerInUrl === undefined ? undefined : [ledgerInUrl])),
     error,
   };
   const codes = ledgers.value ?? [];

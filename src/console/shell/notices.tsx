@@ -1,6 +1,6 @@
 /** Notices about the cluster, which are shown on every page. */
 import { clusterState } from '../api/cluster-monitor';
-import { HOME, nodeUrl } from '../api/node';
+import { HOME_NODE_URL, nodeUrl } from '../api/node';
 import { useStore } from '../api/store';
 import { formatTime } from '../format/time';
 import { Notice } from '../ui/states';
@@ -15,7 +15,7 @@ export function Notices() {
   if (error) return error.needsToken ? null : <Notice tone="bad">{error.message} The page may be out of date.</Notice>;
   return (
     <>
-      {url !== HOME && (
+      {url !== HOME_NODE_URL && (
         <Notice tone="warning">
           {homeName} does not answer any more. This page reads from {cluster?.node.name} until it is back. To make
           changes, open <a href={`${url}/${location.hash}`}>the console of {cluster?.node.name}</a>.

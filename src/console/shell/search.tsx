@@ -34,19 +34,19 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
 async function lookUpTransaction(id: string): Promise<Match[]> {
   // A browser would resolve an id that consists only of dots as a relative path.
   if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];
-  const found = await getIfExists<{ result: string }>(apiPath(['transactions', id]));
-  if (!found) return [];
+  const lookupResult = await getIfExists<{ result: string }>(apiPath(['transactions', id]));
+  if (!lookupResult) return [];
   return [
     {
       href: link(['transactions', id]),
       icon: 'transactions',
       title: id,
-      detail: found.result !== 'ok' && <Badge tone="bad">Refused</Badge>,
+      detail: lookupResult.result !== 'ok' && <Badge tone="bad">Refused</Badge>,
     },
   ];
 }
 
-async function find(text: string): Promise<Match[]> {
+async function findMatches(text: string): Promise<Match[]> {
   if (text === '') return [];
   const { accounts, transfers } = await get<SearchResults>(apiPath(['search'], { q: text })).catch((error: unknown) => {
     if (error instanceof CallError && error.code === 'no_projection') return lookUp(text);
@@ -86,21 +86,21 @@ async function find(text: string): Promise<Match[]> {
 
 function useShortcut(focus: () => void): void {
   useEffect(() => {
-    const pressed = (event: KeyboardEvent): void => {
+    const onKeyPressed = (event: KeyboardEvent): void => {
       const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea');
       if (!(event.key === '/' && !isTyping) && !(event.key === 'k' && (event.metaKey || event.ctrlKey))) return;
       event.preventDefault();
       focus();
     };
-    addEventListener('keydown', pressed);
-    return () => removeEventListener('keydown', pressed);
+    addEventListener('keydown', onKeyPressed);
+    return () => removeEventListener('keydown', onKeyPressed);
   }, []);
 }
 
 function useMatches(typed: string) {
   const text = useDebounced(typed);
-  const found = useAsync(text, () => find(text));
-  return text === typed ? found : { value: undefined, error: undefined };
+  const lookupResult = useAsync(text, () => findMatches(text));
+  return text === typed ? lookupResult : { value: undefined, error: undefined };
 }
 
 export function Search() {
@@ -111,22 +111,22 @@ export function Search() {
   const [isSubmitted, setSubmitted] = useState(false);
   const { value: matches, error } = useMatches(typed.trim());
   const count = matches?.length ?? 0;
-  const type = (text: string): void => {
+  const onTextTyped = (text: string): void => {
     setTyped(text);
     setActive(0);
     setSubmitted(false);
   };
   const open = ({ href }: Match): void => {
-    type('');
+    onTextTyped('');
     location.hash = href;
   };
   useShortcut(() => input.current?.focus());
   useEffect(() => {
     if (isSubmitted && matches?.[active]) open(matches[active]);
   }, [isSubmitted, matches]);
-  const pressed = (event: KeyboardEvent): void => {
+  const onKeyPressed = (event: KeyboardEvent): void => {
     if (event.key === 'Enter') setSubmitted(true);
-    else if (event.key === 'Escape') type('');
+    else if (event.key === 'Escape') onTextTyped('');
     else if (count > 0 && event.key === 'ArrowDown') setActive((active + 1) % count);
     else if (count > 0 && event.key === 'ArrowUp') setActive((active + count - 1) % count);
     else return;
@@ -145,8 +145,8 @@ export function Search() {
         placeholder="Search accounts, ids and labels"
         autocomplete="off"
         value={typed}
-        onInput={(event) => type(event.currentTarget.value)}
-        onKeyDown={pressed}
+        onInput={(event) => onTextTyped(event.currentTarget.value)}
+        onKeyDown={onKeyPressed}
       />
       <kbd aria-hidden="true">/</kbd>
       <div class="matches" hidden={typed.trim() === ''} onMouseDown={(event) => event.preventDefault()}>

@@ -26,9 +26,13 @@ const OPERATIONS_ITEMS: readonly Item[] = [
 export function Sidebar({ page }: { page: string }) {
   const access = useAccess();
   const subject = access?.subject ?? '';
-  const current = page === '' ? 'home' : page === 'transfers' ? 'transactions' : page;
+  const currentSection = page === '' ? 'home' : page === 'transfers' ? 'transactions' : page;
   const renderItem = ([path, title]: Item) => (
-    <a key={path} href={path === 'home' ? '#/' : `#/${path}`} aria-current={path === current ? 'page' : undefined}>
+    <a
+      key={path}
+      href={path === 'home' ? '#/' : `#/${path}`}
+      aria-current={path === currentSection ? 'page' : undefined}
+    >
       <Icon name={path} />
       {title}
     </a>

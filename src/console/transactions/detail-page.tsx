@@ -67,9 +67,9 @@ function transferFacts(transfer: Transfer): Fact[] {
 function originFacts(first: Transfer | undefined, origin: Transfer | undefined): Fact[] {
   if (!first || !origin) return [];
   const { transaction, request_id: id } = origin;
-  const target =
+  const originLink =
     transaction === null ? transferLink(id) : <Id id={transaction} href={link(['transactions', transaction])} />;
-  return [[first.kind === 'reversal' ? 'Refund of' : 'Hold', target]];
+  return [[first.kind === 'reversal' ? 'Refund of' : 'Hold', originLink]];
 }
 
 function factsOf({ id, isTransaction, result, timestamp, labels, transfers, origin }: Payment): Fact[] {
@@ -140,8 +140,8 @@ function Details({ payment }: { payment: Payment }) {
 }
 
 export function DetailPage({ id, isTransaction }: { id: string; isTransaction: boolean }) {
-  const loaded = useAsync(id, () => loadPayment(id, isTransaction), REFRESH_MS);
-  const payment = loaded.value;
+  const paymentLoad = useAsync(id, () => loadPayment(id, isTransaction), REFRESH_MS);
+  const payment = paymentLoad.value;
   const status = payment && paymentStatus(payment);
   const heading = payment && status && (
     <>
@@ -160,7 +160,7 @@ export function DetailPage({ id, isTransaction }: { id: string; isTransaction: b
       }
       actions={payment && <FollowUps payment={payment} />}
     >
-      <Loading of={loaded}>{(found) => <Details payment={found} />}</Loading>
+      <Loading of={paymentLoad}>{(found) => <Details payment={found} />}</Loading>
     </Page>
   );
 }

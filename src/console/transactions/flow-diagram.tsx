@@ -29,10 +29,10 @@ function Accounts({ transfers, side }: { transfers: readonly Transfer[]; side: S
 export function FlowDiagram({ transfers }: { transfers: readonly Transfer[] }) {
   // Floating point is used only for the geometry.
   const total = Number(sum(transfers.map(amountOf))) || 1;
-  const thickness = (transfer: Transfer): number =>
+  const thicknessOf = (transfer: Transfer): number =>
     Math.max(MIN_THICKNESS, (MAX_THICKNESS * Number(amountOf(transfer))) / total);
   const totalThickness = (list: readonly Transfer[]): number =>
-    list.reduce((height, transfer) => height + thickness(transfer), 0);
+    list.reduce((height, transfer) => height + thicknessOf(transfer), 0);
   const names = { from: distinct(transfers.map(({ from }) => from)), to: distinct(transfers.map(({ to }) => to)) };
   const height = ROW_HEIGHT * Math.max(names.from.length, names.to.length);
   const topOf = (transfer: Transfer, side: Side): number => {
@@ -45,7 +45,7 @@ export function FlowDiagram({ transfers }: { transfers: readonly Transfer[] }) {
     );
   };
   const bandPath = (transfer: Transfer): string => {
-    const [left, right, width] = [topOf(transfer, 'from'), topOf(transfer, 'to'), thickness(transfer)];
+    const [left, right, width] = [topOf(transfer, 'from'), topOf(transfer, 'to'), thicknessOf(transfer)];
     return `M0 ${left}C50 ${left} 50 ${right} 100 ${right}v${width}C50 ${right + width} 50 ${left + width} 0 ${left + width}z`;
   };
   return (

@@ -51,7 +51,7 @@ async function transactionIds(ids: readonly string[]): Promise<Map<string, strin
   );
 }
 
-async function lookUp(ids: readonly string[]): Promise<Transfer[]> {
+async function lookUpTransfers(ids: readonly string[]): Promise<Transfer[]> {
   const [found, transactions] = await Promise.all([
     inParallel(distinct(ids), (id) => getIfExists<Transfer>(apiPath(['transfers', id]))),
     transactionIds(distinct(ids)),
@@ -78,7 +78,7 @@ async function loadFromHistory(id: string): Promise<Transfer> {
 
 async function loadSummary(id: string, isTransaction: boolean): Promise<PaymentSummary> {
   if (isTransaction) return { ...(await get<PaymentSummary>(apiPath(['transactions', id]))), isTransaction };
-  const transfer = (await lookUp([id]))[0] ?? (await loadFromHistory(id));
+  const transfer = (await lookUpTransfers([id]))[0] ?? (await loadFromHistory(id));
   return { ...transfer, id, isTransaction, transfers: [transfer] };
 }
 
@@ -86,11 +86,11 @@ export async function loadPayment(id: string, isTransaction: boolean): Promise<P
   const summary = await loadSummary(id, isTransaction);
   const [first] = summary.transfers;
   const refundsOf = (transfers: readonly Transfer[]): Promise<Transfer[]> =>
-    lookUp(transfers.flatMap((transfer) => transfer.reversed_by));
+    lookUpTransfers(transfers.flatMap((transfer) => transfer.reversed_by));
   const [holdEvents, refunds, [origin]] = await Promise.all([
-    lookUp(summary.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
+    lookUpTransfers(summary.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
     refundsOf(summary.transfers),
-    lookUp(isTransaction ? [first?.reverses ?? first?.pending_id ?? []].flat() : []),
+    lookUpTransfers(isTransaction ? [first?.reverses ?? first?.pending_id ?? []].flat() : []),
   ]);
   return { ...summary, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], origin };
 }
@@ -110,11 +110,11 @@ export interface PaymentTotals {
 export function paymentTotals({ transfers, holdEvents, refunds }: Payment): PaymentTotals | undefined {
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));
   if (ledger === undefined || others.length > 0) return undefined;
-  const zero = transfers[0]!.amount.replace(/^\d+/, '0').replaceAll(/\d/g, '0');
+  const zeroAmount = transfers[0]!.amount.replace(/^\d+/, '0').replaceAll(/\d/g, '0');
   const totalMoved = (list: readonly Transfer[]): string =>
-    sum([zero, ...list.map((transfer) => transfer.amount_moved ?? zero)]);
+    sum([zeroAmount, ...list.map((transfer) => transfer.amount_moved ?? zeroAmount)]);
   const [paid, refunded] = [totalMoved([...transfers, ...holdEvents]), totalMoved(refunds)];
-  const held = sum(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : zero)));
+  const held = sum(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : zeroAmount)));
   return { ledger, held, paid, refunded, refundable: sum([paid, negate(refunded)]) };
 }
 
@@ -124,8 +124,8 @@ export function paymentStatus(payment: Payment): Status {
   if (!totals || isPositive(totals.held)) return statusOf(payment.transfers);
   if (isPositive(totals.refunded))
     return { tone: 'info', text: isPositive(totals.refundable) ? 'Partly refunded' : 'Refunded' };
-  const released = sum([...payment.transfers.map(amountOf), negate(totals.paid)]);
-  return isPositive(totals.paid) && isPositive(released)
+  const releasedAmount = sum([...payment.transfers.map(amountOf), negate(totals.paid)]);
+  return isPositive(totals.paid) && isPositive(releasedAmount)
     ? { tone: 'info', text: 'Partly captured' }
     : statusOf(payment.transfers);
 }

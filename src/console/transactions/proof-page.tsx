@@ -1,4 +1,4 @@
-import { apiPath, save } from '../api/http';
+import { apiPath, saveAsDownload } from '../api/http';
 import { type TransferProof } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
 import { formatCount } from '../format/text';
@@ -32,7 +32,7 @@ function factsOf({ format, head }: TransferProof): Fact[] {
 export function ProofPage({ id }: { id: string }) {
   const proof = useLoaded<TransferProof>(apiPath(['transfers', id, 'proof']));
   const downloadButton = proof.value && (
-    <button class="primary" onClick={() => save(new Blob([JSON.stringify(proof.value)]), PROOF_FILE_NAME)}>
+    <button class="primary" onClick={() => saveAsDownload(new Blob([JSON.stringify(proof.value)]), PROOF_FILE_NAME)}>
       Download the proof
     </button>
   );

@@ -45,8 +45,8 @@ function Parties({ names }: { names: readonly string[] }) {
 }
 
 function describe(transfers: readonly Transfer[]): string {
-  const refused = findRefusedTransfer(transfers);
-  if (refused) return sentenceCase(refused.result);
+  const refusedTransfer = findRefusedTransfer(transfers);
+  if (refusedTransfer) return sentenceCase(refusedTransfer.result);
   const kinds = distinct(transfers.map(kindName)).join(', ');
   return transfers.length > 1 ? `${kinds} · ${transfers.length} transfers` : kinds;
 }
@@ -110,11 +110,17 @@ interface TransactionTableProps {
    */
   readonly hasMore?: boolean;
   readonly limit?: number;
-  readonly empty: ComponentChildren;
+  readonly emptyState: ComponentChildren;
 }
 
-export function TransactionTable({ label, transfers, hasMore = false, limit, empty }: TransactionTableProps) {
+export function TransactionTable({
+  label,
+  transfers,
+  hasMore = false,
+  limit,
+  emptyState: empty,
+}: TransactionTableProps) {
   const groups = groupTransfers(transfers);
   if (hasMore && groups.length > 1 && groups.at(-1)?.transfers[0]?.transaction !== null) groups.pop();
-  return <Table label={label} columns={COLUMNS} rows={groups.slice(0, limit)} hasRowLinks empty={empty} />;
+  return <Table label={label} columns={COLUMNS} rows={groups.slice(0, limit)} hasRowLinks emptyState={empty} />;
 }

@@ -91,7 +91,7 @@ export function TransactionsPage() {
   const itemsOf = (page: TransferPage): readonly Transfer[] => matchesOf(query, page);
   const pages = usePages(transfersPath(query, PAGE_SIZE), itemsOf, query['kind']);
   const isFiltered = Object.keys(query).length > 0;
-  const empty = isFiltered ? (
+  const emptyState = isFiltered ? (
     <Empty title="No transactions match these filters">
       {pages.loadMore && 'Older transactions have yet to be searched.'}
     </Empty>
@@ -120,7 +120,7 @@ export function TransactionsPage() {
               label="Transactions"
               transfers={items}
               hasMore={pages.loadMore !== undefined}
-              empty={empty}
+              emptyState={emptyState}
             />
           )}
         </Loading>

@@ -1,4 +1,4 @@
-import { MAX_PAGES, save } from '../api/http';
+import { MAX_PAGES, saveAsDownload } from '../api/http';
 import { type Transfer, type TransferPage } from '../api/types';
 import { getPage } from '../api/use-pages';
 import { csvLine } from '../format/csv';
@@ -43,5 +43,5 @@ export async function exportTransfers(
     );
     token = page.next_page_token;
   } while (token !== '');
-  save(new Blob(parts, { type: 'text/csv' }), 'transfers.csv');
+  saveAsDownload(new Blob(parts, { type: 'text/csv' }), 'transfers.csv');
 }

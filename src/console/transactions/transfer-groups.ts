@@ -48,9 +48,13 @@ export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] 
     const first = members.sort((a, b) => a.offset - b.offset)[0]!;
     // A refused transaction links to the transfer that caused the refusal, because the ledger may not have stored the
     // transaction's id.
-    const single = first.transaction === null ? first : findRefusedTransfer(members);
+    const linkTargetTransfer = first.transaction === null ? first : findRefusedTransfer(members);
     const id = first.transaction ?? idOf(first);
-    return { id, href: link(single ? ['transfers', idOf(single)] : ['transactions', id]), transfers: members };
+    return {
+      id,
+      href: link(linkTargetTransfer ? ['transfers', idOf(linkTargetTransfer)] : ['transactions', id]),
+      transfers: members,
+    };
   });
 }
 
@@ -69,8 +73,8 @@ export function totalsOf(transfers: readonly Transfer[]): { ledger: string | nul
       netPaidByAccount.set(transfer.from, sum([netPaidByAccount.get(transfer.from) ?? '0', amountOf(transfer)]));
       netPaidByAccount.set(transfer.to, sum([netPaidByAccount.get(transfer.to) ?? '0', negate(amountOf(transfer))]));
     }
-    const net = [...netPaidByAccount.values()].filter(isPositive);
-    return { ledger, amount: sum(net.length > 0 ? net : ledgerTransfers.map(amountOf)) };
+    const positiveNetAmounts = [...netPaidByAccount.values()].filter(isPositive);
+    return { ledger, amount: sum(positiveNetAmounts.length > 0 ? positiveNetAmounts : ledgerTransfers.map(amountOf)) };
   });
 }
 
@@ -83,8 +87,8 @@ export function distinct<T>(values: readonly T[]): T[] {
  * of that transfer.
  */
 export function findRefusedTransfer(transfers: readonly Transfer[]): Transfer | undefined {
-  const refused = transfers.filter(({ result }) => result !== 'ok');
-  return refused.find(({ result }) => result !== 'linked_transfer_failed') ?? refused[0];
+  const refusedTransfers = transfers.filter(({ result }) => result !== 'ok');
+  return refusedTransfers.find(({ result }) => result !== 'linked_transfer_failed') ?? refusedTransfers[0];
 }
 
 export interface Status {
@@ -93,15 +97,16 @@ export interface Status {
 }
 
 export function statusOf(transfers: readonly Transfer[]): Status {
-  const holds = transfers.map(({ hold }) => hold?.status);
+  const holdStatuses = transfers.map(({ hold }) => hold?.status);
   const kinds = transfers.map(({ kind }) => kind);
   if (findRefusedTransfer(transfers)) return { tone: 'bad', text: 'Refused' };
-  if (holds.includes('pending')) return { tone: 'warning', text: 'On hold' };
-  if (holds.includes('posted')) return { tone: 'info', text: 'Captured' };
+  if (holdStatuses.includes('pending')) return { tone: 'warning', text: 'On hold' };
+  if (holdStatuses.includes('posted')) return { tone: 'info', text: 'Captured' };
   // The list response does not say whether the earlier changes of a hold were captures.
   if (transfers.some(({ hold }) => hold?.changed_by.length)) return { tone: 'neutral', text: 'Hold ended' };
-  if (holds.includes('voided') || kinds.every((kind) => kind === 'void')) return { tone: 'neutral', text: 'Voided' };
-  if (holds.includes('expired') || kinds.includes('expiry')) return { tone: 'neutral', text: 'Expired' };
+  if (holdStatuses.includes('voided') || kinds.every((kind) => kind === 'void'))
+    return { tone: 'neutral', text: 'Voided' };
+  if (holdStatuses.includes('expired') || kinds.includes('expiry')) return { tone: 'neutral', text: 'Expired' };
   if (transfers.some(({ reversed_by: reversals }) => reversals.length > 0))
     return { tone: 'info', text: 'Has refunds' };
   return { tone: 'good', text: 'Succeeded' };

@@ -48,13 +48,13 @@ function isolatedPoints({ data }: uPlot, series: number): number[] {
 
 function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 }: ChartProps): uPlot.Options {
   const style = getComputedStyle(element);
-  const colour = (name: string) => (): string => style.getPropertyValue(name);
-  const axis = { stroke: colour('--muted'), font: `11px ${style.fontFamily}`, ticks: { show: false } };
+  const colourGetter = (name: string) => (): string => style.getPropertyValue(name);
+  const axis = { stroke: colourGetter('--muted'), font: `11px ${style.fontFamily}`, ticks: { show: false } };
   const styleByShape = {
     line: { width: 1.5 },
-    area: { width: 2, fill: colour('--area') },
-    steps: { width: 2, paths: uPlot.paths.stepped!({ align: 1 }), fill: colour('--area') },
-    bars: { width: 0, paths: uPlot.paths.bars!({ size: [0.7, 40], radius: 0.15 }), fill: colour('--series-1') },
+    area: { width: 2, fill: colourGetter('--area') },
+    steps: { width: 2, paths: uPlot.paths.stepped!({ align: 1 }), fill: colourGetter('--area') },
+    bars: { width: 0, paths: uPlot.paths.bars!({ size: [0.7, 40], radius: 0.15 }), fill: colourGetter('--series-1') },
   };
   const margin = shape === 'bars' ? DAY_MS / 2 : 0;
   return {
@@ -75,7 +75,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
       { ...axis, grid: { show: false }, space: 80, gap: 10, size: 28, values: timeTicks },
       {
         ...axis,
-        grid: { stroke: colour('--line'), width: 1 },
+        grid: { stroke: colourGetter('--line'), width: 1 },
         space: 36,
         size: 52,
         values: (_, ticks) => ticks.map((tick) => COMPACT_FORMAT.format(tick)),
@@ -84,7 +84,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
     series: [
       {},
       ...series.map((_, i) => ({
-        stroke: colour(colourOf(i)),
+        stroke: colourGetter(colourOf(i)),
         points: { show: false, size: 4, filter: isolatedPoints },
         ...styleByShape[shape],
       })),
@@ -94,8 +94,8 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
 
 /** Counts the gaps between values. The time before the first value and after the last value does not count as a gap. */
 function countGaps({ values }: Series): number {
-  const runs = values.filter((value, i) => value !== null && (values[i - 1] ?? null) === null).length;
-  return Math.max(0, runs - 1);
+  const segmentCount = values.filter((value, i) => value !== null && (values[i - 1] ?? null) === null).length;
+  return Math.max(0, segmentCount - 1);
 }
 
 /**
@@ -103,9 +103,9 @@ function countGaps({ values }: Series): number {
  * missing just its last value. In that case the previous index is used.
  */
 function newestIndex(series: readonly Series[]): number {
-  const ends = series.map(({ values }) => values.findLastIndex((value) => value !== null));
-  const last = Math.max(0, ...ends);
-  return last > 0 && ends.includes(last - 1) ? last - 1 : last;
+  const lastValueIndexes = series.map(({ values }) => values.findLastIndex((value) => value !== null));
+  const highestIndex = Math.max(0, ...lastValueIndexes);
+  return highestIndex > 0 && lastValueIndexes.includes(highestIndex - 1) ? highestIndex - 1 : highestIndex;
 }
 
 function usePlot(props: ChartProps, onHover: (index: number | undefined) => void) {
@@ -121,10 +121,10 @@ function usePlot(props: ChartProps, onHover: (index: number | undefined) => void
       instance.setSize({ width: element.clientWidth, height: instance.height }),
     );
     resizeObserver.observe(element);
-    const theme = matchMedia('(prefers-color-scheme: dark)');
-    theme.onchange = () => instance.redraw();
+    const darkThemeQuery = matchMedia('(prefers-color-scheme: dark)');
+    darkThemeQuery.onchange = () => instance.redraw();
     return () => {
-      theme.onchange = null;
+      darkThemeQuery.onchange = null;
       resizeObserver.disconnect();
       instance.destroy();
     };
@@ -154,14 +154,14 @@ export function Chart(props: ChartProps) {
     setChosen(index);
     moveCursor(times[index ?? -1]);
   };
-  const pressed = (event: KeyboardEvent): void => {
-    const next = { ArrowLeft: at - 1, ArrowRight: at + 1, Home: 0, End: times.length - 1 }[event.key];
-    if (next === undefined || event.altKey) return;
+  const onKeyPressed = (event: KeyboardEvent): void => {
+    const targetIndex = { ArrowLeft: at - 1, ArrowRight: at + 1, Home: 0, End: times.length - 1 }[event.key];
+    if (targetIndex === undefined || event.altKey) return;
     event.preventDefault();
-    if (next in times) selectPoint(next);
+    if (targetIndex in times) selectPoint(targetIndex);
   };
   const time = times[at] ?? Date.now();
-  const gaps = series.reduce((total, line) => total + countGaps(line), 0);
+  const gapCount = series.reduce((total, line) => total + countGaps(line), 0);
   return (
     <figure>
       <figcaption aria-live={chosen === undefined ? 'off' : 'polite'} aria-atomic>
@@ -179,9 +179,9 @@ export function Chart(props: ChartProps) {
         ref={container}
         role="img"
         tabIndex={0}
-        aria-label={`${label}${gaps === 0 ? '' : `, with ${countWithNoun(gaps, 'gap')}`}. The arrow keys read its values.`}
+        aria-label={`${label}${gapCount === 0 ? '' : `, with ${countWithNoun(gapCount, 'gap')}`}. The arrow keys read its values.`}
         style={{ height: `${props.height ?? 200}px` }}
-        onKeyDown={pressed}
+        onKeyDown={onKeyPressed}
         onBlur={() => selectPoint(undefined)}
         onMouseMove={() => setChosen(undefined)}
       />

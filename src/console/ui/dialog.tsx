@@ -42,11 +42,11 @@ interface FormDialogProps {
  * Focuses the first field, preferring one that is still empty. In a dialog without fields, the title gets the focus.
  */
 function focusFirstField(dialog: HTMLDialogElement): void {
-  const first = ['input:invalid', 'input, select', 'h2']
+  const fieldToFocus = ['input:invalid', 'input, select', 'h2']
     .map((selector) => dialog.querySelector<HTMLElement>(selector))
     .find(Boolean);
-  first?.focus();
-  if (first instanceof HTMLInputElement) first.select();
+  fieldToFocus?.focus();
+  if (fieldToFocus instanceof HTMLInputElement) fieldToFocus.select();
 }
 
 function useModal(hasPreviousStep: boolean) {
@@ -76,7 +76,7 @@ export function FormDialog({ title, action, isBlocked = false, close, back, subm
   const isInFlight = useRef(false);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
-  const run = async (event: SubmitEvent): Promise<void> => {
+  const handleSubmit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     if (isInFlight.current || isBlocked) return;
     isInFlight.current = true;
@@ -101,7 +101,7 @@ export function FormDialog({ title, action, isBlocked = false, close, back, subm
       onClose={close}
       onCancel={(event) => isBusy && event.preventDefault()}
     >
-      <form onSubmit={(event) => void run(event)}>
+      <form onSubmit={(event) => void handleSubmit(event)}>
         <h2 id={titleId} tabIndex={-1}>
           {title}
         </h2>

@@ -4,11 +4,11 @@
  * Moves the focus to the dialog's title or to the page when the focused control is removed. For example, the Void
  * button is removed after a hold is voided.
  */
-export function keepFocusIn(main: HTMLElement): void {
-  let focused: Element | undefined;
-  main.addEventListener('focusin', ({ target }) => (focused = target as Element));
+export function keepFocusInside(main: HTMLElement): void {
+  let lastFocusedElement: Element | undefined;
+  main.addEventListener('focusin', ({ target }) => (lastFocusedElement = target as Element));
   const observer = new MutationObserver(() => {
-    if (focused?.isConnected !== false || document.activeElement !== document.body) return;
+    if (lastFocusedElement?.isConnected !== false || document.activeElement !== document.body) return;
     (main.querySelector<HTMLElement>('dialog[open] h2') ?? main).focus({ preventScroll: true });
   });
   observer.observe(main, { childList: true, subtree: true });

@@ -66,10 +66,12 @@ export function Facts({
   facts: readonly Fact[];
   look?: 'facts' | 'amounts' | 'amounts with-total' | 'stats';
 }) {
-  const shown = facts.filter(([, value]) => value !== undefined && value !== null && value !== false && value !== '');
+  const nonEmptyFacts = facts.filter(
+    ([, value]) => value !== undefined && value !== null && value !== false && value !== '',
+  );
   return (
     <dl class={look}>
-      {shown.map(([name, value]) => (
+      {nonEmptyFacts.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>{value}</dd>

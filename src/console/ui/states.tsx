@@ -46,12 +46,12 @@ export function Skeleton() {
 /** Shows an error. If an access token could help, offers to sign in. Otherwise offers to try again. */
 export function ErrorState({ error }: { error: Error }) {
   const status = error instanceof CallError ? error.status : 0;
-  const signIn = SIGN_IN_LABELS[status];
+  const signInLabel = SIGN_IN_LABELS[status];
   return (
     <div class="failure" role="alert">
       <strong>{ERROR_TITLES[status] ?? 'This could not be loaded'}</strong>
       <p>{status === 401 && !hasToken() ? 'This ledger needs an access key or a JWT.' : error.message}</p>
-      {signIn === undefined ? <button onClick={reloadAll}>Try again</button> : <SignIn label={signIn} />}
+      {signInLabel === undefined ? <button onClick={reloadAll}>Try again</button> : <SignIn label={signInLabel} />}
     </div>
   );
 }

@@ -20,7 +20,7 @@ interface TableProps<Row> {
   /** Whether a click anywhere in a row follows the row's first link. */
   readonly hasRowLinks?: boolean;
   /** The content that is shown instead of the table if there are no rows. */
-  readonly empty?: ComponentChildren;
+  readonly emptyState?: ComponentChildren;
 }
 
 export function classOf({ isNumber, isOptional }: Pick<Column<never>, 'isNumber' | 'isOptional'>): string {
@@ -32,7 +32,7 @@ function followRowLink({ target }: MouseEvent): void {
   target.closest('tr')?.querySelector('a')?.click();
 }
 
-export function Table<Row>({ label, columns, rows, hasRowLinks = false, empty }: TableProps<Row>) {
+export function Table<Row>({ label, columns, rows, hasRowLinks = false, emptyState: empty }: TableProps<Row>) {
   if (rows.length === 0) return <>{empty}</>;
   return (
     <table aria-label={label}>

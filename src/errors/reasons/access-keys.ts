@@ -1,4 +1,4 @@
-import { CORRECT_REQUEST, RETRY_ADVICE, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, RETRY_ADVICE, type Reasons } from '../reason-table';
 
 export const ACCESS_KEY_REASONS = {
   ACCESS_KEY_EXISTS: [
@@ -14,7 +14,7 @@ export const ACCESS_KEY_REASONS = {
   ACCESS_KEY_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'The name of an access key must be 1 to 128 bytes long.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   TOO_MANY_ACCESS_KEYS: ['FAILED_PRECONDITION', 'A cluster can have at most 1,000 access keys.', 'Revoke unused keys.'],
   LAST_ADMIN_KEY: [

@@ -1,4 +1,4 @@
-import { CORRECT_REQUEST, RETRY_ADVICE, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, RETRY_ADVICE, type Reasons } from '../reason-table';
 
 export const CLIENT_REASONS = {
   NO_CLUSTER: [
@@ -22,7 +22,7 @@ export const CLIENT_REASONS = {
   INVALID_ARGUMENT: [
     'INVALID_ARGUMENT',
     'The client rejected an argument before sending anything. `details.field` names the argument.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   CLIENT_CLOSED: ['CANCELLED', 'The client was closed.', 'Connect a new client.'],
   BACKLOG_FULL: [

@@ -1,4 +1,4 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const CONSUMER_REASONS = {
   CONSUMER_CHANGED: [
@@ -14,7 +14,7 @@ export const CONSUMER_REASONS = {
   CONSUMER_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A consumer name must consist of 1 to 128 letters, digits, `.`, `_` and `-`.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   CONSUMER_NOT_FOUND: ['NOT_FOUND', 'The stream has no consumer with this name.', 'See `ledger stream describe`.'],
   CONSUMER_ACTIVE: [
@@ -25,7 +25,7 @@ export const CONSUMER_REASONS = {
   RESET_INVALID: [
     'INVALID_ARGUMENT',
     'A consumer can only be reset to `earliest`, to `latest`, or to an offset in one partition.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   TOO_MANY_CONSUMERS: [
     'RESOURCE_EXHAUSTED',

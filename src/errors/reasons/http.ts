@@ -1,10 +1,10 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const HTTP_REASONS = {
-  QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', CORRECT_REQUEST],
-  PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', CORRECT_REQUEST],
-  JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', CORRECT_REQUEST],
-  FIELD_UNKNOWN: ['INVALID_ARGUMENT', 'The body has a field that this endpoint does not accept.', CORRECT_REQUEST],
+  QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', FIX_REQUEST_ADVICE],
+  PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', FIX_REQUEST_ADVICE],
+  JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', FIX_REQUEST_ADVICE],
+  FIELD_UNKNOWN: ['INVALID_ARGUMENT', 'The body has a field that this endpoint does not accept.', FIX_REQUEST_ADVICE],
   BODY_TOO_LARGE: ['INVALID_ARGUMENT', 'The body exceeds 1 MiB.', 'Split it into smaller requests.'],
   BODY_INCOMPLETE: ['INVALID_ARGUMENT', 'The body ended early.', 'Send the request again.'],
   METHOD_NOT_ALLOWED: ['INVALID_ARGUMENT', 'The path does not support this method.', 'See docs/api-http.md.'],

@@ -1,7 +1,7 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const LOG_REASONS = {
-  RECORD_REQUIRED: ['INVALID_ARGUMENT', 'A produce request needs a record.', CORRECT_REQUEST],
+  RECORD_REQUIRED: ['INVALID_ARGUMENT', 'A produce request needs a record.', FIX_REQUEST_ADVICE],
   RECORD_TOO_LARGE: ['INVALID_ARGUMENT', 'The record exceeds 1 MiB.', 'Split it into smaller records.'],
   RECORD_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The record key exceeds 1,024 bytes.', 'Use a shorter key.'],
   IDEMPOTENCY_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The idempotency key exceeds 64 bytes.', 'Use a shorter key.'],
@@ -13,14 +13,14 @@ export const LOG_REASONS = {
   IDEMPOTENCY_KEY_INVALID: [
     'INVALID_ARGUMENT',
     'The `Idempotency-Key` header is malformed, differs from the id in the body, or was sent with more than one record.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   IDEMPOTENCY_KEY_NOT_SUPPORTED: [
     'INVALID_ARGUMENT',
     'Only transfers, transactions and records accept the `Idempotency-Key` header.',
     'Send the request without the header.',
   ],
-  RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', CORRECT_REQUEST],
+  RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', FIX_REQUEST_ADVICE],
   STREAM_NOT_FOUND: ['NOT_FOUND', 'There is no stream with this name.', 'See `ledger stream list`.'],
   STREAM_EXISTS: [
     'ALREADY_EXISTS',
@@ -30,9 +30,9 @@ export const LOG_REASONS = {
   STREAM_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A stream name must consist of 1 to 128 letters, digits, `.`, `_` and `-`.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
-  PARTITIONS_INVALID: ['INVALID_ARGUMENT', 'A stream must have 1 to 1,024 partitions.', CORRECT_REQUEST],
+  PARTITIONS_INVALID: ['INVALID_ARGUMENT', 'A stream must have 1 to 1,024 partitions.', FIX_REQUEST_ADVICE],
   PARTITION_NOT_FOUND: [
     'NOT_FOUND',
     'The stream has no partition with this number. Partitions are numbered from 0.',
@@ -58,7 +58,7 @@ export const LOG_REASONS = {
     'The caller or the node has reached its limit of open streaming calls.',
     'Close some, or use another node. Operators can change --max-streams and --max-streams-per-caller.',
   ],
-  FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', CORRECT_REQUEST],
+  FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', FIX_REQUEST_ADVICE],
   FILTER_TOO_LARGE: ['INVALID_ARGUMENT', 'The filter has more than 1,000 items.', 'Use fewer items.'],
   FILTER_NOT_TAKEN: [
     'INVALID_ARGUMENT',

@@ -1,4 +1,4 @@
-import { RETRY_ADVICE, TRY_ANOTHER_NODE, type Reasons } from '../reason-table';
+import { RETRY_ADVICE, OTHER_NODE_ADVICE, type Reasons } from '../reason-table';
 
 export const NODE_REASONS = {
   NO_LEADER: ['UNAVAILABLE', 'No leader is known, or the leader has just changed. Nothing was done.', RETRY_ADVICE],
@@ -13,8 +13,8 @@ export const NODE_REASONS = {
     'Upgrade the node.',
   ],
   NOT_READY: ['UNAVAILABLE', 'The node has not joined its cluster yet, or is still catching up.', RETRY_ADVICE],
-  SHUTTING_DOWN: ['UNAVAILABLE', 'The node is shutting down and accepts no new requests.', TRY_ANOTHER_NODE],
-  STOPPING: ['UNAVAILABLE', 'The node is stopping. Nothing was done.', TRY_ANOTHER_NODE],
+  SHUTTING_DOWN: ['UNAVAILABLE', 'The node is shutting down and accepts no new requests.', OTHER_NODE_ADVICE],
+  STOPPING: ['UNAVAILABLE', 'The node is stopping. Nothing was done.', OTHER_NODE_ADVICE],
   NO_ANSWER: ['UNAVAILABLE', 'The node could not produce a response in time.', 'Retry, or use another node.'],
   OUTCOME_UNKNOWN: [
     'UNAVAILABLE',

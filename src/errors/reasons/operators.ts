@@ -1,4 +1,4 @@
-import { CORRECT_REQUEST, RETRY_ADVICE, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, RETRY_ADVICE, type Reasons } from '../reason-table';
 
 const LIST_MEMBERS_ADVICE = 'List the members and their roles with `ledger members`.';
 
@@ -30,8 +30,8 @@ export const OPERATOR_REASONS = {
     'The node is already making a backup.',
     'Wait for that backup to finish, or use another node.',
   ],
-  NODE_NAME_REQUIRED: ['INVALID_ARGUMENT', 'The call needs the name of a node.', CORRECT_REQUEST],
-  NODE_NAME_INVALID: ['INVALID_ARGUMENT', 'This is not a valid node name.', CORRECT_REQUEST],
+  NODE_NAME_REQUIRED: ['INVALID_ARGUMENT', 'The call needs the name of a node.', FIX_REQUEST_ADVICE],
+  NODE_NAME_INVALID: ['INVALID_ARGUMENT', 'This is not a valid node name.', FIX_REQUEST_ADVICE],
   NOT_LEADER: [
     'FAILED_PRECONDITION',
     'The node lost its leadership before it could make the change.',

@@ -1,10 +1,10 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const PRODUCER_REASONS = {
   PRODUCER_INVALID: [
     'INVALID_ARGUMENT',
     'A record may have either an idempotency key or a producer id with an epoch and a sequence number, but not both.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   PRODUCER_UNKNOWN: [
     'FAILED_PRECONDITION',

@@ -1,4 +1,4 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const PROOF_REASONS = {
   PROOF_NOT_AVAILABLE: [
@@ -14,7 +14,7 @@ export const PROOF_REASONS = {
   HEAD_SIZE_INVALID: [
     'INVALID_ARGUMENT',
     'The size of the older head is missing, or is greater than the size of the newer head.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   HEAD_BEYOND_LOG: [
     'OUT_OF_RANGE',

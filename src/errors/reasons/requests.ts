@@ -1,18 +1,18 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const REQUEST_REASONS = {
-  MALFORMED_REQUEST: ['INVALID_ARGUMENT', 'The request cannot be decoded.', CORRECT_REQUEST],
+  MALFORMED_REQUEST: ['INVALID_ARGUMENT', 'The request cannot be decoded.', FIX_REQUEST_ADVICE],
   FIELD_TOO_LARGE: ['INVALID_ARGUMENT', 'A field or parameter exceeds its size limit.', 'See docs/limits.md.'],
   HEADERS_TOO_LARGE: ['INVALID_ARGUMENT', 'The metadata of a gRPC call exceeds 16 KiB.', 'Send less metadata.'],
-  BATCH_EMPTY: ['INVALID_ARGUMENT', 'A batch needs at least one item.', CORRECT_REQUEST],
+  BATCH_EMPTY: ['INVALID_ARGUMENT', 'A batch needs at least one item.', FIX_REQUEST_ADVICE],
   BATCH_TOO_LARGE: ['INVALID_ARGUMENT', 'The batch exceeds 8,190 items or 1 MiB.', 'Split it into smaller batches.'],
   BATCH_AMBIGUOUS: [
     'INVALID_ARGUMENT',
     'A batch must contain either packed rows or messages, not both.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   METHOD_NOT_BATCHED: ['UNIMPLEMENTED', 'BatchCalls does not support this method.', 'Call the method directly.'],
-  ACCOUNTS_REQUIRED: ['INVALID_ARGUMENT', 'The call needs at least one account name.', CORRECT_REQUEST],
+  ACCOUNTS_REQUIRED: ['INVALID_ARGUMENT', 'The call needs at least one account name.', FIX_REQUEST_ADVICE],
   ACCOUNT_NOT_FOUND: [
     'NOT_FOUND',
     'No account has this name.',

@@ -1,15 +1,15 @@
-import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const WEBHOOK_REASONS = {
   WEBHOOK_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A webhook name must consist of 1 to 100 letters, digits, `.`, `_` and `-`.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   WEBHOOK_URL_INVALID: [
     'INVALID_ARGUMENT',
     'A webhook needs a URL that begins with `https://` or `http://`, without a user name.',
-    CORRECT_REQUEST,
+    FIX_REQUEST_ADVICE,
   ],
   WEBHOOK_NOT_ALLOWED: [
     'FAILED_PRECONDITION',
@@ -22,6 +22,10 @@ export const WEBHOOK_REASONS = {
     'Delete it first, or choose another name.',
   ],
   WEBHOOK_NOT_FOUND: ['NOT_FOUND', 'There is no webhook with this name.', 'See `ledger webhook list`.'],
-  WEBHOOK_OVERLAP_INVALID: ['INVALID_ARGUMENT', 'An old secret can stay in use for at most 30 days.', CORRECT_REQUEST],
+  WEBHOOK_OVERLAP_INVALID: [
+    'INVALID_ARGUMENT',
+    'An old secret can stay in use for at most 30 days.',
+    FIX_REQUEST_ADVICE,
+  ],
   TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster can have at most 100 webhooks.', 'Delete unused webhooks.'],
 } satisfies Reasons;

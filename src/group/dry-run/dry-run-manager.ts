@@ -1,6 +1,6 @@
 import { NodeError } from '../../errors/node-error';
 import { type NodePosition, type DryRun, type DryRunStart } from '../node-port';
-import { dryRunEnded } from './dry-run-protocol';
+import { dryRunEndedError } from './dry-run-protocol';
 import { type AnyDryRunSource } from './dry-run-source';
 import { DryRunThread } from './dry-run-thread';
 
@@ -34,24 +34,24 @@ interface DryRunNode {
  */
 export class DryRunManager {
   private isBusy = false;
-  private current: DryRunThread | undefined;
+  private currentThread: DryRunThread | undefined;
   private stopError: NodeError | undefined;
 
   constructor(private readonly options: DryRunOptions) {}
 
   async begin(request: DryRunStart, node: DryRunNode): Promise<DryRun> {
-    if (this.isBusy) throw dryRunInProgress();
+    if (this.isBusy) throw dryRunInProgressError();
     this.isBusy = true;
     try {
       await node.barrier();
       request.signal.throwIfAborted();
       if (this.stopError) throw this.stopError;
       const thread = new DryRunThread(this.options.program);
-      this.current = thread;
-      const onAbort = (): void => thread.end(dryRunEnded('the caller disconnected'));
+      this.currentThread = thread;
+      const onAbort = (): void => thread.end(dryRunEndedError('the caller disconnected'));
       request.signal.addEventListener('abort', onAbort, { once: true });
       try {
-        await this.copy(thread, request, node);
+        await this.copyStateToThread(thread, request, node);
       } catch (error) {
         await thread.close();
         throw error;
@@ -72,15 +72,15 @@ export class DryRunManager {
   /** Ends the current dry run with this error, and refuses new ones. */
   stop(error: NodeError): void {
     this.stopError = error;
-    this.current?.end(error);
+    this.currentThread?.end(error);
   }
 
   private release(): void {
     this.isBusy = false;
-    this.current = undefined;
+    this.currentThread = undefined;
   }
 
-  private async copy(thread: DryRunThread, { limits }: DryRunStart, node: DryRunNode): Promise<void> {
+  private async copyStateToThread(thread: DryRunThread, { limits }: DryRunStart, node: DryRunNode): Promise<void> {
     const { stateBytes = DEFAULT_MAX_STATE_BYTES, memoryBytes = DEFAULT_MAX_MEMORY_BYTES } = this.options;
     const { token, offset } = node.position();
     const sources = await node.sources();
@@ -89,7 +89,7 @@ export class DryRunManager {
   }
 }
 
-function dryRunInProgress(): NodeError {
+function dryRunInProgressError(): NodeError {
   const message =
     'This node runs one dry run of this size at a time, and another is in progress. Wait, or ask another node.';
   return new NodeError('DRY_RUN_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });

@@ -44,7 +44,7 @@ export interface ArchiveResponses {
   readonly extras: Uint8Array;
 }
 
-export type ToDryRun =
+export type MessageToWorker =
   /** The first message. */
   | { readonly type: 'begin'; readonly setup: DryRunSetup; readonly archive: ArchiveChannel }
   /** The next part of a partition's snapshot. */
@@ -55,7 +55,7 @@ export type ToDryRun =
   | { readonly type: 'decide'; readonly request: Uint8Array }
   | { readonly type: 'balances' };
 
-export type FromDryRun =
+export type MessageFromWorker =
   /** Acknowledges that the worker has consumed this many bytes of the snapshot. */
   | { readonly type: 'taken'; readonly bytes: number }
   | { readonly type: 'ready' }
@@ -67,13 +67,13 @@ export type FromDryRun =
 /**
  * Error for a dry run that exceeds its memory limit. The code isn't RESOURCE_EXHAUSTED, because a retry wouldn't help.
  */
-export function tooLarge(detail: string): NodeError {
+export function dryRunTooLargeError(detail: string): NodeError {
   const message = `${detail} Nothing was done. Try a part of it, or ask a node with a smaller state.`;
   return new NodeError('DRY_RUN_TOO_LARGE', message);
 }
 
 /** Error for a dry run whose thread has exited, or whose source state was replaced by a snapshot. */
-export function dryRunEnded(reason: string, cause?: unknown): NodeError {
+export function dryRunEndedError(reason: string, cause?: unknown): NodeError {
   const message = `The dry run has ended: ${reason}. Nothing was done; begin it again.`;
   return new NodeError('DRY_RUN_ENDED', message, { cause });
 }

@@ -36,9 +36,9 @@ export class DryRunState {
     this.archive?.clearCache();
     this.archive?.lookUp(this.state.collectIds(writes));
     for (;;) {
-      const expired = expiryRecords(this.reader, this.time());
-      if (!expired) return;
-      this.apply(expired.chunk);
+      const expiryBatch = expiryRecords(this.reader, this.time());
+      if (!expiryBatch) return;
+      this.apply(expiryBatch.chunk);
     }
   }
 

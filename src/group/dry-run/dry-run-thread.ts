@@ -3,14 +3,14 @@ import { NodeError } from '../../errors/node-error';
 import { yieldToEventLoop } from '../../platform/waiting';
 import { type DryRun } from '../node-port';
 import { type AnyDryRunSource, piecesOf } from './dry-run-source';
-import { packFound, transferListOf } from './found-rows';
+import { packFoundRows, transferListOf } from './found-rows';
 import {
   type ArchiveRequest,
-  type FromDryRun,
+  type MessageFromWorker,
   type DryRunSetup,
-  dryRunEnded,
-  tooLarge,
-  type ToDryRun,
+  dryRunEndedError,
+  dryRunTooLargeError,
+  type MessageToWorker,
 } from './dry-run-protocol';
 import { messageOf } from '../../platform/error-text';
 
@@ -47,9 +47,9 @@ export class DryRunThread implements DryRun {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT_MIB },
       name: 'dry run',
     });
-    this.worker.on('message', (message: FromDryRun) => this.receive(message));
+    this.worker.on('message', (message: MessageFromWorker) => this.receive(message));
     this.worker.on('error', (error) => this.fail(toNodeError(error)));
-    this.worker.on('exit', (status) => this.fail(dryRunEnded(`its thread ended with status ${status}`)));
+    this.worker.on('exit', (status) => this.fail(dryRunEndedError(`its thread ended with status ${status}`)));
   }
 
   /**
@@ -60,17 +60,19 @@ export class DryRunThread implements DryRun {
   async copy(sources: readonly AnyDryRunSource[], setup: DryRunSetup, maxStateBytes: number): Promise<void> {
     this.sources = sources;
     const archive = { responses: this.responses.port2, hasResponse: this.hasResponse };
-    this.worker.postMessage({ type: 'begin', setup, archive } satisfies ToDryRun, [archive.responses]);
+    this.worker.postMessage({ type: 'begin', setup, archive } satisfies MessageToWorker, [archive.responses]);
     await this.sendStates(maxStateBytes);
     await this.sendAndWait({ type: 'complete' });
   }
 
   private async sendStates(maxStateBytes: number): Promise<void> {
-    let copied = 0;
+    let copiedBytes = 0;
     for await (const { partition, bytes } of piecesOfAll(this.sources)) {
-      copied += bytes.length;
-      if (copied > maxStateBytes) {
-        throw tooLarge(`The state of this node has more than ${maxStateBytes} bytes, the most that a dry run copies.`);
+      copiedBytes += bytes.length;
+      if (copiedBytes > maxStateBytes) {
+        throw dryRunTooLargeError(
+          `The state of this node has more than ${maxStateBytes} bytes, the most that a dry run copies.`,
+        );
       }
       this.unreadBytes += bytes.length;
       this.post({ type: 'state', partition, bytes }, [bytes.buffer as ArrayBuffer]);
@@ -87,7 +89,7 @@ export class DryRunThread implements DryRun {
     // the socket.
     const bytes = new Uint8Array(request);
     const reply = await this.sendAndWait({ type: 'decide', request: bytes }, [bytes.buffer]);
-    if (!reply) throw dryRunEnded('its thread gave no answer');
+    if (!reply) throw dryRunEndedError('its thread gave no answer');
     return reply;
   }
 
@@ -97,7 +99,7 @@ export class DryRunThread implements DryRun {
 
   /** Resolves when the thread has ended and its memory is free. */
   async close(): Promise<void> {
-    this.end(dryRunEnded('it was stopped'));
+    this.end(dryRunEndedError('it was stopped'));
     for (const source of this.sources) source.close();
     this.responses.port1.close();
     await this.worker.terminate();
@@ -113,7 +115,10 @@ export class DryRunThread implements DryRun {
     wake?.();
   }
 
-  private sendAndWait(message: ToDryRun, transferList: readonly ArrayBuffer[] = []): Promise<Buffer | undefined> {
+  private sendAndWait(
+    message: MessageToWorker,
+    transferList: readonly ArrayBuffer[] = [],
+  ): Promise<Buffer | undefined> {
     if (this.failure) return Promise.reject(this.failure);
     if (this.pending) return Promise.reject(new Error('A dry run handles one call at a time.'));
     return new Promise((resolve, reject) => {
@@ -122,14 +127,16 @@ export class DryRunThread implements DryRun {
     });
   }
 
-  private receive(message: FromDryRun): void {
+  private receive(message: MessageFromWorker): void {
     switch (message.type) {
       case 'taken':
         this.unreadBytes -= message.bytes;
         this.wake?.();
         break;
       case 'readArchive':
-        this.readArchive(message.partition, message.request).catch((error: unknown) => this.fail(lookUpFailed(error)));
+        this.readArchive(message.partition, message.request).catch((error: unknown) =>
+          this.fail(lookUpFailedError(error)),
+        );
         break;
       case 'ready':
         this.reply(undefined);
@@ -148,8 +155,8 @@ export class DryRunThread implements DryRun {
     if (!source) throw new Error(`The dry run has no partition ${partition}.`);
     const { port1 } = this.responses;
     if (request.read === 'ids') {
-      const found = packFound(await source.lookUp(request.ids));
-      port1.postMessage(found, transferListOf(found));
+      const foundRows = packFoundRows(await source.lookUp(request.ids));
+      port1.postMessage(foundRows, transferListOf(foundRows));
     } else {
       // The buffers are copied, because they may be views of large blocks, which `postMessage` would send in full.
       const { read, row } = request;
@@ -172,7 +179,7 @@ export class DryRunThread implements DryRun {
     void this.worker.terminate();
   }
 
-  private post(message: ToDryRun, transferList: readonly ArrayBuffer[] = []): void {
+  private post(message: MessageToWorker, transferList: readonly ArrayBuffer[] = []): void {
     this.worker.postMessage(message, transferList);
   }
 }
@@ -187,11 +194,12 @@ async function* piecesOfAll(
 
 function toNodeError(error: unknown): NodeError {
   const { code, message } = error as NodeJS.ErrnoException;
-  if (code === 'ERR_WORKER_OUT_OF_MEMORY') return tooLarge('The thread of the dry run has used up its memory.');
-  return dryRunEnded(message, error);
+  if (code === 'ERR_WORKER_OUT_OF_MEMORY')
+    return dryRunTooLargeError('The thread of the dry run has used up its memory.');
+  return dryRunEndedError(message, error);
 }
 
-function lookUpFailed(error: unknown): NodeError {
+function lookUpFailedError(error: unknown): NodeError {
   if (error instanceof NodeError) return error;
-  return dryRunEnded(messageOf(error), error);
+  return dryRunEndedError(messageOf(error), error);
 }

@@ -12,10 +12,10 @@ import {
   type ArchiveChannel,
   type ArchiveRequest,
   type ArchiveResponses,
-  type FromDryRun,
+  type MessageFromWorker,
   type DryRunSetup,
-  tooLarge,
-  type ToDryRun,
+  dryRunTooLargeError,
+  type MessageToWorker,
 } from './dry-run-protocol';
 import { RemoteArchive } from './remote-archive';
 
@@ -33,12 +33,12 @@ export function runDryRunWorker(makeProgram: MakeDryRunProgram): void {
   invariant(parentPort !== null, 'A dry run must run in a worker thread.');
   lowerPriority();
   const worker = new DryRunWorker(parentPort, makeProgram);
-  parentPort.on('message', (message: ToDryRun) => worker.receive(message));
+  parentPort.on('message', (message: MessageToWorker) => worker.receive(message));
 }
 
 class DryRunWorker {
   private setup: DryRunSetup | undefined;
-  private incoming: { readonly reader: SnapshotReader; readonly archive: RemoteArchive | undefined }[] = [];
+  private incomingStates: { readonly reader: SnapshotReader; readonly archive: RemoteArchive | undefined }[] = [];
   private program: DryRunProgram | undefined;
 
   constructor(
@@ -46,7 +46,7 @@ class DryRunWorker {
     private readonly makeProgram: MakeDryRunProgram,
   ) {}
 
-  receive(message: ToDryRun): void {
+  receive(message: MessageToWorker): void {
     try {
       this.handle(message);
     } catch (error) {
@@ -54,13 +54,13 @@ class DryRunWorker {
     }
   }
 
-  private handle(message: ToDryRun): void {
+  private handle(message: MessageToWorker): void {
     switch (message.type) {
       case 'begin':
         this.begin(message.setup, message.archive);
         break;
       case 'state':
-        this.incoming[message.partition]?.reader.push(bufferOf(message.bytes));
+        this.incomingStates[message.partition]?.reader.push(bufferOf(message.bytes));
         this.send({ type: 'taken', bytes: message.bytes.length });
         break;
       case 'complete':
@@ -79,7 +79,7 @@ class DryRunWorker {
 
   private begin(setup: DryRunSetup, channel: ArchiveChannel): void {
     this.setup = setup;
-    this.incoming = setup.partitions.map((partition, number) => {
+    this.incomingStates = setup.partitions.map((partition, number) => {
       const archive =
         partition.archived > 0
           ? new RemoteArchive(partition, (request) => this.readArchive(channel, number, request))
@@ -90,8 +90,8 @@ class DryRunWorker {
 
   private start(): void {
     invariant(this.setup !== undefined, 'The begin message must arrive before the complete message.');
-    const states = this.incoming.map(({ reader, archive }) => new DryRunState(reader.finish(), archive));
-    this.incoming = [];
+    const states = this.incomingStates.map(({ reader, archive }) => new DryRunState(reader.finish(), archive));
+    this.incomingStates = [];
     this.program = this.makeProgram(states, this.setup);
   }
 
@@ -120,7 +120,9 @@ class DryRunWorker {
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     const memoryBytes = this.setup?.memoryBytes ?? 0;
     if (heapUsed + arrayBuffers <= memoryBytes) return;
-    throw tooLarge(`A dry run takes at most ${memoryBytes} bytes of memory, the copy of the state included.`);
+    throw dryRunTooLargeError(
+      `A dry run takes at most ${memoryBytes} bytes of memory, the copy of the state included.`,
+    );
   }
 
   private respond(bytes: Buffer | undefined): void {
@@ -132,7 +134,7 @@ class DryRunWorker {
     this.send({ type: 'failed', reason, message });
   }
 
-  private send(message: FromDryRun): void {
+  private send(message: MessageFromWorker): void {
     this.port.postMessage(message);
   }
 }
@@ -143,7 +145,8 @@ class DryRunWorker {
  */
 function toNodeError(error: unknown): NodeError {
   const text = errorText(error);
-  if (/array buffer allocation failed/i.test(text)) return tooLarge('The dry run could not allocate more memory.');
+  if (/array buffer allocation failed/i.test(text))
+    return dryRunTooLargeError('The dry run could not allocate more memory.');
   return new NodeError('DRY_RUN_ENDED', `The dry run has ended: ${text}. Nothing was done.`);
 }
 
@@ -152,7 +155,7 @@ function toNodeError(error: unknown): NodeError {
  * priorities.
  */
 function lowerPriority(): void {
-  const thisThread = '/proc/thread-self';
-  if (process.platform !== 'linux' || !existsSync(thisThread)) return;
-  setPriority(Number(readlinkSync(thisThread).split('/').at(-1)), constants.priority.PRIORITY_BELOW_NORMAL);
+  const threadSelfPath = '/proc/thread-self';
+  if (process.platform !== 'linux' || !existsSync(threadSelfPath)) return;
+  setPriority(Number(readlinkSync(threadSelfPath).split('/').at(-1)), constants.priority.PRIORITY_BELOW_NORMAL);
 }

@@ -14,7 +14,7 @@ export interface FoundRows {
   readonly extras: Uint8Array<ArrayBuffer>;
 }
 
-export function packFound(found: readonly ArchivedRow[]): FoundRows {
+export function packFoundRows(found: readonly ArchivedRow[]): FoundRows {
   const lengths = Uint32Array.from(found, ({ extras }) => extras?.length ?? 0);
   const packed = {
     rows: Uint32Array.from(found, ({ row }) => row),
@@ -37,7 +37,7 @@ export function transferListOf({ rows, words, lengths, extras }: FoundRows): Arr
 }
 
 /** Unpacks rows that came from another thread. A length of 0 means that a row has no extras. */
-export function unpackFound({ rows, words, lengths, extras }: FoundRows): ArchivedRow[] {
+export function unpackFoundRows({ rows, words, lengths, extras }: FoundRows): ArchivedRow[] {
   let at = 0;
   return Array.from(rows, (row, i) => {
     const start = at;

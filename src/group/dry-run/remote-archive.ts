@@ -1,6 +1,6 @@
 import { type ArchivedRow, type RowArchive } from '../../ledger/tables/row-archive';
 import { type ArchiveRequest, type ArchiveResponses, type PartitionSetup } from './dry-run-protocol';
-import { unpackFound } from './found-rows';
+import { unpackFoundRows } from './found-rows';
 
 const ID_WORDS = 4;
 
@@ -30,17 +30,17 @@ export class RemoteArchive implements RowArchive {
    */
   lookUp(ids: Uint32Array): readonly ArchivedRow[] {
     const keys: string[] = [];
-    const missing: number[] = [];
+    const uncachedIdWords: number[] = [];
     for (let at = 0; at < ids.length; at += ID_WORDS) {
       const key = keyOf(ids, at);
       keys.push(key);
       if (this.rowsById.has(key)) continue;
       this.rowsById.set(key, []);
-      missing.push(...ids.subarray(at, at + ID_WORDS));
+      uncachedIdWords.push(...ids.subarray(at, at + ID_WORDS));
     }
-    if (missing.length > 0) {
-      const found = unpackFound(this.read({ read: 'ids', ids: Uint32Array.from(missing) }));
-      for (const row of found) this.rowsById.get(keyOf(row.words, 0))?.push(row);
+    if (uncachedIdWords.length > 0) {
+      const fetchedRows = unpackFoundRows(this.read({ read: 'ids', ids: Uint32Array.from(uncachedIdWords) }));
+      for (const row of fetchedRows) this.rowsById.get(keyOf(row.words, 0))?.push(row);
     }
     return keys.flatMap((key) => this.rowsById.get(key) ?? []);
   }

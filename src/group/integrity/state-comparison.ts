@@ -38,7 +38,7 @@ export class StateComparison {
   /** Index of the last check that was compared. */
   private lastComparedIndex = 0;
   /** Nodes whose divergence was already logged. Once a node diverges, all its later checks differ too. */
-  private readonly reported = new Set<string>();
+  private readonly reportedNodeIds = new Set<string>();
 
   constructor(private readonly options: StateComparisonOptions) {}
 
@@ -134,8 +134,8 @@ export class StateComparison {
   }
 
   private report(nodeId: NodeId, index: number, message: string): void {
-    if (this.reported.has(nodeId)) return;
-    this.reported.add(nodeId);
+    if (this.reportedNodeIds.has(nodeId)) return;
+    this.reportedNodeIds.add(nodeId);
     const { events, nameOf } = this.options;
     events.error({ index, ...(nodeId !== 'nobody' && { differs: nameOf(nodeId) }) }, message);
   }

@@ -4,14 +4,14 @@ import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import { setRecent } from '../../platform/values';
 import type { FetchedBatch } from '../../projection/source';
-import { BLOCK_LEAVES, type MerkleTree, leafOf } from '../../proof/merkle-tree';
+import { LEAVES_PER_BLOCK, type MerkleTree, leafOf } from '../../proof/merkle-tree';
 import { signCheckpoint } from '../../proof/checkpoint';
 import type { Continuation } from '../../proof/consistency-proof';
 import { signExcerpt } from '../../proof/excerpt';
 import { signHead, type SignedHead } from '../../proof/signed-head';
 import type { ProofKind, TransferProof } from '../../proof/transfer-proof';
 import { joinProofs } from '../../proof/two-record-proof';
-import { recordOfBatch, startDecidedAt } from '../../proof/verify-proof';
+import { recordOfBatch, decidedStartOffset } from '../../proof/verify-proof';
 
 interface TransferProofsOptions {
   readonly group: number;
@@ -47,7 +47,7 @@ const MAX_PROOF_BYTES = 12 << 20;
 /** Signs log heads, and creates inclusion proofs for transfers and consistency proofs between heads. */
 export class TransferProofs {
   private queueTail: Promise<unknown> = Promise.resolve();
-  private waiting = 0;
+  private waitingCallCount = 0;
   /** LRU cache of the leaves of complete blocks, which never change. The most recently used block comes last. */
   private readonly leafCache = new Map<number, Buffer[]>();
 
@@ -71,8 +71,8 @@ export class TransferProofs {
   prove(id: string, offset: number, kind: ProofKind = 'batch'): Promise<TransferProof> {
     return this.enqueue(async () => {
       const last = await this.locate(offset);
-      const start = startDecidedAt(last);
-      const records = start === undefined ? [last] : [await this.locate(start), last];
+      const startOffset = decidedStartOffset(last);
+      const records = startOffset === undefined ? [last] : [await this.locate(startOffset), last];
       const proofs = await this.buildProofs(id, records);
       return withinSizeLimit(
         (kind === 'batch' ? proofs : proofs.map((proof) => this.excerptOf(proof))).reduce(joinProofs),
@@ -90,19 +90,19 @@ export class TransferProofs {
 
   /** Queues the work, so that only one proof is created at a time. */
   private enqueue<T>(buildProof: () => Promise<T>): Promise<T> {
-    if (this.waiting >= MAX_WAITING) {
+    if (this.waitingCallCount >= MAX_WAITING) {
       const message = `${MAX_WAITING} calls are already waiting for proofs; try again in a moment.`;
       throw new NodeError('OVERLOADED', message, { retryAfterMs: 500 });
     }
-    this.waiting += 1;
+    this.waitingCallCount += 1;
     const proof = this.queueTail.then(buildProof);
-    this.queueTail = proof.catch(() => undefined).finally(() => (this.waiting -= 1));
+    this.queueTail = proof.catch(() => undefined).finally(() => (this.waitingCallCount -= 1));
     return proof;
   }
 
   private async locate(offset: number): Promise<LocatedRecord> {
     const index = await this.options.log.indexOfOffset(offset);
-    if (index === undefined) throw notAvailable(offset);
+    if (index === undefined) throw proofUnavailableError(offset);
     const [{ batch, outcomes }] = await this.load(index, 1);
     return { index, batch, outcomes, record: offset - readHeader(batch).baseOffset };
   }
@@ -110,14 +110,14 @@ export class TransferProofs {
   /** Returns one proof per record, all with the same head. */
   private async buildProofs(id: string, records: readonly LocatedRecord[]): Promise<TransferProof[]> {
     const { tree } = this.options;
-    const blockOf = (index: number): number => Math.floor((index - 1) / BLOCK_LEAVES);
+    const blockOf = (index: number): number => Math.floor((index - 1) / LEAVES_PER_BLOCK);
     const blocks = new Map<number, Buffer[]>();
     // This is a loop because the tree's last block may become complete during a read. The leaves of that block must
     // then be read too.
     for (;;) {
-      const missing = records.find(({ index }) => tree().leavesNeeded(index - 1) && !blocks.has(blockOf(index)));
-      if (missing === undefined) break;
-      blocks.set(blockOf(missing.index), await this.leavesOf(blockOf(missing.index)));
+      const missingItem = records.find(({ index }) => tree().leavesNeeded(index - 1) && !blocks.has(blockOf(index)));
+      if (missingItem === undefined) break;
+      blocks.set(blockOf(missingItem.index), await this.leavesOf(blockOf(missingItem.index)));
     }
     // There is no await between computing the paths and the head, so they all describe the same tree.
     const head = this.head();
@@ -133,21 +133,21 @@ export class TransferProofs {
    */
   private excerptOf(proof: TransferProof): TransferProof {
     const { id, head } = proof;
-    const logged = recordOfBatch(proof);
-    const batch = signExcerpt(logged, head, this.options.key);
-    return { id, batch, record: 0, outcomes: Buffer.from(logged.outcome), path: [], head };
+    const loggedRecord = recordOfBatch(proof);
+    const batch = signExcerpt(loggedRecord, head, this.options.key);
+    return { id, batch, record: 0, outcomes: Buffer.from(loggedRecord.outcome), path: [], head };
   }
 
   private async buildConsistencyProof(from: number, to: number): Promise<Continuation> {
     const { tree } = this.options;
-    if (Math.max(from, to) > tree().size) throw headBeyondLog(Math.max(from, to), tree().size);
+    if (Math.max(from, to) > tree().size) throw headBeyondLogError(Math.max(from, to), tree().size);
     const blocks = new Map<number, Buffer[]>();
     // This is a loop because the tree's last block may become complete during a read. The leaves of that block must
     // then be read too.
     for (;;) {
-      const missing = [...tree().blocksSplitBy(from, to)].find((block) => !blocks.has(block));
-      if (missing === undefined) break;
-      blocks.set(missing, await this.leavesOf(missing));
+      const missingItem = [...tree().blocksSplitBy(from, to)].find((block) => !blocks.has(block));
+      if (missingItem === undefined) break;
+      blocks.set(missingItem, await this.leavesOf(missingItem));
     }
     if (to > 0) return { path: tree().consistency(from, to, blocks) };
     return { path: tree().consistency(from, tree().size, blocks), newer: this.head() };
@@ -162,7 +162,7 @@ export class TransferProofs {
 
   /** Reads the leaves of a complete block from the log. */
   private async readLeaves(block: number): Promise<Buffer[]> {
-    const [first, last] = [block * BLOCK_LEAVES + 1, (block + 1) * BLOCK_LEAVES];
+    const [first, last] = [block * LEAVES_PER_BLOCK + 1, (block + 1) * LEAVES_PER_BLOCK];
     const leaves: Buffer[] = [];
     while (first + leaves.length <= last) {
       for (const { batch, outcomes } of await this.load(first + leaves.length, READ_BYTES)) {
@@ -176,14 +176,14 @@ export class TransferProofs {
   }
 
   private async load(fromIndex: number, maxBytes: number): Promise<readonly [FetchedBatch, ...FetchedBatch[]]> {
-    let found: readonly FetchedBatch[];
+    let fetchedBatches: readonly FetchedBatch[];
     try {
-      found = await this.options.load(fromIndex, maxBytes);
+      fetchedBatches = await this.options.load(fromIndex, maxBytes);
     } catch (error) {
-      throw notAvailable(fromIndex, error);
+      throw proofUnavailableError(fromIndex, error);
     }
-    const [first, ...rest] = found;
-    if (!first) throw notAvailable(fromIndex);
+    const [first, ...rest] = fetchedBatches;
+    if (!first) throw proofUnavailableError(fromIndex);
     return [first, ...rest];
   }
 }
@@ -196,14 +196,14 @@ function withinSizeLimit(proof: TransferProof): TransferProof {
   );
 }
 
-function headBeyondLog(size: number, entryCount: number): NodeError {
+function headBeyondLogError(size: number, entryCount: number): NodeError {
   return new NodeError(
     'HEAD_BEYOND_LOG',
     `The log has ${entryCount} entries, but the head has ${size}. The head is of another log, or entries were lost.`,
   );
 }
 
-function notAvailable(place: number, cause?: unknown): NodeError {
+function proofUnavailableError(place: number, cause?: unknown): NodeError {
   return new NodeError(
     'PROOF_NOT_AVAILABLE',
     `Neither this node nor a peer that answers has the part of the log that the proof needs (from ${place} on). It may have been dropped.`,

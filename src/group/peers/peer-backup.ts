@@ -38,7 +38,7 @@ interface OutgoingBackup {
  */
 export class BackupSender {
   private current: OutgoingBackup | undefined;
-  private lastNumber = 0;
+  private lastBackupNumber = 0;
 
   constructor(
     private readonly backup: Pick<GroupBackup, 'begin'>,
@@ -59,7 +59,7 @@ export class BackupSender {
 
   private async begin(deadlineMs: number): Promise<Buffer> {
     const running = await this.backup.begin(deadlineMs);
-    const number = ++this.lastNumber;
+    const number = ++this.lastBackupNumber;
     const stopIdleTimer = this.scheduler.every(IDLE_TIMEOUT_MS, () => {
       if (this.current?.wasRequestedRecently === false) void this.end(number);
       else if (this.current) this.current.wasRequestedRecently = false;
@@ -71,7 +71,7 @@ export class BackupSender {
 
   private async next(number: number): Promise<Buffer> {
     const { current } = this;
-    if (current?.number !== number) throw backupInterrupted('this member has ended the backup');
+    if (current?.number !== number) throw backupInterruptedError('this member has ended the backup');
     current.wasRequestedRecently = true;
     while (current.rest.length < PIECE_BYTES) {
       const next = await current.pieces.next();
@@ -104,17 +104,17 @@ export async function backupFromMember(
     try {
       const response = await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs);
       const { number, expectedBytes } = decodeBody(BACKUP_STARTED_SCHEMA, response);
-      const callSender = (rest: z.input<typeof BACKUP_REQUEST_SCHEMA>): Promise<Buffer> =>
+      const callBackupSender = (rest: z.input<typeof BACKUP_REQUEST_SCHEMA>): Promise<Buffer> =>
         call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_TIMEOUT_MS);
       // If this call is lost, the member ends the backup after its idle timeout.
-      const close = (): Promise<void> => callSender({ isOver: true }).then(ignore, ignore);
-      return { expectedBytes, bytes: piecesFrom(() => callSender({})), close };
+      const close = (): Promise<void> => callBackupSender({ isOver: true }).then(ignore, ignore);
+      return { expectedBytes, bytes: piecesFrom(() => callBackupSender({})), close };
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       lastError = error;
     }
   }
-  throw backupInterrupted(messageOf(lastError), lastError);
+  throw backupInterruptedError(messageOf(lastError), lastError);
 }
 
 async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, void, undefined> {
@@ -122,11 +122,11 @@ async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, 
     for (let piece = await next(); piece.length > 0; piece = await next()) yield piece;
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    throw backupInterrupted(error.message, error);
+    throw backupInterruptedError(error.message, error);
   }
 }
 
-function backupInterrupted(reason: string, cause?: unknown): NodeError {
+function backupInterruptedError(reason: string, cause?: unknown): NodeError {
   const summary = 'A part of the backup could not be fetched from the nodes that store it';
   const message = `${summary}: ${reason}. Begin the backup again.`;
   return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });

@@ -129,14 +129,14 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
  * Encodes a forwarded write with its traces: u16 length, comma-separated `traceparent` values, then the body of
  * `submit`.
  */
-export function encodeTraced(parents: readonly string[], submit: Buffer): Buffer {
+export function encodeTracedSubmit(parents: readonly string[], submit: Buffer): Buffer {
   const text = Buffer.from(parents.slice(0, MAX_TRACES).join(','), 'latin1');
   const length = Buffer.allocUnsafe(2);
   length.writeUInt16LE(text.length);
   return Buffer.concat([length, text, submit]);
 }
 
-export function decodeTraced(body: Buffer): { readonly parents: readonly string[]; readonly submit: Buffer } {
+export function decodeTracedSubmit(body: Buffer): { readonly parents: readonly string[]; readonly submit: Buffer } {
   requireBytes(body, 0, 2);
   const end = 2 + body.readUInt16LE(0);
   requireBytes(body, 0, end);

@@ -43,7 +43,7 @@ export async function serveEntries(log: LogStore, commit: number, body: Buffer):
   const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
   head.writeBigUInt64LE(BigInt(log.firstIndex), 0);
   head.writeBigUInt64LE(BigInt(log.lastIndex), 8);
-  head.writeBigUInt64LE(BigInt(Math.min(await knownCommit(log, commit), log.lastIndex)), 16);
+  head.writeBigUInt64LE(BigInt(Math.min(await knownCommitIndex(log, commit), log.lastIndex)), 16);
   const batches = from < log.firstIndex || from > log.lastIndex ? [] : await readRange(log, from, to);
   return Buffer.concat([head, ...batches]);
 }
@@ -52,9 +52,10 @@ export async function serveEntries(log: LogStore, commit: number, body: Buffer):
  * Returns the highest known commit index. A node that has just started has not received the commit index from a leader
  * yet, so the commit index stored in the newest batch serves as a lower bound.
  */
-async function knownCommit(log: LogStore, commit: number): Promise<number> {
-  const last = log.lastIndex < log.firstIndex ? undefined : (await readRange(log, log.lastIndex, log.lastIndex))[0];
-  return last ? Math.max(commit, readHeader(last).commitIndex) : commit;
+async function knownCommitIndex(log: LogStore, commit: number): Promise<number> {
+  const lastBatch =
+    log.lastIndex < log.firstIndex ? undefined : (await readRange(log, log.lastIndex, log.lastIndex))[0];
+  return lastBatch ? Math.max(commit, readHeader(lastBatch).commitIndex) : commit;
 }
 
 async function readRange(log: LogStore, from: number, to: number): Promise<readonly Buffer[]> {

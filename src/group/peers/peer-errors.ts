@@ -17,6 +17,6 @@ export function throwAsCallError(error: unknown): never {
 }
 
 /** Returns the error for a change of membership or leadership that the leader has refused. */
-export function membershipRefused(reason: string, message: string): NodeError {
+export function membershipRefusedError(reason: string, message: string): NodeError {
   return new NodeError(isReason(reason) ? reason : 'MEMBERSHIP_REFUSED', message);
 }

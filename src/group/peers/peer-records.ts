@@ -53,11 +53,11 @@ export class PeerRecords {
   /** Fetches batches and their outcomes from the first peer that has them. Rejects if no peer does. */
   async batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     const body = encodeJson({ fromIndex, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
-    const found = await this.firstResponse(PEER_CALLS.batches, body, BATCHES_DEADLINE_MS, (response) => {
+    const decodedResponse = await this.firstResponse(PEER_CALLS.batches, body, BATCHES_DEADLINE_MS, (response) => {
       const batches = decodeBatches(response, fromIndex);
       return batches.length > 0 ? batches : undefined;
     });
-    if (found) return found;
+    if (decodedResponse) return decodedResponse;
     throw new Error(`Neither this node nor a peer that answers has the log from index ${fromIndex} on.`);
   }
 
@@ -90,11 +90,11 @@ export class PeerRecords {
     const { peers, call, events, now } = this.options;
     const deadline = now() + deadlineMs;
     for (const peer of peers()) {
-      const remaining = deadline - now();
-      if (remaining <= 0) return undefined;
+      const remainingMs = deadline - now();
+      if (remainingMs <= 0) return undefined;
       try {
-        const found = read(await call(peer, method, body, remaining));
-        if (found !== undefined) return found;
+        const decodedResponse = read(await call(peer, method, body, remainingMs));
+        if (decodedResponse !== undefined) return decodedResponse;
       } catch (error) {
         if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
         events.debug({ peer, err: error }, 'fetching older log entries from a peer failed');
@@ -109,21 +109,21 @@ export class PeerRecords {
  * outcome rows that follow the batch.
  */
 function decodeBatches(body: Buffer, fromIndex: number): FetchedBatch[] {
-  const found: FetchedBatch[] = [];
+  const decodedResponse: FetchedBatch[] = [];
   for (let at = 0; at < body.length;) {
     const header = headerAt(body, at);
-    if (header.index !== fromIndex + found.length) {
+    if (header.index !== fromIndex + decodedResponse.length) {
       throw new PeerBodyError(
-        `A peer was asked for batch ${fromIndex + found.length}, but sent batch ${header.index}.`,
+        `A peer was asked for batch ${fromIndex + decodedResponse.length}, but sent batch ${header.index}.`,
       );
     }
     const outcomesAt = at + header.length;
     const end = outcomesAt + header.count * OUTCOME_ROW_BYTES;
     if (end > body.length) throw new PeerBodyError(`A peer's answer ends within batch ${header.index}.`);
-    found.push({ batch: body.subarray(at, outcomesAt), outcomes: body.subarray(outcomesAt, end) });
+    decodedResponse.push({ batch: body.subarray(at, outcomesAt), outcomes: body.subarray(outcomesAt, end) });
     at = end;
   }
-  return found;
+  return decodedResponse;
 }
 
 function headerAt(body: Buffer, at: number): BatchHeader {

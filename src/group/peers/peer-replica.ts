@@ -35,7 +35,7 @@ export interface ReplicaResponse {
   readonly setup: SetupProgress;
 }
 
-interface CalledGroup {
+interface ReplicaCallTarget {
   readonly calls: ReplicaCalls;
   readonly replica: Pick<Replica, 'appliedIndex' | 'leaderId' | 'waitApplied'>;
   readonly machine: Pick<LedgerMachine, 'nextOffset' | 'reader'>;
@@ -43,12 +43,12 @@ interface CalledGroup {
 
 const RETRY_AFTER_MS = 200;
 
-export function setupOf(reader: LedgerReader): SetupProgress {
+export function setupProgressOf(reader: LedgerReader): SetupProgress {
   return { rulesVersion: reader.rulesVersion(), hasLedgers: reader.ledgerByNumber(1) !== undefined };
 }
 
 export async function serveReplicaCall(
-  { calls, replica, machine }: CalledGroup,
+  { calls, replica, machine }: ReplicaCallTarget,
   body: Buffer,
   deadlineMs: number,
 ): Promise<Buffer> {
@@ -63,7 +63,7 @@ export async function serveReplicaCall(
       appliedIndex,
       leader,
       nextOffset: machine.nextOffset,
-      setup: setupOf(machine.reader),
+      setup: setupProgressOf(machine.reader),
     } satisfies ReplicaResponse);
   } catch (error) {
     throwAsCallError(error);

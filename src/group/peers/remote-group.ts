@@ -19,7 +19,7 @@ import {
 } from '../node-port';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
 import { PeerRecords } from './peer-records';
-import { encodeToken, tokenInvalid } from '../consistency-token';
+import { encodeToken, invalidTokenError } from '../consistency-token';
 import { WriteForwarding } from '../write-forwarding';
 
 export interface RemoteGroupOptions {
@@ -49,7 +49,7 @@ const RETRY_DELAY_MS = 25;
  * The fraction of the remaining time that each member gets to respond, so that a hung member cannot use up all the
  * time.
  */
-const ATTEMPT_FRACTION = 1 / 3;
+const DEADLINE_SHARE_PER_ATTEMPT = 1 / 3;
 /** How long a member waits for the next record before it responds. */
 const LONG_POLL_MS = 10_000;
 /** Error codes that are worth retrying, on another member or a little later. */
@@ -87,7 +87,7 @@ export class RemoteGroup implements GroupPort {
     this.now = now;
     this.positionChanged = new ChangeSignal(environment.after);
     const leaderId = (): NodeId => this.leaderId();
-    const rejectNotOpen = (): Promise<never> =>
+    const rejectAsNotOpen = (): Promise<never> =>
       Promise.reject(new ReplicaError('NOT_LEADER', 'The group is not open here.'));
     this.writes = new WriteForwarding({
       replica: {
@@ -97,7 +97,7 @@ export class RemoteGroup implements GroupPort {
         },
         wake: () => undefined,
       },
-      write: (request, deadlineMs) => open()?.write(request, deadlineMs) ?? rejectNotOpen(),
+      write: (request, deadlineMs) => open()?.write(request, deadlineMs) ?? rejectAsNotOpen(),
       call,
       nameOf,
       now,
@@ -267,9 +267,9 @@ export class RemoteGroup implements GroupPort {
     for (const member of [...members()].sort((a, b) => rank(a) - rank(b))) {
       const remainingMs = deadline - this.now();
       if (remainingMs <= 0) break;
-      const shareMs = Math.max(QUERY_TIMEOUT_MS, remainingMs * ATTEMPT_FRACTION);
+      const attemptBudgetMs = Math.max(QUERY_TIMEOUT_MS, remainingMs * DEADLINE_SHARE_PER_ATTEMPT);
       try {
-        return await attempt(member, hasAttemptTimeout ? Math.min(remainingMs, shareMs) : remainingMs);
+        return await attempt(member, hasAttemptTimeout ? Math.min(remainingMs, attemptBudgetMs) : remainingMs);
       } catch (error) {
         if (!isRetryable(error)) throw error;
         this.failedMember = member;
@@ -297,7 +297,7 @@ function nodeErrorOf(error: unknown): NodeError {
   if (error instanceof PeerBodyError) return new NodeError('NOT_READY', error.message);
   if (!(error instanceof CallError)) throw error;
   const { reason, message, remote } = error;
-  if (remote && reason === 'TOKEN_INVALID') return tokenInvalid('consistency.token', message);
+  if (remote && reason === 'TOKEN_INVALID') return invalidTokenError('consistency.token', message);
   if (remote && (reason === 'NO_LEADER' || reason === 'STALE_READ')) {
     return new NodeError(reason, message, { retryAfterMs: QUERY_TIMEOUT_MS });
   }

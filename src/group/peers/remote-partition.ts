@@ -14,7 +14,7 @@ import { callDirectly } from '../queries/replica-calls';
 import { decodeValue, encodeValue } from '../queries/value-codec';
 import {
   type SetupProgress,
-  setupOf,
+  setupProgressOf,
   replicaCallError,
   type ReplicaRequest,
   type ReplicaResponse,
@@ -88,9 +88,11 @@ export class RemotePartition extends RemoteGroup {
   }
 
   override async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    const required = consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
-    const isReached = typeof required !== 'string' && required.group === this.options.group;
-    if (!isReached || required.index > this.lastPosition.appliedIndex) await super.barrier(consistency, deadlineMs);
+    const requiredPosition =
+      consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
+    const isTokenForThisGroup = typeof requiredPosition !== 'string' && requiredPosition.group === this.options.group;
+    if (!isTokenForThisGroup || requiredPosition.index > this.lastPosition.appliedIndex)
+      await super.barrier(consistency, deadlineMs);
     await this.learnSetup(deadlineMs);
   }
 
@@ -125,27 +127,27 @@ export class RemotePartition extends RemoteGroup {
   }
 
   head(): Promise<SignedHead> {
-    return this.callAny('head', []);
+    return this.callAnyMember('head', []);
   }
 
   checkpoint(): Promise<string> {
-    return this.callAny('checkpoint', []);
+    return this.callAnyMember('checkpoint', []);
   }
 
   prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof> {
-    return this.callAny('prove', [id, offset, kind]);
+    return this.callAnyMember('prove', [id, offset, kind]);
   }
 
   continuation(from: number, to: number): Promise<Continuation> {
-    return this.callAny('continuation', [from, to]);
+    return this.callAnyMember('continuation', [from, to]);
   }
 
   /** Fetches batches for this node's projection. */
   fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
-    return this.callAny('batches', [fromIndex, maxBytes]);
+    return this.callAnyMember('batches', [fromIndex, maxBytes]);
   }
 
-  private callAny<Name extends CallName>(
+  private callAnyMember<Name extends CallName>(
     name: Name,
     args: Parameters<ReplicaInterface[Name]>,
   ): Promise<Awaited<ReturnType<ReplicaInterface[Name]>>> {
@@ -194,7 +196,7 @@ export class RemotePartition extends RemoteGroup {
     const { appliedIndex } = replica;
     if (appliedIndex > this.lastPosition.appliedIndex) {
       this.lastPosition = { ...this.lastPosition, appliedIndex, nextOffset: machine.nextOffset };
-      this.noteSetup(setupOf(machine.reader));
+      this.noteSetup(setupProgressOf(machine.reader));
     }
     if (lastOpen.isStopped) this.lastOpen = undefined;
   }

@@ -51,7 +51,7 @@ export class QueryReader implements LedgerReader {
     private readonly source: AnswerSource,
     private readonly firstPartitionReader: () => LedgerReader,
   ) {
-    this.inFlight = new QueryInFlight(source);
+    this.inFlight = new QueryInFlightView(source);
   }
 
   get catalog(): LedgerReader['catalog'] {
@@ -128,8 +128,8 @@ function chartOf(data: ChartData | undefined): StoredChart | undefined {
  * A view of the transfers in flight. The view fetches all these transfers with one query. The transfers change with
  * every batch, so a query for a single transfer would be outdated by the time it is answered.
  */
-class QueryInFlight implements InFlightView {
-  private indexed: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;
+class QueryInFlightView implements InFlightView {
+  private cachedTable: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;
 
   constructor(private readonly source: AnswerSource) {}
 
@@ -184,9 +184,9 @@ class QueryInFlight implements InFlightView {
   }
 
   hold(number: number): HeldAmount {
-    const held = this.copy.holds.get(number);
-    if (!held) throw new Error(`No transfer in flight refers to the hold ${number}.`);
-    return held;
+    const heldAmount = this.copy.holds.get(number);
+    if (!heldAmount) throw new Error(`No transfer in flight refers to the hold ${number}.`);
+    return heldAmount;
   }
 
   incomingHold(from: number, start: number): HeldAmount | undefined {
@@ -199,12 +199,12 @@ class QueryInFlight implements InFlightView {
 
   private get table(): CrossTransferTable {
     const { copy } = this;
-    if (this.indexed?.copy === copy) return this.indexed.table;
+    if (this.cachedTable?.copy === copy) return this.cachedTable.table;
     const table = new CrossTransferTable((id) => id.reduce((hash, word) => hash ^ word, 0));
     for (const [from, before] of copy.finished) table.finishBefore(from, before);
     for (const transfer of copy.open) table.putOpen(transfer);
     for (const transfer of copy.incoming) table.putIncoming(transfer);
-    this.indexed = { copy, table };
+    this.cachedTable = { copy, table };
     return table;
   }
 }

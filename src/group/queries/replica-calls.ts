@@ -16,7 +16,7 @@ import { type CallName, type CallReplica, type LogEnd, type ReplicaInterface } f
 import { Sessions } from './sessions';
 import { runScript, type Script, type ScriptAnswers, type StateVersion } from './state-queries';
 
-interface CalledGroup {
+interface ReplicaCallTarget {
   readonly machine: LedgerMachine;
   readonly replica: Pick<Replica, 'appliedIndex' | 'logMicros'>;
   readonly barrier: Pick<ReadBarrier, 'wait'>;
@@ -66,19 +66,19 @@ const MAX_FETCHED_BYTES = 4 << 20;
  * by name.
  */
 export class ReplicaCalls implements ReplicaInterface {
-  readonly #options: CalledGroup;
+  readonly #options: ReplicaCallTarget;
   readonly #backups: Sessions<OutgoingBackup>;
   readonly #recordings: Sessions<Recording>;
   readonly #copies: Sessions<StateCopy>;
 
-  constructor(options: CalledGroup, { after, clock }: GroupEnvironment) {
-    const shared = { after, firstNumber: (): number => clock.wallMicros() };
+  constructor(options: ReplicaCallTarget, { after, clock }: GroupEnvironment) {
+    const sessionOptions = { after, firstNumber: (): number => clock.wallMicros() };
     this.#options = options;
     this.#recordings = new Sessions({
       name: 'reads across partitions',
       limit: MAX_RECORDINGS,
       idleMs: RECORDING_IDLE_MS,
-      ...shared,
+      ...sessionOptions,
     });
     this.#backups = new Sessions({
       name: 'backups',
@@ -86,14 +86,14 @@ export class ReplicaCalls implements ReplicaInterface {
       idleMs: BACKUP_IDLE_MS,
       // A failure to close is ignored, because the file was only read.
       onEnd: ({ prepared }) => void Promise.allSettled([prepared.close()]),
-      ...shared,
+      ...sessionOptions,
     });
     this.#copies = new Sessions({
       name: 'large dry runs',
       limit: MAX_COPIES,
       idleMs: COPY_IDLE_MS,
       onEnd: ({ source }) => source.close(),
-      ...shared,
+      ...sessionOptions,
     });
   }
 
@@ -247,18 +247,18 @@ export class ReplicaCalls implements ReplicaInterface {
 
 /** Merges and splits the parts of a backup into pieces of BACKUP_PIECE_BYTES. The last piece may be smaller. */
 async function* inSmallPieces(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
-  let waiting: Buffer[] = [];
+  let bufferedParts: Buffer[] = [];
   let bytes = 0;
   for await (const part of parts) {
-    waiting.push(part);
+    bufferedParts.push(part);
     bytes += part.length;
     if (bytes < BACKUP_PIECE_BYTES) continue;
-    let rest = Buffer.concat(waiting);
+    let rest = Buffer.concat(bufferedParts);
     for (; rest.length >= BACKUP_PIECE_BYTES; rest = rest.subarray(BACKUP_PIECE_BYTES))
       yield rest.subarray(0, BACKUP_PIECE_BYTES);
-    [waiting, bytes] = [[rest], rest.length];
+    [bufferedParts, bytes] = [[rest], rest.length];
   }
-  if (bytes > 0) yield Buffer.concat(waiting);
+  if (bytes > 0) yield Buffer.concat(bufferedParts);
 }
 
 export function isCallName(name: unknown): name is CallName {

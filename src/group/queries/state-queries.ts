@@ -136,7 +136,7 @@ function answerAll(reader: LedgerReader, queries: readonly string[], withBalance
     if (name === 'balance') handles.add(args[0] as number);
     if (!withBalances || answer === undefined) continue;
     if (name === 'account') answers.set(queryOf('accountByHandle', (answer as AccountView).handle), answer);
-    for (const { handle } of accountsIn(name, args, answer)) addBalance(handle, reader.balance(handle));
+    for (const { handle } of accountsInAnswer(name, args, answer)) addBalance(handle, reader.balance(handle));
   }
   if (queries.includes(IN_FLIGHT_QUERY)) answers.set(IN_FLIGHT_QUERY, reader.inFlightCopy(handles));
   return answers;
@@ -146,7 +146,7 @@ function answerAll(reader: LedgerReader, queries: readonly string[], withBalance
  * Returns the accounts that an answer mentions. A full page of accounts is skipped, because a filtered list needs the
  * balances of only a few accounts on the page.
  */
-function accountsIn(name: QueryName, args: readonly unknown[], answer: unknown): readonly AccountView[] {
+function accountsInAnswer(name: QueryName, args: readonly unknown[], answer: unknown): readonly AccountView[] {
   if (name === 'account' || name === 'accountByHandle') return [answer as AccountView];
   const page = name === 'accountsFrom' ? (answer as readonly AccountView[]) : [];
   return page.length === args[1] ? [] : page;

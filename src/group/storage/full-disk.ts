@@ -61,8 +61,8 @@ export class FullDiskHandover {
   private candidates(): NodeId[] {
     const { id, configuration, peers } = this.options.replica.status();
     const voters = new Set(configuration.voters);
-    const eligible = peers.filter((peer) => peer.id !== id && voters.has(peer.id) && peer.recentActive);
-    return eligible.sort((a, b) => b.match - a.match).map((peer) => peer.id);
+    const eligiblePeers = peers.filter((peer) => peer.id !== id && voters.has(peer.id) && peer.recentActive);
+    return eligiblePeers.sort((a, b) => b.match - a.match).map((peer) => peer.id);
   }
 
   /**

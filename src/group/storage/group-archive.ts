@@ -40,7 +40,7 @@ const RETRY_AFTER_MS = 5_000;
 /**
  * Converts a failed read from the archive into an error for the caller. The error does not reveal where the archive is.
  */
-export function archiveUnavailable(cause: unknown): never {
+export function throwArchiveUnavailable(cause: unknown): never {
   const message =
     'This part of the log is only in the archive, which cannot be read now; the log of the node says why.';
   throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
@@ -50,20 +50,20 @@ export function archiveUnavailable(cause: unknown): never {
  * Returns a `RecordSource` for the archived entries that come before the local log. The source is meant for one read.
  */
 export function archivedRecords(history: GroupHistory, local: Pick<LogStore, 'firstIndex'>): RecordSource {
-  const outcomesOf = new Map<Buffer | undefined, Buffer>();
+  const outcomesByBatch = new Map<Buffer | undefined, Buffer>();
   return {
     log: {
       firstOffset: 0,
-      indexOfOffset: (offset) => history.indexOfOffset(offset).catch(archiveUnavailable),
+      indexOfOffset: (offset) => history.indexOfOffset(offset).catch(throwArchiveUnavailable),
       async read(fromIndex, maxBytes) {
-        const found =
-          fromIndex < local.firstIndex ? await history.batches(fromIndex, maxBytes).catch(archiveUnavailable) : [];
-        for (const { batch, outcomes } of found) outcomesOf.set(batch, outcomes);
-        return found.map(({ batch }) => batch);
+        const archivedBatches =
+          fromIndex < local.firstIndex ? await history.batches(fromIndex, maxBytes).catch(throwArchiveUnavailable) : [];
+        for (const { batch, outcomes } of archivedBatches) outcomesByBatch.set(batch, outcomes);
+        return archivedBatches.map(({ batch }) => batch);
       },
     },
     async readOutcomes(offset, count, [batch]) {
-      const outcomes = outcomesOf.get(batch);
+      const outcomes = outcomesByBatch.get(batch);
       if (!batch || !outcomes) throw new Error(`The batch with offset ${offset} was not read from the archive.`);
       const from = (offset - readHeader(batch).baseOffset) * OUTCOME_ROW_BYTES;
       return outcomes.subarray(from, from + count * OUTCOME_ROW_BYTES);

@@ -120,7 +120,7 @@ export class GroupBackup {
       },
       entries: (from, to) => entriesOf(log, from, to),
       run: (end) => {
-        if ((reader?.meta.index ?? 0) < startOf(log).index) throw logReplaced();
+        if ((reader?.meta.index ?? 0) < startOf(log).index) throw logReplacedError();
         const source = new LiveBackupSource(this.options, reader, end);
         return { expectedBytes: source.expectedBytes, bytes: withNodeErrors(writeBackup(source)), close };
       },
@@ -130,9 +130,9 @@ export class GroupBackup {
 
   private async newestSnapshot(): Promise<SnapshotReader | undefined> {
     const { snapshots } = this.options;
-    const newest = await snapshots.newestValid();
-    for (const { name } of newest?.meta.attachments ?? []) await this.checkAttachment(name);
-    return newest && snapshots.read(newest.meta.index);
+    const newestValidSnapshot = await snapshots.newestValid();
+    for (const { name } of newestValidSnapshot?.meta.attachments ?? []) await this.checkAttachment(name);
+    return newestValidSnapshot && snapshots.read(newestValidSnapshot.meta.index);
   }
 
   private async checkAttachment(name: string): Promise<void> {
@@ -201,12 +201,12 @@ class LiveBackupSource implements BackupSource {
 }
 
 async function* entriesOf(log: SegmentedLog, from: number, to: number): AsyncGenerator<Buffer[], void, undefined> {
-  for (let next = from; next <= to;) {
-    const read = await log.read(next, PART_BYTES);
-    const batches = read.filter((batch) => readHeader(batch).index <= to);
-    if (batches.length === 0) throw new Error(`The log ends at index ${to}, but has no entry ${next}.`);
+  for (let nextIndex = from; nextIndex <= to;) {
+    const readBatches = await log.read(nextIndex, PART_BYTES);
+    const batches = readBatches.filter((batch) => readHeader(batch).index <= to);
+    if (batches.length === 0) throw new Error(`The log ends at index ${to}, but has no entry ${nextIndex}.`);
     yield batches;
-    next = readHeader(batches.at(-1)!).index + 1;
+    nextIndex = readHeader(batches.at(-1)!).index + 1;
   }
 }
 
@@ -223,12 +223,12 @@ async function readVerifiedOutcomes(
   batches: readonly Buffer[],
 ): Promise<Buffer> {
   // Each attempt repairs one entry, and there are at most as many entries as records.
-  for (let repairs = 0; ; repairs += 1) {
+  for (let repairCount = 0; ; repairCount += 1) {
     try {
       return await readOutcomes(offset, count, batches);
     } catch (error) {
       if (!(error instanceof OutcomeDamageError)) throw error;
-      if (repairs < count && (await repairOutcomes(error))) continue;
+      if (repairCount < count && (await repairOutcomes(error))) continue;
       const message = `${error.message} No peer has sent it; make the backup on another node.`;
       throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
     }
@@ -244,11 +244,11 @@ async function* withNodeErrors(bytes: AsyncIterable<Buffer>): AsyncGenerator<Buf
     yield* bytes;
   } catch (error) {
     if (!(error instanceof LogRangeError)) throw error;
-    throw logReplaced(error);
+    throw logReplacedError(error);
   }
 }
 
-function logReplaced(cause?: unknown): NodeError {
+function logReplacedError(cause?: unknown): NodeError {
   const message =
     'The leader sent this node a snapshot, which replaced the log during the backup; begin the backup again.';
   return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });

@@ -63,12 +63,12 @@ const WEEK_MS = 7 * 24 * 3_600_000;
 export class GroupRecovery {
   private readonly dir: string;
   /** The location (file and position) that was last repaired with entries from peers. */
-  private lastPeerRepair: string | undefined;
+  private lastPeerRepairLocation: string | undefined;
   /**
    * Locations for which a local repair was attempted. If such a location is still corrupt, it has to be repaired with
    * entries from peers.
    */
-  private readonly locallyRepaired = new Set<string>();
+  private readonly locallyRepairedLocations = new Set<string>();
 
   constructor(
     private readonly options: GroupRecoveryOptions,
@@ -152,8 +152,8 @@ export class GroupRecovery {
     events.warn({ ...damage, err: error }, 'the log is damaged; asking the peers for the entries');
     // If the same location is corrupt again, either the disk loses writes or the fetched entries don't match the log.
     const location = locationOf(damage);
-    const isRepeated = this.lastPeerRepair === location;
-    this.lastPeerRepair = location;
+    const isRepeated = this.lastPeerRepairLocation === location;
+    this.lastPeerRepairLocation = location;
     const repair = new LogRepair({ ...this.location, peers, events });
     if (!isRepeated && (await repair.run(damage)) === 'repaired') return;
     const mark = await this.markLoss();
@@ -161,9 +161,9 @@ export class GroupRecovery {
     const setAside = await quarantineSegments({ ...this.location, fromIndex, lostIndex: mark.index });
     // The remaining log may end before a configuration change. This node would then fall back to the initial
     // configuration, and could elect itself.
-    const pointer = data.stable.snapshot(group);
-    if (pointer?.index === 0) {
-      await data.stable.saveSnapshot(group, { ...pointer, configuration: EMPTY_CONFIGURATION });
+    const snapshotPointer = data.stable.snapshot(group);
+    if (snapshotPointer?.index === 0) {
+      await data.stable.saveSnapshot(group, { ...snapshotPointer, configuration: EMPTY_CONFIGURATION });
     }
     events.warn(
       { ...damage, setAside, mark },
@@ -174,8 +174,8 @@ export class GroupRecovery {
   /** Tries a repair without peers. Flush marks and segment headers can be rebuilt from the entries around them. */
   private async repairLocally(damage: LogDamage): Promise<boolean> {
     const location = locationOf(damage);
-    if (this.locallyRepaired.has(location)) return false;
-    this.locallyRepaired.add(location);
+    if (this.locallyRepairedLocations.has(location)) return false;
+    this.locallyRepairedLocations.add(location);
     try {
       await repairSegment({ ...this.location, damage, batches: [], committed: 0 });
     } catch (error) {

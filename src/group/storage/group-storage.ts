@@ -6,7 +6,7 @@ import { OutcomeStore } from '../../log/outcomes';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { decodeRulesVersion, Rules, RulesVersionError } from '../../ledger/rules-versions';
 import type { HardState, LogPosition, SnapshotMeta } from '../../raft/core';
-import { configurationsAbove, type ConfigurationAt } from '../../raft/replica/entries';
+import { configurationsAbove, type IndexedConfiguration } from '../../raft/replica/entries';
 import { NoUsableSnapshotError, Snapshotter } from '../../raft/replica/snapshotter';
 import { UnreadLog } from '../../raft/replica/unread-log';
 import { SnapshotError, SnapshotStore } from '../../raft/snapshot';
@@ -54,7 +54,7 @@ export class GroupStorage {
     /** The snapshot that the state was restored from. */
     readonly snapshotMeta: SnapshotMeta,
     /** The configurations in the log after the snapshot that the state was restored from. */
-    readonly configurations: readonly ConfigurationAt[],
+    readonly configurations: readonly IndexedConfiguration[],
     /** The last entry that this node may have acknowledged but no longer has. */
     readonly mayHaveLost: LogPosition | undefined,
   ) {
@@ -239,7 +239,7 @@ async function readConfigurations(
   after: number,
   rules: Rules,
   dataDir: string,
-): Promise<readonly ConfigurationAt[]> {
+): Promise<readonly IndexedConfiguration[]> {
   try {
     return await configurationsAbove(log, after, (header, batch) => {
       if (header.kind !== BatchKind.Version) return;

@@ -152,15 +152,15 @@ class FetchedEntries {
    * @returns false if the peer lacks a required entry
    */
   async fetch(from: number, to: number, needed: number): Promise<boolean> {
-    let next = from;
-    while (next <= to && this.batches.size < MAX_ENTRIES) {
-      const { batches, firstIndex, commit } = await this.requestEntries(next, to);
+    let nextIndex = from;
+    while (nextIndex <= to && this.batches.size < MAX_ENTRIES) {
+      const { batches, firstIndex, commit } = await this.requestEntries(nextIndex, to);
       this.commit = Math.max(this.commit, commit);
       for (const batch of batches) this.batches.set(readHeader(batch).index, batch);
-      if (batches.length > 0) next += batches.length;
-      else if (next < needed && firstIndex <= needed) next = needed;
+      if (batches.length > 0) nextIndex += batches.length;
+      else if (nextIndex < needed && firstIndex <= needed) nextIndex = needed;
       else return false;
     }
-    return next > to;
+    return nextIndex > to;
   }
 }

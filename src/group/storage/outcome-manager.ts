@@ -56,7 +56,7 @@ interface OutcomeManagerOptions {
 /** Reads and verifies outcomes, and replaces corrupt outcomes with a peer's copy. */
 export class OutcomeManager {
   /** Repairs in progress, by batch index, so that concurrent readers share one repair. */
-  private readonly repairs = new Map<number, Promise<boolean>>();
+  private readonly runningRepairs = new Map<number, Promise<boolean>>();
 
   constructor(private readonly options: OutcomeManagerOptions) {}
 
@@ -72,8 +72,8 @@ export class OutcomeManager {
     if (offset < log.firstOffset) {
       throw new LogRangeError('compacted', `Record ${offset} was dropped: the log begins with ${log.firstOffset}.`);
     }
-    const firstCorrupt = firstCorruptOutcome(rows, offset);
-    if (firstCorrupt >= 0) throw this.damageAt(offset + firstCorrupt);
+    const firstCorruptRow = firstCorruptOutcome(rows, offset);
+    if (firstCorruptRow >= 0) throw this.damageAt(offset + firstCorruptRow);
     return rows;
   }
 
@@ -105,11 +105,11 @@ export class OutcomeManager {
   private async repairAt({ offset, message }: OutcomeDamageError): Promise<boolean> {
     const index = await this.options.log.indexOfOffset(offset);
     if (index === undefined) return false;
-    const runningRepair = this.repairs.get(index);
+    const runningRepair = this.runningRepairs.get(index);
     if (runningRepair) return runningRepair;
     this.options.events.warn({ offset, index }, message);
-    const repair = this.repairBatch(index).finally(() => this.repairs.delete(index));
-    this.repairs.set(index, repair);
+    const repair = this.repairBatch(index).finally(() => this.runningRepairs.delete(index));
+    this.runningRepairs.set(index, repair);
     return repair;
   }
 
@@ -117,16 +117,16 @@ export class OutcomeManager {
     const { log, outcomes, fromPeers, events } = this.options;
     const [localBatch] = await log.read(index, 1);
     if (!localBatch) return false;
-    let fetched: FetchedBatch | undefined;
+    let fetchedBatch: FetchedBatch | undefined;
     try {
-      [fetched] = await fromPeers(index, 1);
+      [fetchedBatch] = await fromPeers(index, 1);
     } catch (error) {
       events.warn({ index, err: error }, 'no peer has sent the damaged outcomes; the next read tries again');
       return false;
     }
     const header = readHeader(localBatch);
-    if (!fetched?.batch.equals(localBatch) || !areOutcomesValid(fetched.outcomes, header)) return false;
-    outcomes.write(header.baseOffset, Buffer.from(fetched.outcomes));
+    if (!fetchedBatch?.batch.equals(localBatch) || !areOutcomesValid(fetchedBatch.outcomes, header)) return false;
+    outcomes.write(header.baseOffset, Buffer.from(fetchedBatch.outcomes));
     events.warn({ index, records: header.count }, 'damaged outcomes were replaced with those of a peer');
     return true;
   }

@@ -45,22 +45,22 @@ interface PackedChunk {
  */
 export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] {
   const { baseOffset } = readHeader(batch);
-  const stored: StoredRows[] = [];
-  let keptUpTo = 0;
-  const keepUntil = (at: number): void => {
-    if (at > keptUpTo)
-      stored.push({ offset: baseOffset + keptUpTo / OUTCOME_ROW_BYTES, rows: rows.subarray(keptUpTo, at) });
+  const storedRuns: StoredRows[] = [];
+  let handledBytes = 0;
+  const storeRowsBefore = (at: number): void => {
+    if (at > handledBytes)
+      storedRuns.push({ offset: baseOffset + handledBytes / OUTCOME_ROW_BYTES, rows: rows.subarray(handledBytes, at) });
   };
   for (const chunk of packedChunks(batch)) {
     const at = (chunk.offset - baseOffset) * OUTCOME_ROW_BYTES;
     const end = at + chunk.count * OUTCOME_ROW_BYTES;
     if (!isPlain(chunk, rows.subarray(at, end))) continue;
-    keepUntil(at);
-    stored.push({ offset: chunk.offset, rows: rowForChunk(rows.subarray(at, end), chunk.offset) });
-    keptUpTo = end;
+    storeRowsBefore(at);
+    storedRuns.push({ offset: chunk.offset, rows: chunkSummaryRow(rows.subarray(at, end), chunk.offset) });
+    handledBytes = end;
   }
-  keepUntil(rows.length);
-  return stored;
+  storeRowsBefore(rows.length);
+  return storedRuns;
 }
 
 /**
@@ -80,12 +80,18 @@ export async function readExpandedRows(
       const from = Math.max(offset, chunk.offset);
       const to = Math.min(offset + count, chunk.offset + chunk.count);
       const at = (from - offset) * OUTCOME_ROW_BYTES;
-      if (from >= to || (isOutcomeRowSet(rows, at) && !isForChunk(rows, at))) continue;
-      const first = from === chunk.offset ? rows.subarray(at, at + OUTCOME_ROW_BYTES) : await read(chunk.offset, 1);
+      if (from >= to || (isOutcomeRowSet(rows, at) && !isChunkSummaryRow(rows, at))) continue;
+      const summaryRow =
+        from === chunk.offset ? rows.subarray(at, at + OUTCOME_ROW_BYTES) : await read(chunk.offset, 1);
       // Leave a corrupt row as it is, so that the caller reports it.
-      if (!isForChunk(first) || firstCorruptOutcome(first, chunk.offset) >= 0) continue;
-      const reconstructed = plainRows(chunk, first);
-      reconstructed.copy(rows, at, (from - chunk.offset) * OUTCOME_ROW_BYTES, (to - chunk.offset) * OUTCOME_ROW_BYTES);
+      if (!isChunkSummaryRow(summaryRow) || firstCorruptOutcome(summaryRow, chunk.offset) >= 0) continue;
+      const reconstructedRows = plainRows(chunk, summaryRow);
+      reconstructedRows.copy(
+        rows,
+        at,
+        (from - chunk.offset) * OUTCOME_ROW_BYTES,
+        (to - chunk.offset) * OUTCOME_ROW_BYTES,
+      );
     }
   }
   return rows;
@@ -98,13 +104,13 @@ export async function readPlainRows(
 ): Promise<readonly StoredRows[] | undefined> {
   const chunks = packedChunks(batch);
   if (chunks.reduce((sum, { count }) => sum + count, 0) !== readHeader(batch).count) return undefined;
-  const stored: StoredRows[] = [];
+  const storedRuns: StoredRows[] = [];
   for (const { offset } of chunks) {
     const rows = await readRow(offset);
-    if (!isForChunk(rows) || firstCorruptOutcome(rows, offset) >= 0) return undefined;
-    stored.push({ offset, rows });
+    if (!isChunkSummaryRow(rows) || firstCorruptOutcome(rows, offset) >= 0) return undefined;
+    storedRuns.push({ offset, rows });
   }
-  return stored;
+  return storedRuns;
 }
 
 /**
@@ -113,14 +119,14 @@ export async function readPlainRows(
 function packedChunks(batch: Buffer): readonly PackedChunk[] {
   const { kind, baseOffset, count } = readHeader(batch);
   if (kind !== BatchKind.Records || count < MIN_ROWS) return [];
-  const found: PackedChunk[] = [];
+  const matchingChunks: PackedChunk[] = [];
   let offset = baseOffset;
   for (const { type, width, count: records, body } of chunksOf(batch)) {
     const isPacked = type === RecordType.Ledger && width === PACKED_ROW_BYTES && records >= MIN_ROWS;
-    if (isPacked && offset + records <= baseOffset + count) found.push({ offset, count: records, body });
+    if (isPacked && offset + records <= baseOffset + count) matchingChunks.push({ offset, count: records, body });
     offset += records;
   }
-  return found;
+  return matchingChunks;
 }
 
 /**
@@ -146,11 +152,11 @@ function isPlain({ count, body }: PackedChunk, rows: Buffer): boolean {
   return true;
 }
 
-function isForChunk(rows: Buffer, at = 0): boolean {
+function isChunkSummaryRow(rows: Buffer, at = 0): boolean {
   return (rows.readUInt16LE(at + 2) & OutcomeFlag.FOR_CHUNK) !== 0;
 }
 
-function rowForChunk(rows: Buffer, offset: number): Buffer {
+function chunkSummaryRow(rows: Buffer, offset: number): Buffer {
   const row = Buffer.alloc(OUTCOME_ROW_BYTES);
   rows.copy(row, 0, 0, OUTCOME_ROW_BYTES);
   row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.FOR_CHUNK, 2);
@@ -160,24 +166,24 @@ function rowForChunk(rows: Buffer, offset: number): Buffer {
 
 /**
  * Reconstructs the outcome rows of a plain chunk.
- * @param first the single row that is stored for the chunk
+ * @param summaryRow the single row that is stored for the chunk
  */
-function plainRows({ offset, count, body }: PackedChunk, first: Buffer): Buffer {
-  const shared = wordsOf(first, OUTCOME_ROW_BYTES);
-  const packed = wordsOf(body, body.length);
+function plainRows({ offset, count, body }: PackedChunk, summaryRow: Buffer): Buffer {
+  const summaryRowWords = wordsOf(summaryRow, OUTCOME_ROW_BYTES);
+  const packedWords = wordsOf(body, body.length);
   const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
   const words = wordsOf(rows, rows.length);
   for (let i = 0; i < count; i++) {
     const at = i * OUTCOME_ROW_WORDS;
     const from = i * PACKED_ROW_WORDS;
     words[at] = PLAIN_OK_WORD;
-    words[at + 1] = word(shared, 1);
-    words[at + 2] = word(packed, from + 4);
-    words[at + 4] = word(packed, from + 6);
+    words[at + 1] = word(summaryRowWords, 1);
+    words[at + 2] = word(packedWords, from + 4);
+    words[at + 4] = word(packedWords, from + 6);
     words[at + 6] = lowWord(offset + i);
     words[at + 7] = highWord(offset + i);
-    for (let part = 8; part < 12; part++) words[at + part] = word(packed, from + part);
-    for (let part = 12; part < 15; part++) words[at + part] = word(shared, part);
+    for (let wordIndex = 8; wordIndex < 12; wordIndex++) words[at + wordIndex] = word(packedWords, from + wordIndex);
+    for (let wordIndex = 12; wordIndex < 15; wordIndex++) words[at + wordIndex] = word(summaryRowWords, wordIndex);
   }
   writeOutcomeChecksums(rows, offset);
   return rows;

@@ -57,11 +57,11 @@ export class RecordReader {
   async page(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
     const nextOffset = this.options.nextOffset();
     if (from >= nextOffset) return { records: [], firstOffset: this.firstOffset, nextOffset };
-    const found =
+    const foundPage =
       (await this.readLocalWithRepair(from, maxBytes)) ??
       (await this.options.fromPeers(from, maxBytes, deadlineMs)) ??
       (await this.readArchived(from, maxBytes));
-    if (found) return found;
+    if (foundPage) return foundPage;
     const { firstOffset } = this;
     if (from < firstOffset) return { records: [], firstOffset, nextOffset };
     // Fail instead of returning an empty page. An empty page would make a client that tails the log retry in a tight
@@ -147,15 +147,15 @@ export class RecordReader {
     remainingBytes: number,
     into: LogRecordView[],
   ): Promise<number> {
-    const skip = Math.max(0, from - header.baseOffset);
-    const outcomes = await source.readOutcomes(header.baseOffset + skip, header.count - skip, [batch]);
+    const skippedCount = Math.max(0, from - header.baseOffset);
+    const outcomes = await source.readOutcomes(header.baseOffset + skippedCount, header.count - skippedCount, [batch]);
     let ordinal = 0;
     let bytes = 0;
     for (const chunk of chunksOf(batch, header)) {
-      for (let at = Math.max(0, skip - ordinal); at < chunk.count; at += 1) {
+      for (let at = Math.max(0, skippedCount - ordinal); at < chunk.count; at += 1) {
         if (bytes >= remainingBytes && into.length > 0) return bytes;
         const indexInBatch = ordinal + at;
-        const row = (indexInBatch - skip) * OUTCOME_ROW_BYTES;
+        const row = (indexInBatch - skippedCount) * OUTCOME_ROW_BYTES;
         if (chunk.type === RecordType.Ledger && !isOutcomeRowSet(outcomes, row)) {
           throw this.options.damageAt(header.baseOffset + indexInBatch);
         }

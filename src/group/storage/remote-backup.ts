@@ -3,37 +3,37 @@ import { type CallReplica, type LogEnd } from '../queries/call-replica';
 import { type PreparedBackup } from './group-backup';
 
 const CALL_TIMEOUT_MS = 30_000;
-const KEEP_INTERVAL_MS = 15_000;
+const KEEP_ALIVE_INTERVAL_MS = 15_000;
 
 /** Prepares the backup of a ledger partition on another node. Rejects with a NodeError. */
 export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number): Promise<PreparedBackup> {
   const expectedBytes = await call('backupBytes', [], deadlineMs);
-  const number = await call('prepareBackup', [], deadlineMs);
+  const backupNumber = await call('prepareBackup', [], deadlineMs);
   const notifyLeader = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
-    call(name, [number], CALL_TIMEOUT_MS).catch((error: unknown) => {
+    call(name, [backupNumber], CALL_TIMEOUT_MS).catch((error: unknown) => {
       // A failed call can be ignored. The replica ends an idle backup by itself, and the next read then reports that
       // the backup has ended.
       if (!(error instanceof NodeError)) throw error;
     });
-  const keepAliveTimer = setInterval(() => void notifyLeader('keepBackup'), KEEP_INTERVAL_MS).unref();
+  const keepAliveTimer = setInterval(() => void notifyLeader('keepBackup'), KEEP_ALIVE_INTERVAL_MS).unref();
   const close = (): Promise<void> => {
     clearInterval(keepAliveTimer);
     return notifyLeader('endBackup');
   };
   async function* entries(from: number, to: number): AsyncGenerator<readonly Buffer[]> {
-    for (let next = from; next <= to;) {
-      const batches = await call('backupEntries', [number, next, to], CALL_TIMEOUT_MS);
+    for (let nextIndex = from; nextIndex <= to;) {
+      const batches = await call('backupEntries', [backupNumber, nextIndex, to], CALL_TIMEOUT_MS);
       yield batches;
-      next += batches.length;
+      nextIndex += batches.length;
     }
   }
   async function* bytes({ lastIndex, nextOffset }: LogEnd): AsyncGenerator<Buffer> {
     const nextPiece = (): Promise<Buffer | undefined> =>
-      call('backupPiece', [number, { lastIndex, nextOffset }], CALL_TIMEOUT_MS);
+      call('backupPiece', [backupNumber, { lastIndex, nextOffset }], CALL_TIMEOUT_MS);
     for (let piece = await nextPiece(); piece; piece = await nextPiece()) yield piece;
   }
   return {
-    end: (timeoutMs) => call('backupEnd', [number, timeoutMs], timeoutMs),
+    end: (timeoutMs) => call('backupEnd', [backupNumber, timeoutMs], timeoutMs),
     entries,
     run: (end) => ({ expectedBytes, bytes: bytes(end), close }),
     close,

@@ -27,8 +27,8 @@ export async function readStoredEntries(
   fromIndex: number,
   maxBytes: number,
 ): Promise<readonly StoredEntry[]> {
-  const plain = await leadingPlainEntries(sources, fromIndex, maxBytes);
-  if (plain.length > 0) return plain;
+  const plainEntries = await leadingPlainEntries(sources, fromIndex, maxBytes);
+  if (plainEntries.length > 0) return plainEntries;
   const { batches } = await sources.feed.fetch(fromIndex, maxBytes);
   return batches.map(({ batch, outcomes }) => ({ batch, runs: rowsToStore(batch, outcomes) }));
 }
@@ -42,16 +42,16 @@ async function leadingPlainEntries(
   fromIndex: number,
   maxBytes: number,
 ): Promise<readonly StoredEntry[]> {
-  const found: StoredEntry[] = [];
+  const storedEntries: StoredEntry[] = [];
   try {
     for (const batch of await log.read(fromIndex, maxBytes)) {
       const runs = readHeader(batch).count > 0 && (await readPlainRows(batch, (offset) => outcomes.read(offset, 1)));
       if (!runs) break;
-      found.push({ batch, runs });
+      storedEntries.push({ batch, runs });
     }
   } catch (error) {
     // These errors are ignored, because the caller then reads the dropped or damaged entries from a peer.
     if (!(error instanceof LogRangeError) && !(error instanceof LogDamageError)) throw error;
   }
-  return found;
+  return storedEntries;
 }

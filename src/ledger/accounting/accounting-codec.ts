@@ -4,10 +4,10 @@ import {
   blob,
   bool,
   commandCodec,
-  converted,
+  convertedField,
   MALFORMED,
   messageCodec,
-  messages,
+  messageListField,
   safeUint,
   text,
   texts,
@@ -19,7 +19,7 @@ const TOTAL_PATTERN = /^-?\d{1,60}$/;
 
 const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
   pattern: text(1),
-  type: converted(
+  type: convertedField(
     uint(2),
     (type) => ACCOUNT_TYPES.indexOf(type) + 1,
     (number) => ACCOUNT_TYPES[number - 1] ?? MALFORMED,
@@ -32,7 +32,7 @@ const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
 export const SET_CHART_CODEC = commandCodec('set_chart', 60, {
   ledger: text(1),
   strict: bool(2),
-  entries: messages(3, CHART_ENTRY_CODEC),
+  entries: messageListField(3, CHART_ENTRY_CODEC),
   revision: safeUint(4),
 });
 
@@ -48,7 +48,7 @@ export const SEAL_PERIOD_CODEC = commandCodec('seal_period', 62, {
   root: blob(3),
   accounts: safeUint(4),
   // A total over many accounts can exceed 128 bits, so it is written as text.
-  totals: converted(
+  totals: convertedField(
     texts(5),
     (totals) => totals.map(String),
     (totals) => (totals.every((total) => TOTAL_PATTERN.test(total)) ? totals.map(BigInt) : MALFORMED),

@@ -13,7 +13,7 @@ import { SnapshotFormatError } from '../snapshot/snapshot-format';
 import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from './accounting-codec';
 import { type AccountingTable, type ClosedPeriod, StoredChart } from './accounting-table';
 
-const ROW_BYTES = 4;
+const LIMIT_ROW_NUMBER_BYTES = 4;
 
 export function encodeBooks(table: AccountingTable): Buffer[] {
   const frames: Buffer[] = [];
@@ -32,8 +32,8 @@ export function encodeBooks(table: AccountingTable): Buffer[] {
 function encodeChart(ledger: string, { strict, entries, revision, limitRows }: StoredChart): Buffer {
   const out = new WireWriter();
   out.message(1, SET_CHART_CODEC.encode({ kind: 'set_chart', ledger, strict, entries, revision }));
-  const rows = Buffer.alloc(ROW_BYTES * limitRows.length);
-  limitRows.forEach((row, i) => rows.writeUInt32LE(row, ROW_BYTES * i));
+  const rows = Buffer.alloc(LIMIT_ROW_NUMBER_BYTES * limitRows.length);
+  limitRows.forEach((row, i) => rows.writeUInt32LE(row, LIMIT_ROW_NUMBER_BYTES * i));
   out.bytes(2, rows);
   return out.finish();
 }
@@ -59,19 +59,23 @@ export function restoreBooks(table: AccountingTable, frame: Buffer): void {
 function restoreChart(table: AccountingTable, message: MessageFields): boolean {
   const command = SET_CHART_CODEC.decode(message.bytes(1));
   const rows = message.bytes(2);
-  if (!command || rows.length !== ROW_BYTES * command.entries.length) return false;
-  const limitRows = command.entries.map((_, i) => rows.readUInt32LE(ROW_BYTES * i));
+  if (!command || rows.length !== LIMIT_ROW_NUMBER_BYTES * command.entries.length) return false;
+  const limitRows = command.entries.map((_, i) => rows.readUInt32LE(LIMIT_ROW_NUMBER_BYTES * i));
   table.update(command.ledger, { chart: new StoredChart(command, command.revision, limitRows) });
   return true;
 }
 
 function restorePeriod(table: AccountingTable, message: MessageFields): boolean {
   const command = CLOSE_PERIOD_CODEC.decode(message.bytes(3));
-  const sealed = message.all(6).map(SEAL_PERIOD_CODEC.decode);
-  if (!command || sealed.includes(undefined)) return false;
+  const sealCommands = message.all(6).map(SEAL_PERIOD_CODEC.decode);
+  if (!command || sealCommands.includes(undefined)) return false;
   const { ledger, before, salt } = command;
   const { chart, periods } = table.of(ledger);
-  const seal = sealed[0] && { root: sealed[0].root, accounts: sealed[0].accounts, totals: sealed[0].totals };
+  const seal = sealCommands[0] && {
+    root: sealCommands[0].root,
+    accounts: sealCommands[0].accounts,
+    totals: sealCommands[0].totals,
+  };
   const period = { before, salt, closedAt: message.number(4), offset: message.number(5), chart, seal };
   table.update(ledger, { periods: [...periods, period] });
   return true;

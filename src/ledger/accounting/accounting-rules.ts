@@ -64,8 +64,8 @@ export class AccountingRules {
     // Refusing future times also ensures that a transfer without an effective time never falls into a closed period.
     if (before > time) return ResultCode.CLOSE_TIME_IN_FUTURE;
     if (periods.length >= MAX_CLOSED_PERIODS) return ResultCode.TOO_MANY_CLOSED_PERIODS;
-    const closed = { before, closedAt: time, offset, salt, chart, seal: undefined };
-    this.tables.accounting.update(ledger, { periods: [...periods, closed] });
+    const closedPeriod = { before, closedAt: time, offset, salt, chart, seal: undefined };
+    this.tables.accounting.update(ledger, { periods: [...periods, closedPeriod] });
     return ResultCode.OK;
   }
 
@@ -80,9 +80,9 @@ export class AccountingRules {
       return ResultCode.MALFORMED_RECORD;
     }
     if (period.seal) return 'replayed';
-    const sealed = { ...period, seal: { root, accounts, totals } };
+    const sealedPeriod = { ...period, seal: { root, accounts, totals } };
     this.tables.accounting.update(ledger, {
-      periods: periods.map((existing) => (existing === period ? sealed : existing)),
+      periods: periods.map((existing) => (existing === period ? sealedPeriod : existing)),
     });
     return ResultCode.OK;
   }

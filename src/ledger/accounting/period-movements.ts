@@ -19,19 +19,19 @@ export function periodMovements(tables: Tables): Map<string, PeriodMovements> {
     const ends = accounting.of(code).periods.map(({ before }) => before);
     return { code, ends, movements: ends.map(() => new Map<string, bigint>()) };
   });
-  const closed = books.filter(({ ends }) => ends.length > 0);
+  const booksWithClosedPeriods = books.filter(({ ends }) => ends.length > 0);
   const extras = new TransferExtras();
-  for (let row = 0; closed.length > 0 && row < transfers.count; row++) {
-    const moved = transfers.moved(row);
-    if (moved === 0n) continue;
+  for (let row = 0; booksWithClosedPeriods.length > 0 && row < transfers.count; row++) {
+    const movedAmount = transfers.moved(row);
+    if (movedAmount === 0n) continue;
     const book = books[accounts.ledgerOf(transfers.debit(row)) - 1];
     const time =
       transfers.readExtras(row, extras).attributes.at(ATTRIBUTE_INDEX.effectiveTime) || transfers.timestamp(row);
     const period = book?.movements[lastIndexWhere(book.ends, (end) => end <= time) + 1];
     if (!period) continue;
     const [debit, credit] = [accounts.name(transfers.debit(row)), accounts.name(transfers.credit(row))];
-    period.set(debit, (period.get(debit) ?? 0n) - moved);
-    period.set(credit, (period.get(credit) ?? 0n) + moved);
+    period.set(debit, (period.get(debit) ?? 0n) - movedAmount);
+    period.set(credit, (period.get(credit) ?? 0n) + movedAmount);
   }
-  return new Map(closed.map(({ code, movements }) => [code, movements]));
+  return new Map(booksWithClosedPeriods.map(({ code, movements }) => [code, movements]));
 }

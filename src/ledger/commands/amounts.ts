@@ -15,7 +15,7 @@ export const MAX_MINOR = 10n ** 38n - 1n;
 
 const POWERS_OF_TEN = Array.from({ length: MAX_SCALE + 1 }, (_, exponent) => 10n ** BigInt(exponent));
 /** The text of the amount zero, for each scale. */
-const ZEROS = Array.from({ length: MAX_SCALE + 1 }, (_, scale) => (0).toFixed(scale));
+const ZERO_TEXT_BY_SCALE = Array.from({ length: MAX_SCALE + 1 }, (_, scale) => (0).toFixed(scale));
 
 export type Rounding = 'reject' | 'half_up';
 
@@ -29,14 +29,14 @@ const SIGNED_DECIMAL = /^(-?)(\d+(?:\.\d+)?)$/;
  * Matches the amounts that the REST endpoint accepts: decimals with an optional sign and exponent. The decimal point
  * may come first or last, as in `.5` and `5.`. Hexadecimal numbers and "Infinity" do not match.
  */
-const WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const DECIMAL_WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 /** Maximum length of an amount's text. Longer text is refused without being parsed, to limit the work per request. */
 const MAX_TEXT_LENGTH = 128;
 /**
  * Maximum length of an amount's text at the REST endpoint, which rounds amounts. The limit is large enough for the
  * exact digits of any floating-point number.
  */
-const MAX_REST_TEXT_LENGTH = 2048;
+const MAX_HTTP_TEXT_LENGTH = 2048;
 
 /**
  * Normalises a plain decimal, `digits[.digits]`: the log contains no leading zeros and no trailing zeros after the
@@ -48,13 +48,13 @@ export function normaliseAmount(text: string): { text: string } | { error: Amoun
   if (text.length <= MAX_DIGITS && NORMALISED_DECIMAL.test(text)) return { text };
   if (text.length > MAX_TEXT_LENGTH) return { error: errorOfLongText(text) };
   if (!PLAIN_DECIMAL.test(text)) return { error: 'amount_invalid' };
-  const point = text.includes('.') ? text.indexOf('.') : text.length;
+  const pointIndex = text.includes('.') ? text.indexOf('.') : text.length;
   let start = 0;
   let end = text.length;
-  while (start < point && text[start] === '0') start++;
-  while (end > point && text[end - 1] === '0') end--;
-  const integerPart = text.slice(start, point);
-  const fraction = text.slice(point + 1, end);
+  while (start < pointIndex && text[start] === '0') start++;
+  while (end > pointIndex && text[end - 1] === '0') end--;
+  const integerPart = text.slice(start, pointIndex);
+  const fraction = text.slice(pointIndex + 1, end);
   if (integerPart === '' && fraction === '') return { error: 'amount_must_not_be_zero' };
   if (integerPart.length > MAX_DIGITS) return { error: 'amount_too_large' };
   if (integerPart.length + fraction.length > MAX_DIGITS) return { error: 'amount_precision' };
@@ -76,14 +76,17 @@ export function minorFromText(
   rounding: Rounding,
 ): { minor: bigint } | { error: AmountError } {
   assertScale(scale);
-  const normal = normaliseAmount(text);
-  if ('error' in normal) return normal;
-  const point = normal.text.indexOf('.');
-  const places = point < 0 ? 0 : normal.text.length - point - 1;
-  if (places > scale) return minorFromDecimal(new ExactDecimal(normal.text), scale, rounding);
+  const normalisedDecimal = normaliseAmount(text);
+  if ('error' in normalisedDecimal) return normalisedDecimal;
+  const pointIndex = normalisedDecimal.text.indexOf('.');
+  const decimalPlaces = pointIndex < 0 ? 0 : normalisedDecimal.text.length - pointIndex - 1;
+  if (decimalPlaces > scale) return minorFromDecimal(new ExactDecimal(normalisedDecimal.text), scale, rounding);
   // No rounding is needed, and shifting the decimal point in the string is ten times faster than decimal.js.
-  const digits = point < 0 ? normal.text : normal.text.slice(0, point) + normal.text.slice(point + 1);
-  const minor = BigInt(digits) * (POWERS_OF_TEN[scale - places] as bigint);
+  const digits =
+    pointIndex < 0
+      ? normalisedDecimal.text
+      : normalisedDecimal.text.slice(0, pointIndex) + normalisedDecimal.text.slice(pointIndex + 1);
+  const minor = BigInt(digits) * (POWERS_OF_TEN[scale - decimalPlaces] as bigint);
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
 
@@ -92,8 +95,8 @@ export function minorFromText(
  * the amount.
  */
 export function amountErrorAt(text: string, scale: number, rounding: Rounding): AmountError | undefined {
-  const point = text.indexOf('.');
-  if ((point < 0 || text.length - point - 1 <= scale) && text.length + scale <= MAX_DIGITS) return undefined;
+  const pointIndex = text.indexOf('.');
+  if ((pointIndex < 0 || text.length - pointIndex - 1 <= scale) && text.length + scale <= MAX_DIGITS) return undefined;
   const converted = minorFromText(text, scale, rounding);
   return 'error' in converted ? converted.error : undefined;
 }
@@ -103,19 +106,20 @@ export function amountErrorAt(text: string, scale: number, rounding: Rounding): 
  * this order: `amount_invalid`, `amount_lt_min` (less than the smallest unit, before rounding), `amount_too_large`,
  * `amount_precision`. The returned text has the ledger's scale, as in the response.
  */
-export function minorFromRest(
+export function minorFromHttpText(
   text: string,
   scale: number,
   rounding: Rounding,
 ): { minor: bigint; text: string } | { error: AmountError } {
   assertScale(scale);
-  if (text.length > MAX_REST_TEXT_LENGTH) return { error: errorOfLongText(text) };
+  if (text.length > MAX_HTTP_TEXT_LENGTH) return { error: errorOfLongText(text) };
   // Try the fast conversion first. Most amounts are plain decimals that need no rounding, and parsing them with
   // decimal.js would take a tenth of the request's time.
-  const exact = minorFromText(text, scale, 'reject');
-  if ('minor' in exact) return { minor: exact.minor, text: formatMinor(exact.minor, scale) };
+  const exactConversion = minorFromText(text, scale, 'reject');
+  if ('minor' in exactConversion)
+    return { minor: exactConversion.minor, text: formatMinor(exactConversion.minor, scale) };
   const trimmed = text.trim();
-  if (!WITH_EXPONENT.test(trimmed)) return { error: 'amount_invalid' };
+  if (!DECIMAL_WITH_EXPONENT.test(trimmed)) return { error: 'amount_invalid' };
   const value = new ExactDecimal(trimmed);
   if (!value.isFinite()) return { error: 'amount_too_large' };
   if (value.lessThan(new ExactDecimal(10).pow(-scale))) return { error: 'amount_lt_min' };
@@ -140,7 +144,7 @@ function minorFromDecimal(
 /** Formats minor units with exactly `scale` decimal places: -50n at scale 2 is `-0.50`, and 7n at scale 0 is `7`. */
 export function formatMinor(minor: bigint, scale: number): string {
   assertScale(scale);
-  if (minor === 0n) return ZEROS[scale] as string;
+  if (minor === 0n) return ZERO_TEXT_BY_SCALE[scale] as string;
   const sign = minor < 0n ? '-' : '';
   const digits = (minor < 0n ? -minor : minor).toString().padStart(scale + 1, '0');
   if (scale === 0) return sign + digits;
@@ -171,10 +175,10 @@ export function minorFromLimit(
   side: 'min' | 'max',
   scale: number,
 ): bigint | AmountError | 'limits_invalid' {
-  const normal = normaliseLimit(text, side);
-  if (normal === undefined) return 'limits_invalid';
-  if (normal === '0') return 0n;
-  const converted = minorFromText(normal.replace('-', ''), scale, 'reject');
+  const normalisedDecimal = normaliseLimit(text, side);
+  if (normalisedDecimal === undefined) return 'limits_invalid';
+  if (normalisedDecimal === '0') return 0n;
+  const converted = minorFromText(normalisedDecimal.replace('-', ''), scale, 'reject');
   if ('error' in converted) return converted.error;
   return side === 'min' ? -converted.minor : converted.minor;
 }

@@ -5,7 +5,7 @@ import { WireWriter } from './wire';
 import { type ClaimIdCommand } from './commands';
 
 const UUID_BYTES = 16;
-const NUMBER_LIMIT = 0xffff_ffff;
+const MAX_UINT32 = 0xffff_ffff;
 
 export function encodeClaim({ id, isTransaction, from, to, generation }: ClaimIdCommand): Buffer {
   const out = new WireWriter();
@@ -25,7 +25,7 @@ export function decodeClaim(bytes: Uint8Array, start: number, end: number): Clai
   const [uuid, text] = [message.bytes(1), message.text(2)];
   const [from, to, generation] = [message.number(4), message.number(5), message.number(6)];
   const hasOneId = text === '' ? uuid.length === UUID_BYTES : uuid.length === 0;
-  if (!hasOneId || Math.max(from, to, generation) >= NUMBER_LIMIT) return undefined;
+  if (!hasOneId || Math.max(from, to, generation) >= MAX_UINT32) return undefined;
   const id: TransferId = text === '' ? { kind: 'uuid', bytes: uuid } : { kind: 'text', text };
   return { kind: 'claim_id', id, isTransaction: message.number(3) !== 0, from, to, generation };
 }

@@ -32,10 +32,10 @@ import {
   balanceLimit,
   blob,
   bool,
-  checked,
+  validatedField,
   type CommandCodec,
   commandCodec,
-  converted,
+  convertedField,
   decodeOffsets,
   encodeOffsets,
   MALFORMED,
@@ -89,9 +89,9 @@ const CODECS = [
     defaultMaxBalance: balanceLimit(6),
   }),
   commandCodec('expire_hold', 5, {}),
-  commandCodec('set_dedup_age', 7, { ageMs: checked(uint(1), (ms) => Number.isSafeInteger(ms * 1000)) }),
+  commandCodec('set_dedup_age', 7, { ageMs: validatedField(uint(1), (ms) => Number.isSafeInteger(ms * 1000)) }),
   commandCodec('finish_crossings', 34, {
-    starts: converted(blob(1), encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
+    starts: convertedField(blob(1), encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
   }),
   commandCodec('use_placement_keys', 70, {}),
   SET_CHART_CODEC,
@@ -99,19 +99,19 @@ const CODECS = [
   SEAL_PERIOD_CODEC,
   ...METADATA_CODECS,
 ];
-type ListedKind = (typeof CODECS)[number]['kind'];
+type KindWithCodec = (typeof CODECS)[number]['kind'];
 const CODEC_OF_KIND = Object.fromEntries(CODECS.map((codec) => [codec.kind, codec])) as unknown as Record<
-  ListedKind,
-  CommandCodec<ListedKind>
+  KindWithCodec,
+  CommandCodec<KindWithCodec>
 >;
 const CODEC_OF_FIELD = new Map(CODECS.map((codec) => [codec.field, codec]));
 
 /** Number of the field that rules version 4 added to OpenAccount, UpdateAccount and SettleCrossing. */
-const ADDED_FIELD = 40;
+const FIELD_ADDED_IN_RULES_4 = 40;
 
-/** Adds the type of ADDED_FIELD to a message's string of field types (see MessageFields). */
+/** Adds the type of FIELD_ADDED_IN_RULES_4 to a message's string of field types (see MessageFields). */
 function withAddedField(types: string, type: 'b' | 'n'): string {
-  return types.padEnd(ADDED_FIELD - 1, '-') + type;
+  return types.padEnd(FIELD_ADDED_IN_RULES_4 - 1, '-') + type;
 }
 
 /** Encodes a LogRecord for a chunk of type 1 and width 0. */
@@ -196,7 +196,7 @@ function encodeOpenAccount(command: OpenAccountCommand): Buffer {
   out.uint(7, command.userData);
   out.bytes(8, command.metadata);
   out.uint(9, command.importedTime ?? 0);
-  if (command.labels !== undefined) out.bytes(ADDED_FIELD, encodeLabels(command.labels));
+  if (command.labels !== undefined) out.bytes(FIELD_ADDED_IN_RULES_4, encodeLabels(command.labels));
   return out.finish();
 }
 
@@ -212,7 +212,7 @@ function encodeUpdateAccount({ account, min, max, closed, labels }: UpdateAccoun
   if (min?.kind === 'given') out.string(5, min.text);
   if (max?.kind === 'given') out.string(6, max.text);
   if (closed !== undefined) out.uint(7, closed ? CLOSE_ACCOUNT : REOPEN_ACCOUNT);
-  if (labels !== undefined) out.bytes(ADDED_FIELD, encodeLabelChange(labels));
+  if (labels !== undefined) out.bytes(FIELD_ADDED_IN_RULES_4, encodeLabelChange(labels));
   return out.finish();
 }
 
@@ -323,7 +323,7 @@ function readSharedOrderFields(message: MessageFields, command: Writable<SharedO
 
 function writeCrossTransferCommand(
   out: WireWriter,
-  command: Exclude<CrossTransferCommand, { kind: ListedKind }> | EncodedStep,
+  command: Exclude<CrossTransferCommand, { kind: KindWithCodec }> | EncodedStep,
 ): void {
   if (command.kind === 'start_crossing') {
     writeNestedTransfer(out, 1, command.transfer);
@@ -355,7 +355,7 @@ function writeCrossTransferCommand(
     if (command.kind === 'settle_crossing') {
       out.bool(4, command.posts);
       out.bool(5, command.countsOnce === true);
-      if (command.hold !== undefined) out.uint(ADDED_FIELD, command.hold + 1);
+      if (command.hold !== undefined) out.uint(FIELD_ADDED_IN_RULES_4, command.hold + 1);
     } else if (command.kind === 'resolve_crossing') {
       out.uint(4, command.hold);
       out.bytes(5, u128ToBytes(command.amount));
@@ -608,7 +608,7 @@ function decodeOpenAccount(message: MessageFields): OpenAccountCommand | undefin
   const importedTime = message.number(9);
   if (!message.isText(1, 2, 5, 6) || min === undefined || max === undefined) return undefined;
   if (min.kind === 'keep' || max.kind === 'keep' || !Number.isSafeInteger(importedTime)) return undefined;
-  const labels = decodeLabels(message.bytes(ADDED_FIELD))?.own;
+  const labels = decodeLabels(message.bytes(FIELD_ADDED_IN_RULES_4))?.own;
   if (labels === undefined) return undefined;
   return {
     kind: 'open_account',
@@ -626,10 +626,11 @@ function decodeOpenAccount(message: MessageFields): OpenAccountCommand | undefin
 function decodeUpdateAccount(message: MessageFields): UpdateAccountCommand | undefined {
   const min = limitSpec(CHANGE_KINDS[message.number(3)], message.text(5));
   const max = limitSpec(CHANGE_KINDS[message.number(4)], message.text(6));
-  const closing = message.number(7);
+  const closeAction = message.number(7);
   const [name, handle] = [message.text(1), message.number(2)];
-  if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closing > REOPEN_ACCOUNT) return undefined;
-  const labels = decodeLabelChange(message.bytes(ADDED_FIELD));
+  if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closeAction > REOPEN_ACCOUNT)
+    return undefined;
+  const labels = decodeLabelChange(message.bytes(FIELD_ADDED_IN_RULES_4));
   if ((name === '') === (handle === 0) || labels === undefined) return undefined;
   const account: AccountRef = name === '' ? { handle } : { name };
   return {
@@ -637,7 +638,7 @@ function decodeUpdateAccount(message: MessageFields): UpdateAccountCommand | und
     account,
     min: min.kind === 'keep' ? undefined : min,
     max: max.kind === 'keep' ? undefined : max,
-    closed: closing === 0 ? undefined : closing === CLOSE_ACCOUNT,
+    closed: closeAction === 0 ? undefined : closeAction === CLOSE_ACCOUNT,
     ...(hasLabels(labels) && { labels }),
   };
 }
@@ -714,11 +715,14 @@ function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTra
   if (multiPayer) command.multiPayer = multiPayer;
   if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;
   if (payeeRefusal !== ResultCode.OK) command.payeeRefusal = payeeRefusal;
-  return !message.hasFieldFrom(OrderField.TENTATIVE) || readLaterStartFields(message, command) ? command : undefined;
+  return !message.hasFieldFrom(OrderField.TENTATIVE) || readOptionalStartFields(message, command) ? command : undefined;
 }
 
 /** Reads the fields that only a few transfers have. Returns false if they are malformed. */
-function readLaterStartFields(message: MessageFields, command: Writable<Encoded<StartCrossTransferCommand>>): boolean {
+function readOptionalStartFields(
+  message: MessageFields,
+  command: Writable<Encoded<StartCrossTransferCommand>>,
+): boolean {
   const follows = message.number(OrderField.FOLLOWS) - 1;
   if (follows >= 0) command.follows = follows;
   if (message.number(OrderField.CANCELLED) !== 0) command.isCancelled = true;
@@ -782,8 +786,8 @@ function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferC
 }
 
 function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferCommand | undefined {
-  if (!message.areSafeIntegers(1, 2, 3, ADDED_FIELD)) return undefined;
-  const hold = message.number(ADDED_FIELD) - 1;
+  if (!message.areSafeIntegers(1, 2, 3, FIELD_ADDED_IN_RULES_4)) return undefined;
+  const hold = message.number(FIELD_ADDED_IN_RULES_4) - 1;
   return {
     kind: 'settle_crossing',
     ...decodeOrigin(message),

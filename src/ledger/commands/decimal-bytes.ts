@@ -7,10 +7,10 @@ import { MAX_DIGITS } from './amounts';
 import { ResultCode } from './result-codes';
 import { isZero128, multiplyAdd128 } from './words';
 
-const POINT = 46;
-const ZERO = 48;
-const NINE = 57;
-const FIVE = 53;
+const ASCII_POINT = 46;
+const ASCII_ZERO = 48;
+const ASCII_NINE = 57;
+const ASCII_FIVE = 53;
 /** Maximum length of a decimal. Longer text is never a valid amount. */
 const MAX_TEXT_LENGTH = 128;
 
@@ -34,14 +34,14 @@ export class DecimalBytes {
     this.bytes = bytes;
     this.integerStart = start;
     this.integerEnd = at;
-    while (this.integerStart < this.integerEnd && bytes[this.integerStart] === ZERO) this.integerStart++;
+    while (this.integerStart < this.integerEnd && bytes[this.integerStart] === ASCII_ZERO) this.integerStart++;
     this.fractionStart = this.fractionEnd = at;
     if (at === end) return true;
-    if (bytes[at] !== POINT || at + 1 === end) return false;
+    if (bytes[at] !== ASCII_POINT || at + 1 === end) return false;
     this.fractionStart = at + 1;
     for (at++; at < end; at++) if (!isDigit(bytes[at])) return false;
     this.fractionEnd = end;
-    while (this.fractionEnd > this.fractionStart && bytes[this.fractionEnd - 1] === ZERO) this.fractionEnd--;
+    while (this.fractionEnd > this.fractionStart && bytes[this.fractionEnd - 1] === ASCII_ZERO) this.fractionEnd--;
     return true;
   }
 
@@ -85,16 +85,16 @@ export class DecimalBytes {
    * so only the first dropped digit affects the rounding.
    */
   readMinor(scale: number, halfUp: boolean, target: Uint32Array, at: number): ResultCode {
-    const dropped = this.fractionDigits - scale;
+    const excessDigits = this.fractionDigits - scale;
     if (this.integerEnd - this.integerStart > MAX_DIGITS - scale) return ResultCode.AMOUNT_TOO_LARGE;
-    if (dropped > 0 && !halfUp) return ResultCode.AMOUNT_PRECISION;
+    if (excessDigits > 0 && !halfUp) return ResultCode.AMOUNT_PRECISION;
     target.fill(0, at, at + 4);
     this.appendDigits(target, at, this.integerStart, this.integerEnd);
-    this.appendDigits(target, at, this.fractionStart, dropped > 0 ? this.fractionStart + scale : this.fractionEnd);
-    for (let missing = -dropped; missing > 0; missing -= 6) {
-      multiplyAdd128(target, at, 10 ** Math.min(missing, 6), 0);
+    this.appendDigits(target, at, this.fractionStart, excessDigits > 0 ? this.fractionStart + scale : this.fractionEnd);
+    for (let missingDigits = -excessDigits; missingDigits > 0; missingDigits -= 6) {
+      multiplyAdd128(target, at, 10 ** Math.min(missingDigits, 6), 0);
     }
-    if (dropped > 0 && (this.bytes[this.fractionStart + scale] as number) >= FIVE) {
+    if (excessDigits > 0 && (this.bytes[this.fractionStart + scale] as number) >= ASCII_FIVE) {
       multiplyAdd128(target, at, 1, 1);
       if (isTenToThe38(target, at)) return ResultCode.AMOUNT_TOO_LARGE;
     }
@@ -106,7 +106,7 @@ export class DecimalBytes {
       let digits = 0;
       let factor = 1;
       for (; i < end && factor < 1_000_000; i++) {
-        digits = digits * 10 + (this.bytes[i] as number) - ZERO;
+        digits = digits * 10 + (this.bytes[i] as number) - ASCII_ZERO;
         factor *= 10;
       }
       multiplyAdd128(target, at, factor, digits);
@@ -115,7 +115,7 @@ export class DecimalBytes {
 }
 
 function isDigit(byte: number | undefined): boolean {
-  return byte !== undefined && byte >= ZERO && byte <= NINE;
+  return byte !== undefined && byte >= ASCII_ZERO && byte <= ASCII_NINE;
 }
 
 /** Whether the value is 10^38 (0x4b3b4ca8_5a86c47a_098a2240_00000000), which results from rounding 38 nines up. */

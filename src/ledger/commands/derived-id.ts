@@ -6,7 +6,7 @@ const UUID_BYTES = 16;
 const TIME_BYTES = 6;
 const DIGIT_ZERO = 0x30;
 /** A reusable buffer for the most common hash input: the text of a UUID, a line feed and one digit. */
-const shortInput = Buffer.alloc(UUID_TEXT_LENGTH + 2, '\n');
+const scratchHashInput = Buffer.alloc(UUID_TEXT_LENGTH + 2, '\n');
 
 /**
  * Returns a function that derives the ids of a transaction's transfers. Each id comes from the SHA-256 of the
@@ -34,7 +34,7 @@ export function writeDerivedId(
   bytes: Buffer,
 ): void {
   // Get the digest as a string with one character per byte, which is much cheaper to create than a Buffer.
-  const digest = hash('sha256', inputOf(transaction, part), 'binary');
+  const digest = hash('sha256', hashInputOf(transaction, part), 'binary');
   for (let i = 0; i < UUID_BYTES; i++) bytes[i] = digest.charCodeAt(i);
   if (timeMs !== undefined) bytes.writeUIntBE(timeMs, 0, TIME_BYTES);
   bytes[6] = (digest.charCodeAt(6) & 0x0f) | (timeMs === undefined ? 0x80 : 0x70);
@@ -42,11 +42,11 @@ export function writeDerivedId(
 }
 
 /** Returns the input to hash. The most common form of input is written as bytes, which avoids building a string. */
-function inputOf(transaction: TransferId, part: number | string): Buffer | string {
+function hashInputOf(transaction: TransferId, part: number | string): Buffer | string {
   if (transaction.kind !== 'uuid' || typeof part !== 'number' || part > 9) return `${formatId(transaction)}\n${part}`;
-  writeUuidText(transaction.bytes, shortInput);
-  shortInput[UUID_TEXT_LENGTH + 1] = DIGIT_ZERO + part;
-  return shortInput;
+  writeUuidText(transaction.bytes, scratchHashInput);
+  scratchHashInput[UUID_TEXT_LENGTH + 1] = DIGIT_ZERO + part;
+  return scratchHashInput;
 }
 
 /** Derives a single id; see `idDeriver`. */

@@ -16,7 +16,7 @@ const ID_WORDS = 4;
  */
 const MAX_IDS_PER_RECORD = 5;
 /** The commands, apart from transfers, that need an id lookup when they are applied. */
-const OTHER_COMMANDS: ReadonlySet<number> = new Set([
+const OTHER_ID_COMMAND_FIELDS: ReadonlySet<number> = new Set([
   LogRecordField.SPLIT,
   LogRecordField.LABEL_TRANSFER,
   LogRecordField.CLAIM_ID,
@@ -31,27 +31,27 @@ export class IdCollector {
   private readonly range = new CommandRange();
   private readonly fields = new TransferFields();
   private words = new Uint32Array(0);
-  private used = 0;
+  private usedWords = 0;
 
   /**
    * Returns four words per id, in record order and possibly with duplicates. The result is valid until the next call.
    */
   collect(chunks: readonly Chunk[]): Uint32Array {
-    this.used = 0;
+    this.usedWords = 0;
     for (const chunk of chunks) {
       if (chunk.type !== RecordType.Ledger) continue;
       if (chunk.width === PACKED_ROW_BYTES) this.addPackedRows(chunk.body, chunk.count);
       else if (chunk.width === 0) this.addMessages(chunk.body, chunk.count);
     }
-    return this.words.subarray(0, this.used);
+    return this.words.subarray(0, this.usedWords);
   }
 
   private addPackedRows(body: Buffer, count: number): void {
     this.ensureCapacity(count);
     const { words } = this;
     const rows = wordsOf(body, count * PACKED_ROW_BYTES);
-    for (let i = 0, at = 0; i < count; i++, at += PACKED_ROW_WORDS, this.used += ID_WORDS) {
-      for (let j = 0; j < ID_WORDS; j++) words[this.used + j] = rows[at + j] as number;
+    for (let i = 0, at = 0; i < count; i++, at += PACKED_ROW_WORDS, this.usedWords += ID_WORDS) {
+      for (let j = 0; j < ID_WORDS; j++) words[this.usedWords + j] = rows[at + j] as number;
     }
   }
 
@@ -62,15 +62,15 @@ export class IdCollector {
       const start = at + LENGTH_BYTES;
       at = start + body.readUInt32LE(at);
       range.find(body, start, at);
-      if (OTHER_COMMANDS.has(range.field)) {
+      if (OTHER_ID_COMMAND_FIELDS.has(range.field)) {
         this.addOtherCommand(body, count - i);
         continue;
       }
-      const step = range.field === LogRecordField.START_CROSSING ? this.enterStart(body) : undefined;
+      const step = range.field === LogRecordField.START_CROSSING ? this.enterCrossTransferStart(body) : undefined;
       if (step === undefined && range.field !== LogRecordField.TRANSFER) continue;
       if (!decodeTransfer(this.wire, fields, body, range.start, range.end)) continue;
       if (step?.kind === 'start_crossing' && fields.reverses.isGiven)
-        writeOriginKey(step.to, step.reversed ?? 0, this.words.subarray(this.used, (this.used += ID_WORDS)));
+        writeOriginKey(step.to, step.reversed ?? 0, this.words.subarray(this.usedWords, (this.usedWords += ID_WORDS)));
       this.addId(fields.id);
       this.addId(fields.pending);
       this.addId(fields.reverses);
@@ -80,7 +80,7 @@ export class IdCollector {
   }
 
   /** Decodes a `start_crossing`, and narrows `range` to its transfer. */
-  private enterStart(body: Buffer): EncodedStep | undefined {
+  private enterCrossTransferStart(body: Buffer): EncodedStep | undefined {
     const { range } = this;
     const step = decodeEncodedStep(range.field, body, range.start, range.end);
     range.findInner(body, 1);
@@ -96,24 +96,25 @@ export class IdCollector {
     const ids: TransferId[] = order === undefined || order.action === 'send' ? [] : order.targets.map(({ id }) => id);
     if (command.kind === 'split' && command.request) ids.push(command.request.id);
     this.ensureCapacity(ids.length + remaining * MAX_IDS_PER_RECORD);
-    for (const id of [command.id, ...ids]) this.words.set(idFieldsOf(id).id.words, (this.used += ID_WORDS) - ID_WORDS);
+    for (const id of [command.id, ...ids])
+      this.words.set(idFieldsOf(id).id.words, (this.usedWords += ID_WORDS) - ID_WORDS);
     if (command.kind !== 'label_transfer' || command.origin === undefined) return;
     const { partition, start } = command.origin;
-    writeOriginKey(partition, start, this.words.subarray(this.used, (this.used += ID_WORDS)));
+    writeOriginKey(partition, start, this.words.subarray(this.usedWords, (this.usedWords += ID_WORDS)));
   }
 
   /** Adds an id to the result. Invalid ids are skipped, because their transfers are refused without a lookup. */
   private addId(id: IdFields): void {
     if (id.kind === IdKind.NONE || !this.fields.isIdValid(id)) return;
-    this.words.set(id.words, this.used);
-    this.used += ID_WORDS;
+    this.words.set(id.words, this.usedWords);
+    this.usedWords += ID_WORDS;
   }
 
   private ensureCapacity(ids: number): void {
-    const needed = this.used + ids * ID_WORDS;
-    if (needed <= this.words.length) return;
-    const grown = new Uint32Array(Math.max(needed, 2 * this.words.length));
-    grown.set(this.words.subarray(0, this.used));
-    this.words = grown;
+    const neededWords = this.usedWords + ids * ID_WORDS;
+    if (neededWords <= this.words.length) return;
+    const grownWords = new Uint32Array(Math.max(neededWords, 2 * this.words.length));
+    grownWords.set(this.words.subarray(0, this.usedWords));
+    this.words = grownWords;
   }
 }

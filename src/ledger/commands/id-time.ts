@@ -20,7 +20,7 @@ const BASE_62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const KSUID_EPOCH_SECONDS = 1_400_000_000;
 /** The lower 128 of a KSUID's 160 bits are random. */
 const KSUID_RANDOM_BITS = 128n;
-const KSUID_END = 1n << 160n;
+const KSUID_VALUE_LIMIT = 1n << 160n;
 
 const scratchId = new IdFields();
 
@@ -61,8 +61,8 @@ function timeOfUuid(words: Uint32Array): number | undefined {
   const first = swapBytes(word(words, 0));
   const second = swapBytes(word(words, 1));
   const isVersion7 = ((second >>> 12) & 0xf) === 7;
-  const isVariant = (word(words, 2) & 0xc0) === 0x80;
-  if (!isVersion7 || !isVariant) return undefined;
+  const isStandardVariant = (word(words, 2) & 0xc0) === 0x80;
+  if (!isVersion7 || !isStandardVariant) return undefined;
   return (first * 0x1_0000 + (second >>> 16)) * 1000;
 }
 
@@ -84,7 +84,7 @@ function timeOfKsuid(text: string): number | undefined {
     if (digit < 0) return undefined;
     value = value * 62n + BigInt(digit);
   }
-  if (value >= KSUID_END) return undefined;
+  if (value >= KSUID_VALUE_LIMIT) return undefined;
   return (Number(value >> KSUID_RANDOM_BITS) + KSUID_EPOCH_SECONDS) * 1_000_000;
 }
 

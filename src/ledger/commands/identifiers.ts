@@ -29,7 +29,7 @@ const HYPHEN = 0x2d;
 const HEX_DIGITS = '0123456789abcdef';
 const HEX_CODES = Uint8Array.from(HEX_DIGITS, (digit) => digit.charCodeAt(0));
 /** The characters of the UUID that `formatUuid` is working on. */
-const uuidCodes = Array.from({ length: 36 }, () => HYPHEN);
+const scratchUuidCharCodes = Array.from({ length: 36 }, () => HYPHEN);
 /** The value of each ASCII character as a hexadecimal digit, or -1 if it is not one. */
 const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
   HEX_DIGITS.indexOf(String.fromCharCode(code).toLowerCase()),
@@ -89,12 +89,12 @@ export function formatUuid(bytes: Uint8Array): string {
   for (let i = 0, at = 0; i < 16; i++, at += 2) {
     if (isAfterHyphen(i)) at++;
     const byte = bytes[i] as number;
-    uuidCodes[at] = HEX_DIGITS.charCodeAt(byte >>> 4);
-    uuidCodes[at + 1] = HEX_DIGITS.charCodeAt(byte & 0x0f);
+    scratchUuidCharCodes[at] = HEX_DIGITS.charCodeAt(byte >>> 4);
+    scratchUuidCharCodes[at + 1] = HEX_DIGITS.charCodeAt(byte & 0x0f);
   }
   // Build the string in one call. Concatenation would allocate a string for each part, and one more when the result is
   // first read.
-  return String.fromCharCode(...uuidCodes);
+  return String.fromCharCode(...scratchUuidCharCodes);
 }
 
 /** Like `formatUuid`, but reads the 16 bytes at `start` and writes the text to `target` as ASCII. */

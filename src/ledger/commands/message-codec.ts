@@ -100,7 +100,7 @@ export const texts = fieldType<readonly string[]>(
 );
 
 /** A repeated field of nested messages. */
-export function messages<T>(number: number, codec: MessageCodec<T>): MessageField<readonly T[]> {
+export function messageListField<T>(number: number, codec: MessageCodec<T>): MessageField<readonly T[]> {
   const write = (out: WireWriter, values: readonly T[]): void =>
     values.forEach((value) => out.message(number, codec.encode(value)));
   const read = (message: MessageFields): Decoded<readonly T[]> => {
@@ -111,7 +111,7 @@ export function messages<T>(number: number, codec: MessageCodec<T>): MessageFiel
 }
 
 /** A field whose value is converted to another type for storage, and converted back when it is decoded. */
-export function converted<Stored, T>(
+export function convertedField<Stored, T>(
   field: MessageField<Stored>,
   toStored: (value: T) => Stored,
   fromStored: (stored: Stored) => Decoded<T>,
@@ -124,8 +124,8 @@ export function converted<Stored, T>(
 }
 
 /** A field that is malformed unless its value passes a test. */
-export function checked<T>(field: MessageField<T>, isValid: (value: T) => boolean): MessageField<T> {
-  return converted(
+export function validatedField<T>(field: MessageField<T>, isValid: (value: T) => boolean): MessageField<T> {
+  return convertedField(
     field,
     (value: T) => value,
     (value) => (isValid(value) ? value : MALFORMED),
@@ -133,17 +133,17 @@ export function checked<T>(field: MessageField<T>, isValid: (value: T) => boolea
 }
 
 export function safeUint(number: number): MessageField<number> {
-  return checked(uint(number), Number.isSafeInteger);
+  return validatedField(uint(number), Number.isSafeInteger);
 }
 
 export function bool(number: number): MessageField<boolean> {
-  return converted(uint(number), Number, (value) => value !== 0);
+  return convertedField(uint(number), Number, (value) => value !== 0);
 }
 
 /** An optional signed integer of 16 bytes. */
 export function balanceLimit(number: number): MessageField<bigint | undefined> {
-  return converted(
-    checked(blob(number), ({ length }) => length === 0 || length === 16),
+  return convertedField(
+    validatedField(blob(number), ({ length }) => length === 0 || length === 16),
     (limit) => (limit === undefined ? Buffer.alloc(0) : i128ToBytes(limit)),
     (bytes) => (bytes.length === 0 ? undefined : i128FromBytes(bytes)),
   );

@@ -33,9 +33,9 @@ export class MessageFields {
     reader.reset(bytes, start, end);
     while (reader.next()) {
       const { field, type } = reader;
-      const expected = types[field - 1];
-      if (expected === 'b' && type === WireType.BYTES) this.add(field, reader.start, reader.length);
-      else if (expected === 'n' && type === WireType.VARINT) this.add(field, reader.low, reader.high);
+      const expectedType = types[field - 1];
+      if (expectedType === 'b' && type === WireType.BYTES) this.add(field, reader.start, reader.length);
+      else if (expectedType === 'n' && type === WireType.VARINT) this.add(field, reader.low, reader.high);
       else return false;
     }
     return !reader.malformed;
@@ -56,7 +56,7 @@ export class MessageFields {
     const values: T[] = [];
     for (let at = 0; at < this.used; at += ENTRIES_PER_FIELD) {
       if (this.entries[at] === field)
-        values.push(decode(this.source, this.first(at), this.first(at) + this.second(at)));
+        values.push(decode(this.source, this.startOrLowWord(at), this.startOrLowWord(at) + this.lengthOrHighWord(at)));
     }
     return values;
   }
@@ -64,7 +64,7 @@ export class MessageFields {
   /** Passes the field's value to `decode` without copying it. */
   decode<T>(field: number, decode: (bytes: Buffer, start: number, end: number) => T): T {
     const at = this.find(field);
-    return decode(this.source, this.first(at), this.first(at) + this.second(at));
+    return decode(this.source, this.startOrLowWord(at), this.startOrLowWord(at) + this.lengthOrHighWord(at));
   }
 
   /** Returns all values of a repeated field as strings, or undefined if any of them is not valid UTF-8. */
@@ -79,24 +79,27 @@ export class MessageFields {
   isText(...fields: number[]): boolean {
     for (const field of fields) {
       const at = this.find(field);
-      if (!isUtf8Range(this.source, this.first(at), this.first(at) + this.second(at))) return false;
+      if (!isUtf8Range(this.source, this.startOrLowWord(at), this.startOrLowWord(at) + this.lengthOrHighWord(at)))
+        return false;
     }
     return true;
   }
 
   text(field: number): string {
     const at = this.find(field);
-    return at < 0 ? '' : textOf(this.source, this.first(at), this.first(at) + this.second(at));
+    return at < 0
+      ? ''
+      : textOf(this.source, this.startOrLowWord(at), this.startOrLowWord(at) + this.lengthOrHighWord(at));
   }
 
   long(field: number): bigint {
     const at = this.find(field);
-    return toBigInt64(this.first(at), this.second(at));
+    return toBigInt64(this.startOrLowWord(at), this.lengthOrHighWord(at));
   }
 
   number(field: number): number {
     const at = this.find(field);
-    return joinWords(this.first(at), this.second(at));
+    return joinWords(this.startOrLowWord(at), this.lengthOrHighWord(at));
   }
 
   /** Whether the values of these fields are safe integers. */
@@ -110,11 +113,11 @@ export class MessageFields {
     return false;
   }
 
-  private add(field: number, first: number, second: number): void {
+  private add(field: number, startOrLowWord: number, lengthOrHighWord: number): void {
     const { entries, used } = this;
     entries[used] = field;
-    entries[used + 1] = first;
-    entries[used + 2] = second;
+    entries[used + 1] = startOrLowWord;
+    entries[used + 2] = lengthOrHighWord;
     this.used = used + ENTRIES_PER_FIELD;
   }
 
@@ -125,27 +128,27 @@ export class MessageFields {
     return at;
   }
 
-  private first(at: number): number {
+  private startOrLowWord(at: number): number {
     return at < 0 ? 0 : (this.entries[at + 1] as number);
   }
 
-  private second(at: number): number {
+  private lengthOrHighWord(at: number): number {
     return at < 0 ? 0 : (this.entries[at + 2] as number);
   }
 
   private copyAt(at: number): Buffer {
-    return copyOf(this.source, this.first(at), this.first(at) + this.second(at));
+    return copyOf(this.source, this.startOrLowWord(at), this.startOrLowWord(at) + this.lengthOrHighWord(at));
   }
 }
 
 /** Up to these lengths, copying bytes or decoding text in a loop is faster than a call into C++. */
-const SHORT_BYTES = 24;
-const SHORT_TEXT = 6;
+const MAX_LOOP_COPY_BYTES = 24;
+const SHORT_TEXT_BYTES = 6;
 
 /** Copies a range into a new buffer. */
 export function copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
   if (end === start) return EMPTY;
-  if (end - start > SHORT_BYTES) return Buffer.from(bytes.subarray(start, end));
+  if (end - start > MAX_LOOP_COPY_BYTES) return Buffer.from(bytes.subarray(start, end));
   const copy = Buffer.allocUnsafe(end - start);
   for (let at = start; at < end; at++) copy[at - start] = bytes[at] as number;
   return copy;
@@ -160,7 +163,7 @@ function isUtf8Range(bytes: Buffer, start: number, end: number): boolean {
 export function textOf(bytes: Uint8Array, start: number, end: number): string {
   let text = '';
   let at = start;
-  if (end - start <= SHORT_TEXT)
+  if (end - start <= SHORT_TEXT_BYTES)
     for (; at < end && (bytes[at] as number) < 0x80; at++) text += String.fromCharCode(bytes[at] as number);
   if (at === end) return text;
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -33,7 +33,7 @@ import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 export { OUTCOME_ROW_BYTES };
 export const OUTCOME_ROW_WORDS = 16;
 /** Multiplier for the upper 8 bits of the 32-bit hold number. The lower 24 bits are stored next to the scale. */
-const HOLD_UPPER_FACTOR = 1 << 24;
+const HOLD_HIGH_BYTE_FACTOR = 1 << 24;
 
 export const OutcomeFlag = {
   /** The command is a retry of one that already succeeded or was refused, and this is the original outcome. */
@@ -169,7 +169,7 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     timestamp: readUnsigned(rows, at + 48),
     scale: rows.readUInt8(at + 56),
     effect,
-    hold: rows.readUInt8(at + 1) * HOLD_UPPER_FACTOR + rows.readUIntLE(at + 57, 3),
+    hold: rows.readUInt8(at + 1) * HOLD_HIGH_BYTE_FACTOR + rows.readUIntLE(at + 57, 3),
     keepsHold: (flags & OutcomeFlag.KEEPS_HOLD) !== 0 || undefined,
     inheritsLabels: (flags & OutcomeFlag.INHERITS_LABELS) !== 0 || undefined,
     condition: rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) >>> CONDITION_SHIFT || undefined,
@@ -228,12 +228,12 @@ export function firstCorruptOutcome(rows: Buffer, firstOffset: number): number {
  * times as long.
  */
 function rowChecksum(words: Uint32Array, at: number, offset: number): number {
-  let mixed = 0x9e3779b9 ^ lowWord(offset) ^ Math.imul(highWord(offset), 0xc2b2ae35);
+  let checksumState = 0x9e3779b9 ^ lowWord(offset) ^ Math.imul(highWord(offset), 0xc2b2ae35);
   for (let word = at; word < at + CHECKSUM_INDEX; word++) {
-    mixed = Math.imul(mixed ^ words[word]!, 0x85ebca6b);
-    mixed ^= mixed >>> 15;
+    checksumState = Math.imul(checksumState ^ words[word]!, 0x85ebca6b);
+    checksumState ^= checksumState >>> 15;
   }
-  return mixed >>> 0;
+  return checksumState >>> 0;
 }
 
 function isAligned(rows: Buffer): boolean {

@@ -110,8 +110,13 @@ export function validateRows(rows: Buffer): PackedRowError | undefined {
 }
 
 function validateRow(words: Uint32Array, at: number): ValidationErrorName | undefined {
-  const id0 = word(words, at);
-  if ((id0 === 0 || id0 === ALL_ONES) && words[at + 1] === id0 && words[at + 2] === id0 && words[at + 3] === id0) {
+  const firstIdWord = word(words, at);
+  if (
+    (firstIdWord === 0 || firstIdWord === ALL_ONES) &&
+    words[at + 1] === firstIdWord &&
+    words[at + 2] === firstIdWord &&
+    words[at + 3] === firstIdWord
+  ) {
     return 'id_invalid';
   }
   const debitLow = word(words, at + 4);
@@ -120,10 +125,10 @@ function validateRow(words: Uint32Array, at: number): ValidationErrorName | unde
   const creditHigh = word(words, at + 7);
   if ((debitLow | debitHigh) === 0) return 'debit_account_required';
   if ((creditLow | creditHigh) === 0) return 'credit_account_required';
-  const amountTop = word(words, at + 11);
-  if ((word(words, at + 8) | word(words, at + 9) | word(words, at + 10) | amountTop) === 0)
+  const amountHighestWord = word(words, at + 11);
+  if ((word(words, at + 8) | word(words, at + 9) | word(words, at + 10) | amountHighestWord) === 0)
     return 'amount_must_not_be_zero';
-  if (amountTop !== 0 && toBigInt128(words, at + 8) > MAX_MINOR) return 'amount_too_large';
+  if (amountHighestWord !== 0 && toBigInt128(words, at + 8) > MAX_MINOR) return 'amount_too_large';
   if ((word(words, at + 15) & ~PACKED_FLAGS) !== 0) return 'flags_invalid';
   return debitLow === creditLow && debitHigh === creditHigh ? 'accounts_must_be_different' : undefined;
 }

@@ -192,23 +192,23 @@ export function decodeLogRecord(value: Buffer): LogRecord | undefined {
 function decodeOutcome(bytes: Buffer): Outcome | undefined {
   const reader = new WireReader();
   reader.reset(bytes, 0, bytes.length);
-  const numbers = new Map<number, number>();
-  const bytesOf = new Map<number, Buffer>();
+  const numbersByField = new Map<number, number>();
+  const bytesByField = new Map<number, Buffer>();
   while (reader.next()) {
-    if (reader.type === WireType.VARINT) numbers.set(reader.field, reader.value);
+    if (reader.type === WireType.VARINT) numbersByField.set(reader.field, reader.value);
     else if (reader.type === WireType.BYTES) {
-      bytesOf.set(reader.field, bytes.subarray(reader.start, reader.start + reader.length));
+      bytesByField.set(reader.field, bytes.subarray(reader.start, reader.start + reader.length));
     }
   }
   if (reader.malformed) return undefined;
-  const number = (field: number): number => numbers.get(field) ?? 0;
-  const text = (field: number): string => bytesOf.get(field)?.toString('utf8') ?? '';
+  const number = (field: number): number => numbersByField.get(field) ?? 0;
+  const text = (field: number): string => bytesByField.get(field)?.toString('utf8') ?? '';
   const amount = (field: number): bigint => {
-    const found = bytesOf.get(field);
-    return found?.length === 16 ? u128FromBytes(found) : 0n;
+    const amountBytes = bytesByField.get(field);
+    return amountBytes?.length === 16 ? u128FromBytes(amountBytes) : 0n;
   };
   const offset = number(Field.OFFSET);
-  const holdId = bytesOf.get(Field.HOLD_ID);
+  const holdId = bytesByField.get(Field.HOLD_ID);
   return {
     result: number(Field.RESULT),
     replayed: number(Field.REPLAYED) !== 0,

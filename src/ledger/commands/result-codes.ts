@@ -25,10 +25,15 @@ export interface ResultInfo {
 
 type ResultDetails = Omit<ResultInfo, 'name'>;
 
-const refused = (message: string): ResultDetails => ({ message, grpc: 'FAILED_PRECONDITION', http: 422, burns: false });
-const burned = (message: string): ResultDetails => ({ ...refused(message), burns: true });
+const refusalDetails = (message: string): ResultDetails => ({
+  message,
+  grpc: 'FAILED_PRECONDITION',
+  http: 422,
+  burns: false,
+});
+const burningRefusal = (message: string): ResultDetails => ({ ...refusalDetails(message), burns: true });
 const notFound = (message: string, burns: boolean): ResultDetails => ({ message, grpc: 'NOT_FOUND', http: 422, burns });
-const exists = (difference: string): ResultDetails => ({
+const conflictDetails = (difference: string): ResultDetails => ({
   message: `This already exists with ${difference}; nothing was changed.`,
   grpc: 'ALREADY_EXISTS',
   http: 409,
@@ -167,116 +172,124 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.OK]: { message: '', grpc: 'OK', http: 201, burns: false },
   [ResultCode.DEBIT_ACCOUNT_NOT_FOUND]: notFound('The debit account does not exist.', true),
   [ResultCode.CREDIT_ACCOUNT_NOT_FOUND]: notFound('The credit account does not exist.', true),
-  [ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER]: refused(
+  [ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER]: refusalDetails(
     'The accounts are in different ledgers, or not in the ledger that the transfer names.',
   ),
-  [ResultCode.DEBIT_ACCOUNT_CLOSED]: burned('The debit account is closed.'),
-  [ResultCode.CREDIT_ACCOUNT_CLOSED]: burned('The credit account is closed.'),
-  [ResultCode.INSUFFICIENT_FUNDS]: burned('The debit account has less available than the amount of the transfer.'),
-  [ResultCode.EXCEEDS_MAX_BALANCE]: burned('The credit account would exceed its maximum balance.'),
-  [ResultCode.OVERFLOW]: refused("An account's total debits or credits would exceed 38 digits."),
-  [ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT]: exists('another debit account'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT]: exists('another credit account'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_AMOUNT]: exists('another amount'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_CODE]: exists('another code'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_USER_DATA]: exists('other user data'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_METADATA]: exists('other metadata'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_FLAGS]: exists('other flags'),
+  [ResultCode.DEBIT_ACCOUNT_CLOSED]: burningRefusal('The debit account is closed.'),
+  [ResultCode.CREDIT_ACCOUNT_CLOSED]: burningRefusal('The credit account is closed.'),
+  [ResultCode.INSUFFICIENT_FUNDS]: burningRefusal(
+    'The debit account has less available than the amount of the transfer.',
+  ),
+  [ResultCode.EXCEEDS_MAX_BALANCE]: burningRefusal('The credit account would exceed its maximum balance.'),
+  [ResultCode.OVERFLOW]: refusalDetails("An account's total debits or credits would exceed 38 digits."),
+  [ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT]: conflictDetails('another debit account'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT]: conflictDetails('another credit account'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_AMOUNT]: conflictDetails('another amount'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_CODE]: conflictDetails('another code'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_USER_DATA]: conflictDetails('other user data'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_METADATA]: conflictDetails('other metadata'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_FLAGS]: conflictDetails('other flags'),
   [ResultCode.LEDGER_NOT_FOUND]: notFound('The ledger does not exist.', false),
-  [ResultCode.EXISTS_WITH_DIFFERENT_LEDGER]: exists('another ledger'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_LIMITS]: exists('other limits'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_SCALE]: exists('another scale'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_OPTIONS]: exists('another auto_open or rounding'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_LEDGER]: conflictDetails('another ledger'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_LIMITS]: conflictDetails('other limits'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_SCALE]: conflictDetails('another scale'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_OPTIONS]: conflictDetails('another auto_open or rounding'),
   [ResultCode.MALFORMED_RECORD]: malformed('The record could not be decoded and changed nothing.'),
   [ResultCode.AMOUNT_PRECISION]: VALIDATION_ERRORS.amount_precision,
   [ResultCode.AMOUNT_MUST_NOT_BE_ZERO]: VALIDATION_ERRORS.amount_must_not_be_zero,
   [ResultCode.AMOUNT_TOO_LARGE]: VALIDATION_ERRORS.amount_too_large,
   [ResultCode.ACCOUNTS_MUST_BE_DIFFERENT]: VALIDATION_ERRORS.accounts_must_be_different,
-  [ResultCode.PENDING_TRANSFER_NOT_FOUND]: refused('There is no pending transfer with this id.'),
-  [ResultCode.PENDING_TRANSFER_NOT_PENDING]: refused('The transfer with this id is not a pending one.'),
-  [ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refused(
+  [ResultCode.PENDING_TRANSFER_NOT_FOUND]: refusalDetails('There is no pending transfer with this id.'),
+  [ResultCode.PENDING_TRANSFER_NOT_PENDING]: refusalDetails('The transfer with this id is not a pending one.'),
+  [ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refusalDetails(
     'The hold is between different accounts than the ones given.',
   ),
-  [ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED]: refused('The amount exceeds what is held.'),
-  [ResultCode.PENDING_TRANSFER_ALREADY_POSTED]: refused('The hold has already been posted.'),
-  [ResultCode.PENDING_TRANSFER_ALREADY_VOIDED]: refused('The hold has already been voided.'),
-  [ResultCode.PENDING_TRANSFER_EXPIRED]: refused('The hold has expired.'),
-  [ResultCode.LINKED_TRANSFER_FAILED]: refused(
+  [ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED]: refusalDetails('The amount exceeds what is held.'),
+  [ResultCode.PENDING_TRANSFER_ALREADY_POSTED]: refusalDetails('The hold has already been posted.'),
+  [ResultCode.PENDING_TRANSFER_ALREADY_VOIDED]: refusalDetails('The hold has already been voided.'),
+  [ResultCode.PENDING_TRANSFER_EXPIRED]: refusalDetails('The hold has expired.'),
+  [ResultCode.LINKED_TRANSFER_FAILED]: refusalDetails(
     'Another transfer in the transaction failed, so none of its transfers were applied.',
   ),
-  [ResultCode.LIMIT_VIOLATED]: refused("The account's balance, including holds, is outside the new limits."),
-  [ResultCode.ID_EXPIRED]: refused('The id is older than the cluster remembers ids, so it may have been used before.'),
+  [ResultCode.LIMIT_VIOLATED]: refusalDetails("The account's balance, including holds, is outside the new limits."),
+  [ResultCode.ID_EXPIRED]: refusalDetails(
+    'The id is older than the cluster remembers ids, so it may have been used before.',
+  ),
   [ResultCode.ACCOUNT_NOT_FOUND]: notFound('The account does not exist.', false),
-  [ResultCode.REVERSED_TRANSFER_NOT_FOUND]: refused('There is no transfer with the id to reverse.'),
-  [ResultCode.REVERSED_TRANSFER_NOT_POSTED]: refused(
+  [ResultCode.REVERSED_TRANSFER_NOT_FOUND]: refusalDetails('There is no transfer with the id to reverse.'),
+  [ResultCode.REVERSED_TRANSFER_NOT_POSTED]: refusalDetails(
     'The transfer to reverse moved no money: it was refused, is pending, or is a void.',
   ),
-  [ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refused(
+  [ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refusalDetails(
     "A reversal goes from the original transfer's payee back to its payer.",
   ),
-  [ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED]: refused(
+  [ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED]: refusalDetails(
     'All reversals of a transfer together cannot exceed what it moved.',
   ),
   [ResultCode.EXISTS]: {
-    ...exists(''),
+    ...conflictDetails(''),
     message: 'A transfer with this id already exists outside this transaction, so the transaction was not applied.',
   },
-  [ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID]: exists('another pending id'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_REVERSES]: exists('another transfer to reverse'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT]: exists('another timeout'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME]: exists('another effective time'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME]: exists('another imported time'),
-  [ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS]: exists('other transfers, or in another order'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID]: conflictDetails('another pending id'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_REVERSES]: conflictDetails('another transfer to reverse'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT]: conflictDetails('another timeout'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME]: conflictDetails('another effective time'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME]: conflictDetails('another imported time'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS]: conflictDetails('other transfers, or in another order'),
   [ResultCode.ID_MUST_CARRY_TIME]: VALIDATION_ERRORS.id_must_carry_time,
-  [ResultCode.IMPORTED_TIME_IN_FUTURE]: refused("The imported time is later than the ledger's own time."),
+  [ResultCode.IMPORTED_TIME_IN_FUTURE]: refusalDetails("The imported time is later than the ledger's own time."),
   [ResultCode.TRANSFER_UNDER_WAY]: unavailable(
     'The cross-partition transfer is in progress and may still succeed. Retry with the same id to get its result.',
   ),
   [ResultCode.PARTITION_UNAVAILABLE]: unavailable(
     'The transfer had to wait for another partition of the ledger, which did not answer in time. Nothing was done; try again.',
   ),
-  [ResultCode.EXISTS_WITH_DIFFERENT_LABELS]: exists('other labels'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_LABELS]: conflictDetails('other labels'),
   [ResultCode.LABELS_TOO_LARGE]: malformed(
     'A transfer or an account has at most 32 labels, with 2,048 bytes of keys and values in all, including inherited ones.',
   ),
-  [ResultCode.CONDITION_FAILED]: burned('A condition of the request was not met.'),
+  [ResultCode.CONDITION_FAILED]: burningRefusal('A condition of the request was not met.'),
   [ResultCode.SOURCE_UNLIMITED]: malformed('To send everything, each source needs a minimum balance or a max.'),
   [ResultCode.SEND_AMOUNTS_MISMATCH]: malformed(
     'The fixed amounts must not exceed the amount, and must add up to it if no destination has a share.',
   ),
-  [ResultCode.RECORD_UNUSED]: refused('The record was reserved for a transfer that turned out not to be needed.'),
-  [ResultCode.ACCOUNT_NOT_IN_CHART]: refused(
+  [ResultCode.RECORD_UNUSED]: refusalDetails(
+    'The record was reserved for a transfer that turned out not to be needed.',
+  ),
+  [ResultCode.ACCOUNT_NOT_IN_CHART]: refusalDetails(
     "The account does not exist, and its name matches no pattern of the ledger's chart.",
   ),
-  [ResultCode.PERIOD_CLOSED]: refused('The effective time is in a closed period. Give a later one, or none.'),
-  [ResultCode.CLOSE_TIME_IN_FUTURE]: refused("A period cannot be closed before it has ended by the ledger's clock."),
-  [ResultCode.TOO_MANY_CLOSED_PERIODS]: refused('A ledger has at most 10,000 closed periods.'),
+  [ResultCode.PERIOD_CLOSED]: refusalDetails('The effective time is in a closed period. Give a later one, or none.'),
+  [ResultCode.CLOSE_TIME_IN_FUTURE]: refusalDetails(
+    "A period cannot be closed before it has ended by the ledger's clock.",
+  ),
+  [ResultCode.TOO_MANY_CLOSED_PERIODS]: refusalDetails('A ledger has at most 10,000 closed periods.'),
 };
 
-const BY_CODE = Object.fromEntries(
+const INFO_BY_CODE = Object.fromEntries(
   Object.entries(RESULT_DETAILS).map(([code, details]) => [
     code,
     { ...details, name: ResultCode[Number(code)]?.toLowerCase() },
   ]),
 ) as Record<ResultCode, ResultInfo>;
 
-const BY_NAME = new Map<string, ResultInfo>(
-  [...Object.values(VALIDATION_ERRORS), ...Object.values(BY_CODE)].map((info) => [info.name, info]),
+const INFO_BY_NAME = new Map<string, ResultInfo>(
+  [...Object.values(VALIDATION_ERRORS), ...Object.values(INFO_BY_CODE)].map((info) => [info.name, info]),
 );
 const CODE_BY_NAME = new Map<string, ResultCode>(
-  Object.entries(BY_CODE).map(([code, info]) => [info.name, Number(code) as ResultCode]),
+  Object.entries(INFO_BY_CODE).map(([code, info]) => [info.name, Number(code) as ResultCode]),
 );
 
 /** Throws a RangeError for an unknown result code, which only a bug can cause. */
 export function resultInfo(code: ResultCode): ResultInfo {
-  const info = BY_CODE[code] as ResultInfo | undefined;
+  const info = INFO_BY_CODE[code] as ResultInfo | undefined;
   if (info === undefined) throw new RangeError(`There is no result with the number ${String(code)}.`);
   return info;
 }
 
 /** Whether this program knows a result with this number. */
 export function isResultCode(code: number): code is ResultCode {
-  return code in BY_CODE;
+  return code in INFO_BY_CODE;
 }
 
 /** Returns the lower-case name of a result, such as `insufficient_funds` for `ResultCode.INSUFFICIENT_FUNDS`. */
@@ -291,10 +304,10 @@ export function resultCodeByName(name: string): ResultCode | undefined {
 
 /** Looks up a result or a validation error. Returns undefined for an unknown name. */
 export function resultInfoByName(name: string): ResultInfo | undefined {
-  return BY_NAME.get(name);
+  return INFO_BY_NAME.get(name);
 }
 
 /** Whether a transfer with this result uses up its id, so that every retry gets the same refusal. */
 export function burnsId(code: ResultCode): boolean {
-  return BY_CODE[code].burns;
+  return INFO_BY_CODE[code].burns;
 }

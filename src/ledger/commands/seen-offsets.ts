@@ -13,10 +13,10 @@ export interface SeenOffset {
 }
 
 /** Returns a copy of an encoded LogRecord with the seen offsets appended. */
-export function withSeenOffsets(record: Buffer, seen: readonly SeenOffset[]): Buffer {
+export function withSeenOffsets(record: Buffer, seenOffsets: readonly SeenOffset[]): Buffer {
   const out = new WireWriter();
   out.raw(record);
-  for (const { partition, nextOffset } of seen) {
+  for (const { partition, nextOffset } of seenOffsets) {
     const message = new WireWriter();
     message.uint(1, partition);
     message.uint(2, nextOffset);
@@ -27,15 +27,15 @@ export function withSeenOffsets(record: Buffer, seen: readonly SeenOffset[]): Bu
 
 /** Reads the seen offsets of an encoded LogRecord. Returns an empty list if the record is malformed. */
 export function readSeenOffsets(record: Buffer): readonly SeenOffset[] {
-  const seen: SeenOffset[] = [];
+  const seenOffsets: SeenOffset[] = [];
   const reader = new WireReader();
   reader.reset(record, 0, record.length);
   while (reader.next()) {
     if (reader.field === LogRecordField.SEEN && reader.type === WireType.BYTES) {
-      seen.push(decodeSeenOffset(record, reader.start, reader.start + reader.length));
+      seenOffsets.push(decodeSeenOffset(record, reader.start, reader.start + reader.length));
     }
   }
-  return reader.malformed ? [] : seen;
+  return reader.malformed ? [] : seenOffsets;
 }
 
 function decodeSeenOffset(record: Buffer, start: number, end: number): SeenOffset {

@@ -14,8 +14,9 @@ const HYPHEN = 0x2d;
  * the first field.
  */
 export function withTextId(transfer: Buffer): Buffer {
-  const rest = PREFIX_BYTES + UUID_BYTES;
-  if (transfer[0] !== UUID_TAG || transfer[1] !== UUID_BYTES || transfer.length < rest) return Buffer.from(transfer);
+  const restStart = PREFIX_BYTES + UUID_BYTES;
+  if (transfer[0] !== UUID_TAG || transfer[1] !== UUID_BYTES || transfer.length < restStart)
+    return Buffer.from(transfer);
   const copy = Buffer.allocUnsafe(transfer.length + UUID_CHARACTERS - UUID_BYTES);
   // The copy includes the old binary id, which is then overwritten with the text form.
   copy.set(transfer, UUID_CHARACTERS - UUID_BYTES);

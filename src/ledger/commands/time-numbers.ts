@@ -26,7 +26,7 @@ export function isPlausibleMicros(micros: number): boolean {
 
 /** Whether a 14-digit number looks like a date and time (YYYYMMDDhhmmss) rather than microseconds in August 1970. */
 function isCompactTime(digits: number): boolean {
-  const part = (from: number, size: number): number => Math.floor(digits / 10 ** from) % 10 ** size;
-  const isDay = part(8, 2) >= 1 && part(8, 2) <= 12 && part(6, 2) >= 1 && part(6, 2) <= 31;
-  return isDay && part(4, 2) < 24 && part(2, 2) < 60 && part(0, 2) < 60;
+  const digitsAt = (from: number, size: number): number => Math.floor(digits / 10 ** from) % 10 ** size;
+  const isValidMonthAndDay = digitsAt(8, 2) >= 1 && digitsAt(8, 2) <= 12 && digitsAt(6, 2) >= 1 && digitsAt(6, 2) <= 31;
+  return isValidMonthAndDay && digitsAt(4, 2) < 24 && digitsAt(2, 2) < 60 && digitsAt(0, 2) < 60;
 }

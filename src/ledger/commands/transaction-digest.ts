@@ -2,19 +2,19 @@ import { createHash } from 'node:crypto';
 import { encodeTransfer } from './command-codec';
 import { type ReferringCommand, type TransferCommand } from './commands';
 
-const DOMAIN = 'ledger-node/spread-group/v1\0';
+const HASH_DOMAIN_PREFIX = 'ledger-node/spread-group/v1\0';
 
 /**
  * Returns the SHA-256 of a transaction's transfers, in order. A retry of the transaction must produce the same digest,
  * so this format must never change. The accounts must be given by name.
  */
 export function transactionDigest(transfers: readonly (TransferCommand | ReferringCommand)[]): Buffer {
-  return digestOfEncoded(transfers.map(encodeTransfer));
+  return digestOfEncodedTransfers(transfers.map(encodeTransfer));
 }
 
 /** Like `transactionDigest`, for transfers that are already encoded. */
-export function digestOfEncoded(transfers: readonly Buffer[]): Buffer {
-  const hash = createHash('sha256').update(DOMAIN);
+export function digestOfEncodedTransfers(transfers: readonly Buffer[]): Buffer {
+  const hash = createHash('sha256').update(HASH_DOMAIN_PREFIX);
   for (const bytes of transfers) {
     const length = Buffer.alloc(4);
     length.writeUInt32LE(bytes.length);

@@ -94,9 +94,9 @@ export class WireReader {
 }
 
 /** A length below this value is encoded in one byte. */
-const ONE_BYTE_LENGTHS = 0x80;
+const ONE_BYTE_LENGTH_LIMIT = 0x80;
 /** Up to this length, a loop copies bytes faster than a call into C++. */
-const SHORT_BYTES = 48;
+const MAX_LOOP_COPY_BYTES = 48;
 const WORD_BYTES = 4;
 
 /** Writes the fields of a message to a growing buffer. As usual in proto3, fields with default values are left out. */
@@ -166,7 +166,7 @@ export class WireWriter {
 
   endNested(start: number): void {
     const length = this.used - start - 1;
-    if (length < ONE_BYTE_LENGTHS) {
+    if (length < ONE_BYTE_LENGTH_LIMIT) {
       this.buffer[start] = length;
       return;
     }
@@ -208,7 +208,7 @@ export class WireWriter {
   rawRange(source: Uint8Array, start: number, length: number): void {
     this.ensureCapacity(length);
     const { buffer, used } = this;
-    if (length > SHORT_BYTES)
+    if (length > MAX_LOOP_COPY_BYTES)
       buffer.set(length === source.length ? source : source.subarray(start, start + length), used);
     else for (let i = 0; i < length; i++) buffer[used + i] = source[start + i] as number;
     this.used = used + length;
@@ -229,7 +229,7 @@ export class WireWriter {
    * Fast path for short ASCII strings that avoids a call into C++. Returns false and writes nothing for other strings.
    */
   private tryWriteShortAscii(field: number, value: string): boolean {
-    if (value.length >= ONE_BYTE_LENGTHS) return false;
+    if (value.length >= ONE_BYTE_LENGTH_LIMIT) return false;
     const start = this.used;
     this.beginBytes(field, value.length);
     this.ensureCapacity(value.length);
@@ -252,22 +252,22 @@ export class WireWriter {
 
   private longVarint(value: number | bigint): void {
     this.ensureCapacity(10);
-    let small = typeof value === 'number' && value <= 0x7fff_ffff ? value : 0;
-    if (small !== value) {
+    let smallValue = typeof value === 'number' && value <= 0x7fff_ffff ? value : 0;
+    if (smallValue !== value) {
       let rest = BigInt(value);
       if (rest < 0n || rest >= 1n << 64n) throw new RangeError(`${value} is not an unsigned 64-bit integer.`);
       for (; rest > 0x7fff_ffffn; rest >>= 7n) this.buffer[this.used++] = Number(rest & 0x7fn) | 0x80;
-      small = Number(rest);
+      smallValue = Number(rest);
     }
-    if (small < 0) throw new RangeError(`${value} is not an unsigned 64-bit integer.`);
-    for (; small >= 0x80; small >>>= 7) this.buffer[this.used++] = (small & 0x7f) | 0x80;
-    this.buffer[this.used++] = small;
+    if (smallValue < 0) throw new RangeError(`${value} is not an unsigned 64-bit integer.`);
+    for (; smallValue >= 0x80; smallValue >>>= 7) this.buffer[this.used++] = (smallValue & 0x7f) | 0x80;
+    this.buffer[this.used++] = smallValue;
   }
 
   private ensureCapacity(extraBytes: number): void {
     if (this.used + extraBytes <= this.buffer.length) return;
-    const grown = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.used + extraBytes));
-    this.buffer.copy(grown, 0, 0, this.used);
-    this.buffer = grown;
+    const grownBuffer = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.used + extraBytes));
+    this.buffer.copy(grownBuffer, 0, 0, this.used);
+    this.buffer = grownBuffer;
   }
 }

@@ -5,7 +5,7 @@
  * Words are read as non-negative doubles, so the sum of two words and a carry is exact.
  */
 
-const WORD = 0x1_0000_0000;
+const WORD_RANGE = 0x1_0000_0000;
 
 // Typed arrays are written to disk and hashed as they are in memory, so the machine must be little-endian.
 if (new Uint8Array(Uint32Array.of(1).buffer)[0] !== 1) {
@@ -34,16 +34,16 @@ export function lowWord(value: number): number {
 
 /** The upper 32 bits of a safe integer; all ones for -1. */
 export function highWord(value: number): number {
-  return Math.floor(value / WORD) >>> 0;
+  return Math.floor(value / WORD_RANGE) >>> 0;
 }
 
 /** Combines two words into a signed 64-bit integer. Exact for safe integers. */
 export function joinSigned(low: number, high: number): number {
-  return (high | 0) * WORD + low;
+  return (high | 0) * WORD_RANGE + low;
 }
 
 export function joinWords(low: number, high: number): number {
-  return high * WORD + low;
+  return high * WORD_RANGE + low;
 }
 
 /** Returns -1, 0 or 1 if the 128-bit integer at `a[ai]` is less than, equal to or greater than the one at `b[bi]`. */
@@ -62,7 +62,7 @@ export function add128(target: Uint32Array, ti: number, addend: Uint32Array, ai:
   for (let i = 0; i < 4; i++) {
     const sum = word(target, ti + i) + word(addend, ai + i) + carry;
     target[ti + i] = sum;
-    carry = sum >= WORD ? 1 : 0;
+    carry = sum >= WORD_RANGE ? 1 : 0;
   }
 }
 
@@ -94,7 +94,7 @@ export function multiplyAdd128(target: Uint32Array, ti: number, factor: number, 
     const product = word(target, ti + i) * factor + carry;
     const low = product >>> 0;
     target[ti + i] = low;
-    carry = (product - low) / WORD;
+    carry = (product - low) / WORD_RANGE;
   }
 }
 

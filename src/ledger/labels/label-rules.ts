@@ -19,11 +19,11 @@ export function labelTransfer(tables: Tables, command: LabelTransferCommand, con
     ? findIncomingTransfer(transfers, origin.partition, origin.start, Buffer.from(formatId(id), 'utf8'))
     : transfers.findId(id);
   if (row < 0 || transfers.offset(row) !== command.offset) return false;
-  const before = labelsOfTransfer(tables, row, transfers.readExtras(row, new TransferExtras()));
-  const after = changedLabels(before, command.change);
-  if (after !== undefined) storeLabels(tables, NoteKind.TRANSFER_LABELS, row, before, after);
+  const labelsBefore = labelsOfTransfer(tables, row, transfers.readExtras(row, new TransferExtras()));
+  const labelsAfter = changedLabels(labelsBefore, command.change);
+  if (labelsAfter !== undefined) storeLabels(tables, NoteKind.TRANSFER_LABELS, row, labelsBefore, labelsAfter);
   const [debit, credit] = [transfers.debit(row), transfers.credit(row)];
   const ledger = debit === 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(debit));
-  context.write(after === undefined ? ResultCode.LABELS_TOO_LARGE : ResultCode.OK, 0, debit, credit, ledger);
+  context.write(labelsAfter === undefined ? ResultCode.LABELS_TOO_LARGE : ResultCode.OK, 0, debit, credit, ledger);
   return true;
 }

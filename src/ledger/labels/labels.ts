@@ -63,7 +63,7 @@ export function withChange(labels: Labels, change: LabelChange): Labels {
 }
 
 /** Returns the labels of `referenced` that `own` does not override. */
-export function inheritedFrom(referenced: Labels, own: Labels): Labels {
+export function inheritedLabelsOf(referenced: Labels, own: Labels): Labels {
   return Object.fromEntries(Object.entries(referenced).filter(([key]) => !Object.hasOwn(own, key)));
 }
 
@@ -93,8 +93,9 @@ export function decodeLabels(bytes: Uint8Array): StoredLabels | undefined {
   const inherited: Record<string, string> = {};
   const reader = new WireReader();
   reader.reset(bytes, 0, bytes.length);
-  for (let previous = OWN_FIELD; reader.next(); previous = reader.field) {
-    if (reader.type !== WireType.BYTES || reader.field < previous || reader.field > INHERITED_FIELD) return undefined;
+  for (let previousField = OWN_FIELD; reader.next(); previousField = reader.field) {
+    if (reader.type !== WireType.BYTES || reader.field < previousField || reader.field > INHERITED_FIELD)
+      return undefined;
     const pair = readPair(bytes, reader.start, reader.start + reader.length);
     if (pair === undefined || !isValidPair(pair)) return undefined;
     (reader.field === OWN_FIELD ? own : inherited)[pair[0]] = pair[1];
@@ -125,7 +126,7 @@ export function allLabels(bytes: Uint8Array | undefined): Labels {
  * Returns the encoded labels that the request set, without the inherited labels. The labels of a retry are compared
  * with these labels only.
  */
-export function ownPart(bytes: Uint8Array): Uint8Array {
+export function ownLabelBytes(bytes: Uint8Array): Uint8Array {
   if (bytes.length === 0) return bytes;
   const reader = new WireReader();
   reader.reset(bytes, 0, bytes.length);
@@ -135,12 +136,12 @@ export function ownPart(bytes: Uint8Array): Uint8Array {
 }
 
 export function haveSameOwnLabels(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length + b.length === 0 || Buffer.compare(ownPart(a), ownPart(b)) === 0;
+  return a.length + b.length === 0 || Buffer.compare(ownLabelBytes(a), ownLabelBytes(b)) === 0;
 }
 
 export function encodeLabelChange(change: LabelChange): Buffer {
-  const deleted = Object.keys(change).filter((key) => change[key] === null);
-  return encodeLabels(withChange(NO_LABELS, change), Object.fromEntries(deleted.map((key) => [key, ''])));
+  const deletedKeys = Object.keys(change).filter((key) => change[key] === null);
+  return encodeLabels(withChange(NO_LABELS, change), Object.fromEntries(deletedKeys.map((key) => [key, ''])));
 }
 
 export function decodeLabelChange(bytes: Uint8Array): LabelChange | undefined {

@@ -22,14 +22,14 @@ export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
  * @param extras the extras of the transfer in `row`
  */
 export function labelsOfTransfer({ notes }: Tables, row: number, extras: TransferExtras): Labels {
-  const changed = notes.count === 0 ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
-  return allLabels(changed ?? extras.labels);
+  const updatedLabels = notes.count === 0 ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
+  return allLabels(updatedLabels ?? extras.labels);
 }
 
 /** Returns the labels after a change, or undefined if they would break a limit. */
 export function changedLabels(current: Labels, change: LabelChange): Labels | undefined {
-  const changed = withChange(current, change);
-  return areWithinLimits(changed) ? changed : undefined;
+  const updatedLabels = withChange(current, change);
+  return areWithinLimits(updatedLabels) ? updatedLabels : undefined;
 }
 
 /**

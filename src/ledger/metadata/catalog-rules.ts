@@ -40,15 +40,15 @@ export function deleteStream({ name }: DeleteStreamCommand, { catalog, positions
  * stream's partition must already be in the catalog.
  */
 export function placeGroup({ group, members }: PlaceGroupCommand, { catalog }: Tables): MetadataDecision {
-  const sorted = [...new Set(members)].sort();
-  const areValid = sorted.every((id) => id !== '' && Buffer.byteLength(id) <= NODE_ID_MAX_BYTES);
-  if (group < 1 || sorted.length === 0 || sorted.length > MAX_GROUP_MEMBERS || !areValid)
+  const sortedMembers = [...new Set(members)].sort();
+  const areValid = sortedMembers.every((id) => id !== '' && Buffer.byteLength(id) <= NODE_ID_MAX_BYTES);
+  if (group < 1 || sortedMembers.length === 0 || sortedMembers.length > MAX_GROUP_MEMBERS || !areValid)
     return MetadataResult.MALFORMED;
   const existing = catalog.group(group);
   if (!existing && group >= FIRST_STREAM_GROUP) return MetadataResult.UNKNOWN_NAME;
   if (!existing && catalog.groupCount >= MAX_GROUPS) return MetadataResult.TOO_MANY;
   const placement = existing ?? { group, stream: '', partition: group, members: [] };
-  if (isDeepStrictEqual(placement.members, sorted)) return 'replayed';
-  catalog.setGroup({ ...placement, members: sorted, isBootstrap: placement.members.length === 0 });
+  if (isDeepStrictEqual(placement.members, sortedMembers)) return 'replayed';
+  catalog.setGroup({ ...placement, members: sortedMembers, isBootstrap: placement.members.length === 0 });
   return MetadataResult.OK;
 }

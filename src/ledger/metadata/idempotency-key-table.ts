@@ -19,7 +19,7 @@ interface Page {
   /** Sequence number of the page, counting dropped pages too. */
   readonly number: number;
   readonly bytes: Buffer;
-  /** The digests of the records, see `digestAt`. */
+  /** The digests of the records, see `digestPositionOfEntry`. */
   readonly digests: Buffer;
   used: number;
   /** Time of the page's last key. */
@@ -62,7 +62,7 @@ export class IdempotencyKeyTable {
   digestOf(key: string): number {
     const address = this.addresses.get(key);
     if (address === undefined) return 0;
-    return this.pageAt(address).digests.readUIntLE(digestAt(address % PAGE_BYTES), DIGEST_BYTES);
+    return this.pageAt(address).digests.readUIntLE(digestPositionOfEntry(address % PAGE_BYTES), DIGEST_BYTES);
   }
 
   /** Adds a key. Keys of more than 255 bytes are ignored, but the API never accepts such a key. */
@@ -85,7 +85,7 @@ export class IdempotencyKeyTable {
 
   /** The digests of each page of `capture`. */
   captureDigests(): readonly Buffer[] {
-    return this.pages.map(({ digests, used }) => digests.subarray(0, digestAt(used)));
+    return this.pages.map(({ digests, used }) => digests.subarray(0, digestPositionOfEntry(used)));
   }
 
   /**
@@ -93,7 +93,7 @@ export class IdempotencyKeyTable {
    */
   restoreDigests(index: number, digests: Buffer): boolean {
     const page = this.pages[index];
-    if (page === undefined || digests.length !== digestAt(page.used)) return false;
+    if (page === undefined || digests.length !== digestPositionOfEntry(page.used)) return false;
     digests.copy(page.digests);
     return true;
   }
@@ -116,20 +116,20 @@ export class IdempotencyKeyTable {
   }
 
   private append(key: string, entry: Buffer, time: number, digest: number): void {
-    const page = this.pageFor(entry.length);
-    page.digests.writeUIntLE(digest, digestAt(page.used), DIGEST_BYTES);
+    const page = this.pageWithRoomFor(entry.length);
+    page.digests.writeUIntLE(digest, digestPositionOfEntry(page.used), DIGEST_BYTES);
     this.addresses.set(key, page.number * PAGE_BYTES + page.used);
     page.used += entry.copy(page.bytes, page.used);
     page.time = time;
   }
 
-  private pageFor(bytes: number): Page {
+  private pageWithRoomFor(bytes: number): Page {
     const last = this.pages.at(-1);
     if (last && last.used + bytes <= PAGE_BYTES) return last;
     const page = {
       number: (last?.number ?? -1) + 1,
       bytes: Buffer.alloc(PAGE_BYTES),
-      digests: Buffer.alloc(digestAt(PAGE_BYTES)),
+      digests: Buffer.alloc(digestPositionOfEntry(PAGE_BYTES)),
       used: 0,
       time: 0,
     };
@@ -152,6 +152,6 @@ export class IdempotencyKeyTable {
  * Returns the position of the digest for the entry at `at`. Each entry takes at least HEADER_BYTES, so no two entries
  * get the same position.
  */
-function digestAt(at: number): number {
+function digestPositionOfEntry(at: number): number {
   return Math.floor(at / HEADER_BYTES) * DIGEST_BYTES;
 }

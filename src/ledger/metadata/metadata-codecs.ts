@@ -3,11 +3,11 @@ import type { PartitionPosition } from '../commands/commands';
 import {
   blob,
   commandCodec,
-  converted,
+  convertedField,
   decodeOffsets,
   encodeOffsets,
   messageCodec,
-  messages,
+  messageListField,
   safeUint,
   text,
   texts,
@@ -23,20 +23,24 @@ export const METADATA_CODECS = [
   commandCodec('create_stream', 20, { name: text(1), partitions: uint(2) }),
   commandCodec('delete_stream', 21, { name: text(1) }),
   commandCodec('place_group', 22, { group: uint(1), members: texts(2) }),
-  commandCodec('commit_positions', 23, { consumer: text(1), stream: text(2), positions: messages(3, POSITION_CODEC) }),
+  commandCodec('commit_positions', 23, {
+    consumer: text(1),
+    stream: text(2),
+    positions: messageListField(3, POSITION_CODEC),
+  }),
   commandCodec('create_webhook', 24, {
     name: text(1),
     url: text(2),
     secret: blob(3),
     filter: blob(4),
     // The offset is stored plus 1, so that offset 0 can be distinguished from an absent value.
-    from: converted(
+    from: convertedField(
       safeUint(5),
       (from) => (from ?? -1) + 1,
       (stored) => (stored === 0 ? undefined : stored - 1),
     ),
     createdBy: text(6),
-    others: converted(blob(7), encodeOffsets, decodeOffsets),
+    others: convertedField(blob(7), encodeOffsets, decodeOffsets),
   }),
   commandCodec('delete_webhook', 25, { name: text(1) }),
   commandCodec('report_webhook', 26, { name: text(1), state: uint(2), reason: text(3) }),

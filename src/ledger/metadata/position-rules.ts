@@ -21,7 +21,7 @@ export function commitPositions(
   { consumer, stream, positions }: CommitPositionsCommand,
   { catalog, positions: table }: Tables,
 ): MetadataDecision {
-  const partitions = stream === '' ? ledgerPartitions(positions) : catalog.partitionsOf(stream);
+  const partitions = stream === '' ? ledgerPartitionCount(positions) : catalog.partitionsOf(stream);
   if (!isStreamName(consumer)) return MetadataResult.MALFORMED;
   if (partitions === undefined) return MetadataResult.UNKNOWN_NAME;
   const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
@@ -47,7 +47,7 @@ export function deleteConsumer({ consumer, stream }: DeleteConsumerCommand, { po
 }
 
 /** Returns the smallest partition count that includes every partition in the command, capped at the maximum. */
-function ledgerPartitions(positions: readonly PartitionPosition[]): number {
-  const required = Math.max(0, ...positions.map(({ partition }) => partition)) + 1;
-  return Math.min(required, MAX_LEDGER_PARTITIONS);
+function ledgerPartitionCount(positions: readonly PartitionPosition[]): number {
+  const requiredPartitions = Math.max(0, ...positions.map(({ partition }) => partition)) + 1;
+  return Math.min(requiredPartitions, MAX_LEDGER_PARTITIONS);
 }

@@ -37,12 +37,17 @@ export class PositionTable {
   extend(consumer: string, stream: string, partitions: number): ConsumerPositions {
     const existing = this.find(consumer, stream);
     if (existing && existing.epochs.length >= partitions) return existing;
-    const extended = { consumer, stream, epochs: new Uint32Array(partitions), offsets: new Float64Array(partitions) };
-    extended.epochs.set(existing?.epochs ?? []);
-    extended.offsets.set(existing?.offsets ?? []);
+    const extendedPositions = {
+      consumer,
+      stream,
+      epochs: new Uint32Array(partitions),
+      offsets: new Float64Array(partitions),
+    };
+    extendedPositions.epochs.set(existing?.epochs ?? []);
+    extendedPositions.offsets.set(existing?.offsets ?? []);
     this.partitions -= existing?.epochs.length ?? 0;
-    this.restore(extended);
-    return extended;
+    this.restore(extendedPositions);
+    return extendedPositions;
   }
 
   restore(positions: ConsumerPositions): void {

@@ -1,5 +1,5 @@
 /** A webhook in a snapshot is a protobuf message. */
-import { blob, messageCodec, type MessageField, messages, text, uint } from '../commands/message-codec';
+import { blob, messageCodec, type MessageField, messageListField, text, uint } from '../commands/message-codec';
 import { type OldSecret, type Webhook, type WebhookState } from './webhook-table';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 
@@ -14,7 +14,7 @@ export const WEBHOOK_CODEC = messageCodec<Webhook>({
   reason: text(8),
   since: uint(9),
   // This field exists since version 4 of the rules.
-  oldSecrets: messages(10, messageCodec<OldSecret>({ secret: blob(1), expiresAt: uint(2) })),
+  oldSecrets: messageListField(10, messageCodec<OldSecret>({ secret: blob(1), expiresAt: uint(2) })),
 });
 
 export function decodeWebhook(frame: Buffer): Webhook {

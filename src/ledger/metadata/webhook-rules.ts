@@ -11,7 +11,7 @@ import { MAX_LEDGER_PARTITIONS, MAX_POSITIONS } from './position-rules';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
 
 export const MAX_WEBHOOKS = 100;
-export const WEBHOOK_NAME_MAX = 100;
+export const WEBHOOK_NAME_MAX_LENGTH = 100;
 export const WEBHOOK_URL_MAX_BYTES = 2_000;
 export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
 export const WEBHOOK_REASON_MAX_BYTES = 500;
@@ -85,9 +85,9 @@ export function rotateWebhookSecret(
   const webhook = webhooks.find(name);
   if (!webhook) return MetadataResult.UNKNOWN_NAME;
   if (webhook.secret.equals(secret)) return 'replayed';
-  const end = time + overlapMs * MICROS_PER_MS;
-  const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
-    .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
+  const overlapEnd = time + overlapMs * MICROS_PER_MS;
+  const oldSecrets = [{ secret: webhook.secret, expiresAt: overlapEnd }, ...webhook.oldSecrets]
+    .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, overlapEnd) }))
     .filter(({ expiresAt }) => expiresAt > time)
     .slice(0, MAX_OLD_SECRETS);
   webhooks.set({ ...webhook, secret, oldSecrets });
@@ -110,7 +110,7 @@ export function reportWebhook(
 function isValid({ name, url, secret, filter, others = [] }: CreateWebhookCommand): boolean {
   return (
     isStreamName(name) &&
-    name.length <= WEBHOOK_NAME_MAX &&
+    name.length <= WEBHOOK_NAME_MAX_LENGTH &&
     url !== '' &&
     Buffer.byteLength(url) <= WEBHOOK_URL_MAX_BYTES &&
     secret.length === WEBHOOK_SECRET_BYTES &&

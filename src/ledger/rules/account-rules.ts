@@ -56,8 +56,8 @@ export class AccountRules {
     }
     const defaultLimits = limits.add(min, max);
     const { time: createdAt, offset } = context;
-    const added = ledgers.add({ code, scale, autoOpen, halfUp, defaultLimits, createdAt, offset });
-    context.write(ResultCode.OK, 0, 0, 0, added);
+    const addedLedger = ledgers.add({ code, scale, autoOpen, halfUp, defaultLimits, createdAt, offset });
+    context.write(ResultCode.OK, 0, 0, 0, addedLedger);
   }
 
   openAccount(command: OpenAccountCommand, context: ApplyContext): void {
@@ -123,22 +123,22 @@ export class AccountRules {
       return;
     }
     const currentLimits = accounts.limitsOf(handle);
-    const requested = this.readLimits(command, ledger, currentLimits);
-    if (typeof requested === 'number') {
-      context.write(requested, 0, 0, handle, ledger);
+    const requestedLimits = this.readLimits(command, ledger, currentLimits);
+    if (typeof requestedLimits === 'number') {
+      context.write(requestedLimits, 0, 0, handle, ledger);
       return;
     }
     const isChanged =
-      requested.min !== limits.minimum(currentLimits) || requested.max !== limits.maximum(currentLimits);
-    if (isChanged && !this.isWithinLimits(handle, requested)) {
+      requestedLimits.min !== limits.minimum(currentLimits) || requestedLimits.max !== limits.maximum(currentLimits);
+    if (isChanged && !this.isWithinLimits(handle, requestedLimits)) {
       context.write(ResultCode.LIMIT_VIOLATED, 0, 0, handle, ledger);
       return;
     }
-    const before = labelsOfAccount(this.tables, handle);
-    const after = changedLabels(before, command.labels ?? {});
-    if (after === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
-    storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, before, after);
-    if (isChanged) accounts.setLimits(handle, this.limitRow(requested, ledger));
+    const labelsBefore = labelsOfAccount(this.tables, handle);
+    const labelsAfter = changedLabels(labelsBefore, command.labels ?? {});
+    if (labelsAfter === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
+    storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, labelsBefore, labelsAfter);
+    if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
     context.write(ResultCode.OK, 0, 0, handle, ledger);
   }
@@ -214,11 +214,11 @@ export class AccountRules {
       // Accept the ledger's default limits as well as the chart's, because the account may be older than the chart.
       const defaults = [ledger.defaultLimits, this.tables.accounting.openingPolicy(ledger, command.name).limits];
       const sameLimits = defaults.some((defaultLimits) => {
-        const requested = this.readLimits(command, { ...ledger, defaultLimits });
+        const requestedLimits = this.readLimits(command, { ...ledger, defaultLimits });
         return (
-          typeof requested !== 'number' &&
-          requested.min === limits.minimum(row) &&
-          requested.max === limits.maximum(row)
+          typeof requestedLimits !== 'number' &&
+          requestedLimits.min === limits.minimum(row) &&
+          requestedLimits.max === limits.maximum(row)
         );
       });
       const sameMetadata =
@@ -230,7 +230,7 @@ export class AccountRules {
       else if (!sameMetadata) result = ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
       else if ((command.importedTime ?? 0) !== accounts.importedAt(handle)) {
         result = ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
-      } else if (!this.hasFirstLabels(handle, command)) result = ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
+      } else if (!this.matchesOpeningLabels(handle, command)) result = ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
     }
     context.write(result, result === ResultCode.OK ? OutcomeFlag.REPLAYED : 0, 0, handle, ledger);
     if (result === ResultCode.OK) context.setOffsetAndTime(accounts.offset(handle), accounts.openedAt(handle));
@@ -248,22 +248,27 @@ export class AccountRules {
   ): Limits | ResultCode {
     const { limits } = this.tables;
     const { defaultLimits, scale } = ledger;
-    const lower = min ? readLimit(min, 'min', scale, limits.minimum(defaultLimits)) : limits.minimum(currentLimits);
-    const upper = max ? readLimit(max, 'max', scale, limits.maximum(defaultLimits)) : limits.maximum(currentLimits);
-    if (typeof lower === 'number') return lower;
-    return typeof upper === 'number' ? upper : { min: lower, max: upper };
+    const lowerLimit = min
+      ? readLimit(min, 'min', scale, limits.minimum(defaultLimits))
+      : limits.minimum(currentLimits);
+    const upperLimit = max
+      ? readLimit(max, 'max', scale, limits.maximum(defaultLimits))
+      : limits.maximum(currentLimits);
+    if (typeof lowerLimit === 'number') return lowerLimit;
+    return typeof upperLimit === 'number' ? upperLimit : { min: lowerLimit, max: upperLimit };
   }
 
-  private hasFirstLabels(handle: number, { labels }: OpenAccountCommand): boolean {
-    const first = this.tables.notes.find(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(handle));
-    return first === undefined ? labels === undefined : first.equals(encodeLabels(labels));
+  private matchesOpeningLabels(handle: number, { labels }: OpenAccountCommand): boolean {
+    const firstLabels = this.tables.notes.find(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(handle));
+    return firstLabels === undefined ? labels === undefined : firstLabels.equals(encodeLabels(labels));
   }
 
-  private limitRow(requested: Limits, ledger: LedgerEntry): number {
+  private limitRow(requestedLimits: Limits, ledger: LedgerEntry): number {
     const { limits } = this.tables;
     const defaults = ledger.defaultLimits;
-    const isDefault = requested.min === limits.minimum(defaults) && requested.max === limits.maximum(defaults);
-    return isDefault ? defaults : limits.add(requested.min, requested.max);
+    const isDefault =
+      requestedLimits.min === limits.minimum(defaults) && requestedLimits.max === limits.maximum(defaults);
+    return isDefault ? defaults : limits.add(requestedLimits.min, requestedLimits.max);
   }
 }
 

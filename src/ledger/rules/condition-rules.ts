@@ -37,26 +37,32 @@ export class ConditionRules {
     if (result !== ResultCode.OK && !isAboutBalances) return result;
     const conditions = decodeConditions(fields.conditions) ?? [];
     const fails = (condition: Condition): boolean =>
-      !this.holds(condition, this.subjectOf(condition.account, fields, plan), plan.remote && fields.transactionId);
-    const failed =
+      !this.isConditionMet(
+        condition,
+        this.subjectOf(condition.account, fields, plan),
+        plan.remote && fields.transactionId,
+      );
+    const failedCondition =
       conditions.find((condition) => condition.test === 'version' && fails(condition)) ??
       (isAboutBalances ? undefined : conditions.find(fails));
-    if (failed === undefined) return result;
-    plan.detail = failed.number;
+    if (failedCondition === undefined) return result;
+    plan.detail = failedCondition.number;
     return ResultCode.CONDITION_FAILED;
   }
 
   /** Returns the first condition that the current state does not meet. Version conditions are checked first. */
   firstUnmet(conditions: readonly Condition[]): Condition | undefined {
-    const unmet = conditions.filter((condition) => !this.holds(condition, this.existing(condition.account), undefined));
-    return unmet.find(({ test }) => test === 'version') ?? unmet[0];
+    const unmetConditions = conditions.filter(
+      (condition) => !this.isConditionMet(condition, this.existingAccount(condition.account), undefined),
+    );
+    return unmetConditions.find(({ test }) => test === 'version') ?? unmetConditions[0];
   }
 
   /**
    * Whether an account meets the condition.
    * @param transaction the id of the transfer's transaction, if the transaction spans partitions
    */
-  private holds(
+  private isConditionMet(
     { test, value }: Condition,
     subject: ConditionAccount | undefined,
     transaction: string | undefined,
@@ -92,7 +98,7 @@ export class ConditionRules {
     return sum;
   }
 
-  private existing(name: string): ConditionAccount | undefined {
+  private existingAccount(name: string): ConditionAccount | undefined {
     const { accounts, ledgers } = this.tables;
     const handle = accounts.findText(name);
     if (handle === 0) return undefined;
@@ -101,17 +107,17 @@ export class ConditionRules {
   }
 
   private subjectOf(name: string, fields: TransferFields, plan: TransferPlan): ConditionAccount | undefined {
-    const existing = this.existing(name);
+    const existingAccount = this.existingAccount(name);
     const isSameAccount = (handle: number, account: AccountFields): boolean =>
-      existing
-        ? existing.handle === handle
+      existingAccount
+        ? existingAccount.handle === handle
         : handle === 0 && fields.text(account.nameStart, account.nameLength) === name;
     const [isPayer, isPayee] = [isSameAccount(plan.debit, fields.debit), isSameAccount(plan.credit, fields.credit)];
-    if ((!isPayer && !isPayee) || plan.ledger === undefined) return existing;
-    const paid = this.changeOfPayer(fields, plan);
-    const change = isPayer ? paid : { posted: -paid.posted, debitsPending: 0n };
+    if ((!isPayer && !isPayee) || plan.ledger === undefined) return existingAccount;
+    const payerChange = this.changeOfPayer(fields, plan);
+    const change = isPayer ? payerChange : { posted: -payerChange.posted, debitsPending: 0n };
     return {
-      ...(existing ?? {
+      ...(existingAccount ?? {
         handle: 0,
         scale: plan.ledger.scale,
         limits: this.tables.accounting.openingPolicy(plan.ledger, name).limits,

@@ -24,7 +24,7 @@ import { type Posting } from './posting';
 import { type TransferRules } from './transfer-rules';
 import { isValidStep } from './cross-transfer-validity';
 
-type Reserve = Encoded<ReserveCrossTransferCommand>;
+type ReserveCommand = Encoded<ReserveCrossTransferCommand>;
 type Parties = Omit<IncomingCrossTransfer, 'status' | 'result' | 'transfer'>;
 
 const NO_BYTES = Buffer.alloc(0);
@@ -59,12 +59,12 @@ export class CrossTransferPayeeRules {
    * a refusal. If the transfer is already settled or cancelled, the command is a late duplicate, and only an outcome
    * that says so is written.
    */
-  reserve(command: Reserve, context: ApplyContext): boolean {
+  reserve(command: ReserveCommand, context: ApplyContext): boolean {
     const { from, start, oldest, amount } = command;
     const { crossTransfers, subjects } = this.tables;
     // Store the id as text, because the row is indexed by the transfer's origin instead of by its id.
     const transfer = withTextId(command.transfer);
-    if (amount <= 0n || amount > MAX_MINOR || !this.decodeReserved(command, transfer)) return false;
+    if (amount <= 0n || amount > MAX_MINOR || !this.decodeReservedTransfer(command, transfer)) return false;
     crossTransfers.finishBefore(from, oldest);
     const existing = crossTransfers.incomingAt(from, start);
     if (existing !== undefined) this.replayOutcome(existing, context);
@@ -92,7 +92,7 @@ export class CrossTransferPayeeRules {
   }
 
   /** Decodes the transfer into `fields`, and returns whether it is well-formed. */
-  private decodeReserved(command: Reserve, transfer: Buffer): boolean {
+  private decodeReservedTransfer(command: ReserveCommand, transfer: Buffer): boolean {
     const { fields } = this;
     return (
       decodeTransfer(this.wire, fields, transfer, 0, transfer.length) &&
@@ -102,7 +102,7 @@ export class CrossTransferPayeeRules {
     );
   }
 
-  private wouldOpenPayee(command: Reserve): boolean {
+  private wouldOpenPayee(command: ReserveCommand): boolean {
     const { fields, tables } = this;
     if (tables.accounts.findName(fields.source, fields.credit.nameStart, fields.credit.nameLength) !== 0) return false;
     const ledger = tables.ledgers.find(command.ledger);
@@ -122,7 +122,7 @@ export class CrossTransferPayeeRules {
   }
 
   /** Checks the payee: account, closed status and limits (rules 3, 6 and 7 of docs/rules-of-money.md). */
-  private checkPayee(command: Reserve, context: ApplyContext): AcceptedAccounts | ResultCode {
+  private checkPayee(command: ReserveCommand, context: ApplyContext): AcceptedAccounts | ResultCode {
     const { fields, tables } = this;
     const { from, to, allowance = 0n } = command;
     const ledger = tables.ledgers.find(command.ledger);
@@ -133,11 +133,11 @@ export class CrossTransferPayeeRules {
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
     fromBigInt128(this.amount, 0, command.amount);
-    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry, allowance);
+    const limitCheckResult = this.checkLimits(debit, payee, ledger as LedgerEntry, allowance);
     const mustWait =
-      checked === ResultCode.EXCEEDS_MAX_BALANCE &&
+      limitCheckResult === ResultCode.EXCEEDS_MAX_BALANCE &&
       this.rules.waiting.couldCredit(payee, command.amount - allowance, fields.transactionId);
-    const limitResult = mustWait ? ResultCode.PARTITION_UNAVAILABLE : checked;
+    const limitResult = mustWait ? ResultCode.PARTITION_UNAVAILABLE : limitCheckResult;
     if (limitResult !== ResultCode.OK) {
       // The outcome includes the in-transit account, because this record may have opened that account.
       context.write(limitResult, 0, debit, 0, ledger);
@@ -151,7 +151,7 @@ export class CrossTransferPayeeRules {
   }
 
   private acceptTransfer(
-    { from, start, amount, settles = false }: Reserve,
+    { from, start, amount, settles = false }: ReserveCommand,
     transfer: Buffer,
     { debit, credit, opened }: AcceptedAccounts,
     subject: number,
@@ -169,7 +169,7 @@ export class CrossTransferPayeeRules {
       subject,
       transfer,
     } as const;
-    const fields = this.planDecoded(incoming);
+    const fields = this.planDecodedTransfer(incoming);
     const isPending = (fields.flags & TransferFlag.PENDING) !== 0;
     if (settles && !isPending) this.posting.post(debit, credit, this.rules.plan.moved);
     else this.posting.hold(debit, credit, this.rules.plan.moved);
@@ -209,7 +209,7 @@ export class CrossTransferPayeeRules {
   }
 
   /** @param payee handle, or 0 for an account that does not exist */
-  private checkAccount(payee: number, ledger: LedgerEntry | undefined, { scale }: Reserve): ResultCode {
+  private checkAccount(payee: number, ledger: LedgerEntry | undefined, { scale }: ReserveCommand): ResultCode {
     const { accounts } = this.tables;
     // An account is opened automatically only if the transfer specifies the ledger. The same rule applies within a
     // single partition.
@@ -249,7 +249,7 @@ export class CrossTransferPayeeRules {
       const hold = crossTransfers.findIncomingHold(from, command.hold);
       this.increaseHold(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, hold, context);
     } else if (status === 'held')
-      this.settleHeld(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, command, context);
+      this.settleHeldTransfer(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, command, context);
     else if (isSettled) context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, undefined);
     else if (status === 'posted') this.refuse(ResultCode.PENDING_TRANSFER_ALREADY_POSTED, 0, context);
     else if (posts) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
@@ -277,7 +277,7 @@ export class CrossTransferPayeeRules {
     context.setHold(hold);
   }
 
-  private settleHeld(
+  private settleHeldTransfer(
     incoming: IncomingCrossTransfer,
     command: SettleCrossTransferCommand,
     context: ApplyContext,
@@ -343,10 +343,10 @@ export class CrossTransferPayeeRules {
    */
   private plan(parties: Parties, transfer: Buffer): TransferFields {
     decodeTransfer(this.wire, this.fields, transfer, 0, transfer.length);
-    return this.planDecoded(parties);
+    return this.planDecodedTransfer(parties);
   }
 
-  private planDecoded({ from, start, debit, credit, amount }: Parties): TransferFields {
+  private planDecodedTransfer({ from, start, debit, credit, amount }: Parties): TransferFields {
     const { fields, tables } = this;
     const { plan } = this.rules;
     writeOriginKey(from, start, fields.id.words);

@@ -31,14 +31,14 @@ import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { MultiPayerRules } from './multi-payer-rules';
 import { type SenderKnowledge, type TransferRules } from './transfer-rules';
-import { decodeLabels, type Labels, ownPart } from '../labels/labels';
+import { decodeLabels, type Labels, ownLabelBytes } from '../labels/labels';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
 import { TransactionIdRules } from './transaction-id-rules';
-import { digestOfEncoded } from '../commands/transaction-digest';
+import { digestOfEncodedTransfers } from '../commands/transaction-digest';
 import { isValidStep } from './cross-transfer-validity';
 
-type Start = Encoded<StartCrossTransferCommand>;
+type StartCommand = Encoded<StartCrossTransferCommand>;
 
 /**
  * The payer's side of cross-partition transfers. These rules record the decision and store each transfer under its id.
@@ -65,7 +65,7 @@ export class CrossTransferPayerRules {
   /**
    * Puts the amount on hold. If the payer's checks fail, the transfer is refused immediately, like a local transfer.
    */
-  start(command: Start, context: ApplyContext): boolean {
+  start(command: StartCommand, context: ApplyContext): boolean {
     const { fields, multiPayer } = this;
     const { transfer } = command;
     if (!decodeTransfer(this.wire, fields, transfer, 0, transfer.length)) return false;
@@ -98,12 +98,12 @@ export class CrossTransferPayerRules {
     if (isRefused) return true;
     const { subject: recordSubject } = context;
     context.subject = this.tables.subjects.numberOf(proposal.subject) << SUBJECT_SHIFT;
-    this.startProposed(command, command.multiPayer, proposal, context);
+    this.startProposedTransfer(command, command.multiPayer, proposal, context);
     context.subject = recordSubject;
     return true;
   }
 
-  private decideStart(command: Start, context: ApplyContext): ResultCode {
+  private decideStart(command: StartCommand, context: ApplyContext): ResultCode {
     const { from, to, reversed, payeeRefusal, payeeLedger, allowance } = command;
     if (command.isLocal === true) return this.decideLocally(command, context);
     const payee = {
@@ -117,7 +117,7 @@ export class CrossTransferPayerRules {
       isHere: from === to && this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION,
       inTransitAccount: (ledger: LedgerEntry) => this.inTransit.findOrOpen(from, to, ledger, context),
     };
-    return this.rules.decide(this.fields, context.time, payee, knowledgeOf(command));
+    return this.rules.decide(this.fields, context.time, payee, senderKnowledgeOf(command));
   }
 
   /**
@@ -125,14 +125,14 @@ export class CrossTransferPayerRules {
    * other transfer here, the state has changed since the transfer was routed, so the sender has to route the transfer
    * again.
    */
-  private decideLocally(command: Start, context: ApplyContext): ResultCode {
+  private decideLocally(command: StartCommand, context: ApplyContext): ResultCode {
     const { fields, rules } = this;
-    const result = rules.decide(fields, context.time, undefined, knowledgeOf(command));
+    const result = rules.decide(fields, context.time, undefined, senderKnowledgeOf(command));
     const canStart = command.multiPayer !== undefined && fields.pending.isGiven;
     return result !== ResultCode.OK || rules.originalRow >= 0 || canStart ? result : ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  private decideProposed(command: Start, context: ApplyContext): ResultCode {
+  private decideProposedTransfer(command: StartCommand, context: ApplyContext): ResultCode {
     const { fields, rules, tables } = this;
     const result = this.decideStart(command, context);
     if (result === ResultCode.TRANSFER_UNDER_WAY && rules.inProgress?.multiPayer?.id === fields.transactionId)
@@ -151,22 +151,22 @@ export class CrossTransferPayerRules {
    * Returns the earlier transfer in the same transaction that either creates the hold or makes the first change to the
    * hold.
    */
-  private earlierTransferOf({ reversed = 0, available }: Start): OpenCrossTransfer | undefined {
-    const earlier = available === undefined ? undefined : this.tables.crossTransfers.openAt(reversed);
-    const hasHold = earlier !== undefined && (earlier.kind === 'pending' || locksHold(earlier));
-    return hasHold && earlier.multiPayer?.id === this.fields.transactionId ? earlier : undefined;
+  private earlierTransferOf({ reversed = 0, available }: StartCommand): OpenCrossTransfer | undefined {
+    const earlierTransfer = available === undefined ? undefined : this.tables.crossTransfers.openAt(reversed);
+    const hasHold = earlierTransfer !== undefined && (earlierTransfer.kind === 'pending' || locksHold(earlierTransfer));
+    return hasHold && earlierTransfer.multiPayer?.id === this.fields.transactionId ? earlierTransfer : undefined;
   }
 
   /**
    * A transfer may refer to an earlier transfer of the same transaction. Until the earlier transfer is decided, only
    * its start offset is known.
    */
-  private holdOf(command: Start): Pick<OpenCrossTransfer, 'hold' | 'holdStart'> {
+  private holdOf(command: StartCommand): Pick<OpenCrossTransfer, 'hold' | 'holdStart'> {
     const { hold } = this.rules.plan;
     if (command.available === undefined)
       return { hold, holdStart: hold === 0 ? 0 : (this.tables.crossTransfers.findHold(hold)?.start ?? 0) };
-    const earlier = this.fields.pending.isGiven ? this.earlierTransferOf(command) : undefined;
-    if (earlier !== undefined && locksHold(earlier)) return earlier;
+    const earlierTransfer = this.fields.pending.isGiven ? this.earlierTransferOf(command) : undefined;
+    if (earlierTransfer !== undefined && locksHold(earlierTransfer)) return earlierTransfer;
     return { hold: 0, holdStart: command.reversed ?? 0 };
   }
 
@@ -174,9 +174,9 @@ export class CrossTransferPayerRules {
   private withOwnReference(started: OpenCrossTransfer): OpenCrossTransfer {
     const { kind, hold, holdStart, reversed, to, transfer } = started;
     if (usesExistingHold(kind) && hold === 0) {
-      const created = this.tables.crossTransfers.openAt(holdStart)?.hold ?? 0;
-      invariant(created !== 0, 'The transfers of a transaction must be decided in order.');
-      return { ...started, hold: created };
+      const createdHold = this.tables.crossTransfers.openAt(holdStart)?.hold ?? 0;
+      invariant(createdHold !== 0, 'The transfers of a transaction must be decided in order.');
+      return { ...started, hold: createdHold };
     }
     if (kind !== 'reversal' || reversed >= 0) return started;
     decodeTransfer(this.wire, this.fields, transfer, 0, transfer.length);
@@ -185,17 +185,17 @@ export class CrossTransferPayerRules {
     return { ...started, reversed: row };
   }
 
-  private startUncoordinated(command: Start, group: TransactionRange | undefined, context: ApplyContext): void {
+  private startUncoordinated(command: StartCommand, group: TransactionRange | undefined, context: ApplyContext): void {
     const { fields, rules } = this;
     const result = this.decideStart(command, context);
-    const unsettled = result === ResultCode.OK ? this.unsettled(rules.originalRow) : undefined;
+    const unsettledTransfer = result === ResultCode.OK ? this.unsettledTransfer(rules.originalRow) : undefined;
     const conflict = this.transactionIds.conflictOf(fields, result, command.transactionDigest !== undefined);
     const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
     // From rules version 4 on, only the first failed transfer in a transaction may use up its id. Older rules also
     // stored the refusals of later transfers.
     const defersToEarlierRefusal = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
     if (conflict !== undefined) rules.writeRefusal(conflict, context);
-    else if (unsettled !== undefined) rules.writeInProgress(unsettled, context);
+    else if (unsettledTransfer !== undefined) rules.writeInProgress(unsettledTransfer, context);
     else if (isNew && defersToEarlierRefusal && this.followsRefusal(group, context.offset))
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
     else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, group, context);
@@ -206,8 +206,8 @@ export class CrossTransferPayerRules {
    * Starts a transfer that another partition coordinates. Every refusal is stored, because a late duplicate of the
    * coordinator's message must get the same result.
    */
-  private startProposed(
-    command: Start,
+  private startProposedTransfer(
+    command: StartCommand,
     group: MultiPayerTransaction,
     proposal: ProposalRef,
     context: ApplyContext,
@@ -217,7 +217,7 @@ export class CrossTransferPayerRules {
     // records.
     rules.waiting.reset();
     const savepoint = this.tables.begin();
-    const result = this.decideProposed(command, context);
+    const result = this.decideProposedTransfer(command, context);
     const isSkipped = rules.originalRow < 0 && this.isSkipped(command, proposal, result);
     // Roll back a skipped transfer. The checks may have opened an in-transit account, and the transfer's outcome would
     // not report that account.
@@ -232,7 +232,7 @@ export class CrossTransferPayerRules {
     }
     const isBusy =
       result === ResultCode.TRANSFER_UNDER_WAY ||
-      (result === ResultCode.OK && this.unsettled(rules.originalRow) !== undefined);
+      (result === ResultCode.OK && this.unsettledTransfer(rules.originalRow) !== undefined);
     if (isBusy) {
       // Another transfer with this id is still in progress. Refuse instead of waiting, so that two transactions cannot
       // deadlock.
@@ -254,13 +254,13 @@ export class CrossTransferPayerRules {
    * to a tentative transfer that cannot start yet.
    */
   private isSkipped(
-    { isCancelled, isTentative, follows }: Start,
+    { isCancelled, isTentative, follows }: StartCommand,
     { partition }: ProposalRef,
     result: ResultCode,
   ): boolean {
     if (isTentative !== true) return isCancelled === true;
-    const isNext = follows === undefined || this.multiPayer.hasStarted(partition, follows);
-    return !isNext || result !== ResultCode.OK || this.rules.plan.debit === 0;
+    const isNextInOrder = follows === undefined || this.multiPayer.hasStarted(partition, follows);
+    return !isNextInOrder || result !== ResultCode.OK || this.rules.plan.debit === 0;
   }
 
   /**
@@ -268,7 +268,7 @@ export class CrossTransferPayerRules {
    * then, because the caller may read the payee's balance next. Returns undefined if the transfer was refused or is
    * settled, or if `row` is -1.
    */
-  private unsettled(row: number): OpenCrossTransfer | undefined {
+  private unsettledTransfer(row: number): OpenCrossTransfer | undefined {
     const { crossTransfers, transfers } = this.tables;
     if (row < 0 || transfers.result(row) !== (ResultCode.OK as number)) return undefined;
     return crossTransfers.openAt(transfers.readExtras(row, this.extras).crossTransferStart);
@@ -291,13 +291,13 @@ export class CrossTransferPayerRules {
    * Puts the planned amount on hold and records the transfer as open. A post or void changes no balance until it is
    * decided.
    */
-  private begin(command: Start, group: TransactionRange | undefined, context: ApplyContext): void {
+  private begin(command: StartCommand, group: TransactionRange | undefined, context: ApplyContext): void {
     const { transfer, from, to, multiPayer } = command;
     const { fields, rules, tables } = this;
     const { plan } = rules;
     const kind = rules.increasesHold(fields) ? 'increase' : kindOfFields(fields);
     const inheritedLabels = plan.labels && decodeLabels(plan.labels)?.inherited;
-    const opened = rules.openMissingAccounts(fields, context);
+    const openedAccountFlags = rules.openMissingAccounts(fields, context);
     if (!usesExistingHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
     const { hold, holdStart } = this.holdOf(command);
     const started: OpenCrossTransfer = {
@@ -325,7 +325,7 @@ export class CrossTransferPayerRules {
     };
     tables.crossTransfers.putOpen(started);
     const holdFlags = multiPayer ? OutcomeFlag.AMOUNT_IS_REQUESTED : 0;
-    const flags = usesExistingHold(kind) ? holdFlags : OutcomeFlag.HOLDS | opened;
+    const flags = usesExistingHold(kind) ? holdFlags : OutcomeFlag.HOLDS | openedAccountFlags;
     context.write(ResultCode.TRANSFER_UNDER_WAY, flags, plan.debit, plan.credit, plan.ledger);
     if (!usesExistingHold(kind)) context.setAmount(plan.moved, 0);
     else if (multiPayer) this.multiPayer.setStartedAmount(started, fields, context);
@@ -355,32 +355,32 @@ export class CrossTransferPayerRules {
    */
   private resultInTransaction({ group, start }: OpenCrossTransfer, result: ResultCode): ResultCode {
     if (group === undefined) return result;
-    const cancelled = result === ResultCode.OK ? ResultCode.LINKED_TRANSFER_FAILED : result;
+    const cancellationResult = result === ResultCode.OK ? ResultCode.LINKED_TRANSFER_FAILED : result;
     // Transfers are decided in order, so the previous transfer usually has the decision already.
     let decided = this.memberAt(start - 1, group)?.decision;
     for (let other = group.first; decided === undefined && other < group.first + group.size; other++) {
       const member = this.memberAt(other, group);
-      if (member === undefined) return cancelled;
+      if (member === undefined) return cancellationResult;
       decided = member.decision;
     }
     if (decided === undefined) return result;
-    return decided.result === ResultCode.OK ? ResultCode.OK : cancelled;
+    return decided.result === ResultCode.OK ? ResultCode.OK : cancellationResult;
   }
 
   private applyDecision(started: OpenCrossTransfer, command: DecideCrossTransferCommand, context: ApplyContext): void {
     const { finishes = false, keepsIdFree = false } = command;
     const requested: ResultCode = command.result;
     const { fields, rules, multiPayer, tables } = this;
-    const proposed = this.resultInTransaction(started, requested);
-    if (started.group !== undefined && burnsId(proposed) && !keepsIdFree)
-      this.rememberRefusal(started, proposed, context);
-    if (started.kind === 'proposal') return multiPayer.decide(started, proposed, context);
+    const proposedResult = this.resultInTransaction(started, requested);
+    if (started.group !== undefined && burnsId(proposedResult) && !keepsIdFree)
+      this.rememberRefusal(started, proposedResult, context);
+    if (started.kind === 'proposal') return multiPayer.decide(started, proposedResult, context);
     // In a multi-payer transaction, the hold has been locked since it was checked, so no second check is needed.
     const checksHold = requested === ResultCode.OK && started.hold !== 0 && started.multiPayer === undefined;
-    const result = checksHold ? this.checkHolds(started, proposed, context.time) : proposed;
+    const result = checksHold ? this.checkHolds(started, proposedResult, context.time) : proposedResult;
     const posts = result === ResultCode.OK;
-    const complete = posts && started.multiPayer ? this.withOwnReference(started) : started;
-    const crossTransfer = posts ? this.withCurrentAmount(complete) : started;
+    const transferWithReference = posts && started.multiPayer ? this.withOwnReference(started) : started;
+    const crossTransfer = posts ? this.withCurrentAmount(transferWithReference) : started;
     this.plan(crossTransfer);
     const flags = posts ? this.post(crossTransfer, context) : 0;
     if (!posts && !usesExistingHold(started.kind))
@@ -396,8 +396,9 @@ export class CrossTransferPayerRules {
     // updated.
     if (!finishes) tables.crossTransfers.putOpen(decided);
     tables.count(result);
-    const inherits = posts && fields.labels.length > 0 && ownPart(fields.labels).length < fields.labels.length;
-    this.writeDecisionOutcome(decided, decision, flags | (inherits ? OutcomeFlag.INHERITS_LABELS : 0), context);
+    const inheritsLabels =
+      posts && fields.labels.length > 0 && ownLabelBytes(fields.labels).length < fields.labels.length;
+    this.writeDecisionOutcome(decided, decision, flags | (inheritsLabels ? OutcomeFlag.INHERITS_LABELS : 0), context);
   }
 
   /** Remembers the refusal of a transaction that this partition decides. */
@@ -414,7 +415,7 @@ export class CrossTransferPayerRules {
     this.transactionIds.rememberRefusal(
       fields,
       result,
-      () => multiPayer?.digest ?? digestOfEncoded(members()),
+      () => multiPayer?.digest ?? digestOfEncodedTransfers(members()),
       context,
     );
   }
@@ -442,20 +443,20 @@ export class CrossTransferPayerRules {
    * Checks whether the transfer's hold has expired or been changed by another transfer since this transfer started. The
    * first transfer of a transaction checks the holds of every transfer in the transaction, because the first decision
    * applies to the whole transaction.
-   * @param proposed the result to return if the holds are still valid
+   * @param proposedResult the result to return if the holds are still valid
    */
-  private checkHolds(crossTransfer: OpenCrossTransfer, proposed: ResultCode, time: number): ResultCode {
+  private checkHolds(crossTransfer: OpenCrossTransfer, proposedResult: ResultCode, time: number): ResultCode {
     const { group, start } = crossTransfer;
     const holdResult = this.checkHold(crossTransfer, time);
-    if (holdResult !== ResultCode.OK || group === undefined || proposed !== ResultCode.OK)
-      return holdResult === ResultCode.OK ? proposed : holdResult;
-    if (this.memberAt(start - 1, group)?.decision !== undefined) return proposed;
+    if (holdResult !== ResultCode.OK || group === undefined || proposedResult !== ResultCode.OK)
+      return holdResult === ResultCode.OK ? proposedResult : holdResult;
+    if (this.memberAt(start - 1, group)?.decision !== undefined) return proposedResult;
     const members = Array.from({ length: group.size }, (_, i) => this.memberAt(group.first + i, group));
-    const waiting = members
+    const undecidedHoldMembers = members
       .filter((member) => member !== undefined)
       .filter(({ hold, decision }) => hold !== 0 && !decision);
-    const areDistinct = new Set(waiting.map(({ hold }) => hold)).size === waiting.length;
-    const areOpen = waiting.every((member) => this.checkHold(member, time) === ResultCode.OK);
+    const areDistinct = new Set(undecidedHoldMembers.map(({ hold }) => hold)).size === undecidedHoldMembers.length;
+    const areOpen = undecidedHoldMembers.every((member) => this.checkHold(member, time) === ResultCode.OK);
     return areDistinct && areOpen ? ResultCode.OK : ResultCode.LINKED_TRANSFER_FAILED;
   }
 
@@ -621,7 +622,12 @@ export class CrossTransferPayerRules {
   }
 }
 
-function knowledgeOf({ available, isLocal, payeeRefusal, payeeLedger }: Start): SenderKnowledge | undefined {
+function senderKnowledgeOf({
+  available,
+  isLocal,
+  payeeRefusal,
+  payeeLedger,
+}: StartCommand): SenderKnowledge | undefined {
   // A closed payee in another partition is checked later, together with the payer.
   const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED && isLocal !== true ? undefined : payeeRefusal;
   if (available === undefined && (isLocal !== true || refusal === undefined)) return undefined;

@@ -32,15 +32,15 @@ export class CrossTransferRepeats {
 
   /** @param hash hash of the id; see TransferTable */
   find(hash: number, id: IdFields): OpenCrossTransfer | undefined {
-    const found = this.tables.crossTransfers.undecidedWith(hash);
-    return found.find((crossTransfer) => {
+    const transfersWithHash = this.tables.crossTransfers.undecidedWith(hash);
+    return transfersWithHash.find((crossTransfer) => {
       if (crossTransfer.id.some((part, i) => part !== id.words[i])) return false;
-      this.read(crossTransfer);
+      this.decodeOriginal(crossTransfer);
       return this.original.id.kind === id.kind;
     });
   }
 
-  private read({ transfer }: OpenCrossTransfer): void {
+  private decodeOriginal({ transfer }: OpenCrossTransfer): void {
     decodeTransfer(this.wire, this.original, transfer, 0, transfer.length);
   }
 
@@ -49,7 +49,7 @@ export class CrossTransferRepeats {
    */
   compare(crossTransfer: OpenCrossTransfer, fields: TransferFields, resolved: ResolvedReferences): ResultCode {
     const { original, tables } = this;
-    this.read(crossTransfer);
+    this.decodeOriginal(crossTransfer);
     if (original.flags !== fields.flags) return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
     if (!isSameId(original.pending, original.source, fields.pending, fields.source))
       return ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID;
@@ -64,7 +64,7 @@ export class CrossTransferRepeats {
     const ledger = tables.ledgers.byNumber(tables.accounts.ledgerOf(crossTransfer.debit)) as LedgerEntry;
     if (resolved.ledger !== ledger) return ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
     const bothOmitAmount = fields.amountForm === AmountForm.NONE && original.amountForm === AmountForm.NONE;
-    if (!bothOmitAmount && this.minorOf(fields, ledger, crossTransfer.hold) !== crossTransfer.amount)
+    if (!bothOmitAmount && this.minorAmountOf(fields, ledger, crossTransfer.hold) !== crossTransfer.amount)
       return ResultCode.EXISTS_WITH_DIFFERENT_AMOUNT;
     return this.compareDetails(fields);
   }
@@ -73,7 +73,7 @@ export class CrossTransferRepeats {
    * Returns the amount in minor units, or undefined if it does not fit the ledger's scale. TransferValidator must
    * already have scanned a decimal amount.
    */
-  private minorOf(fields: TransferFields, ledger: LedgerEntry, hold: number): bigint | undefined {
+  private minorAmountOf(fields: TransferFields, ledger: LedgerEntry, hold: number): bigint | undefined {
     const { decimal, minor } = this;
     // A command without an amount refers to the whole hold.
     if (fields.amountForm === AmountForm.NONE) return hold === 0 ? undefined : this.tables.holds.amount(hold);
@@ -93,8 +93,8 @@ export class CrossTransferRepeats {
       sameBytes(original.source, original.metadataStart, fields.source, fields.metadataStart, fields.metadataLength);
     if (!isSameMetadata) return ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
     if (original.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
-    const attributes = original.attributes.compare(fields.attributes);
-    if (attributes !== ResultCode.OK) return attributes;
+    const attributesResult = original.attributes.compare(fields.attributes);
+    if (attributesResult !== ResultCode.OK) return attributesResult;
     return haveSameOwnLabels(original.labels, fields.labels)
       ? ResultCode.TRANSFER_UNDER_WAY
       : ResultCode.EXISTS_WITH_DIFFERENT_LABELS;

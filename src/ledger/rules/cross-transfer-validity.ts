@@ -28,7 +28,7 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
   const isAllowed =
     rulesVersion >= MONEY_FLOWS_VERSION
       ? isAllowedKind(step, fields)
-      : isAllowedKindInVersion3(step, fields) && !usesOrder(step);
+      : isAllowedKindInVersion3(step, fields) && !usesOrderingFields(step);
   if ((step.allowance ?? 0n) > MAX_MINOR) return false;
   return isAllowed && (step.kind === 'reserve_crossing' || hasValidMultiPayerFields(step, fields));
 }
@@ -51,7 +51,7 @@ function isAllowedKindInVersion3({ from, to }: EncodedStep, fields: TransferFiel
 }
 
 /** Whether the step uses any of the fields that make the transfers of a transaction start in order. */
-function usesOrder(step: EncodedStep): boolean {
+function usesOrderingFields(step: EncodedStep): boolean {
   if ((step.isTentative ?? step.allowance) !== undefined) return true;
   return (
     step.kind === 'start_crossing' &&
@@ -65,7 +65,7 @@ function hasValidMultiPayerFields(
   fields: TransferFields,
 ): boolean {
   const { multiPayer } = step;
-  if (multiPayer === undefined) return !usesOrder(step);
+  if (multiPayer === undefined) return !usesOrderingFields(step);
   const { proposal } = multiPayer;
   if (step.available !== undefined && (step.available > MAX_MINOR || !fields.hasReference)) return false;
   return fields.groupSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));

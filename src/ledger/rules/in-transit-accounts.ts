@@ -22,9 +22,9 @@ export class InTransitAccounts {
   findOrOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;
     const name = this.nameOf(localPartition, remotePartition, ledger);
-    const found = accounts.findName(name, 0, name.length);
-    if (found !== 0) return accounts.isInTransit(found) ? found : 0;
-    const opened = accounts.open({
+    const existingHandle = accounts.findName(name, 0, name.length);
+    if (existingHandle !== 0) return accounts.isInTransit(existingHandle) ? existingHandle : 0;
+    const openedHandle = accounts.open({
       ledger: ledger.number,
       limits: limits.add(undefined, undefined),
       userDataLow: 0,
@@ -35,17 +35,20 @@ export class InTransitAccounts {
       metadata: 0,
       importedAt: 0,
     });
-    accounts.setInTransit(opened);
-    return opened;
+    accounts.setInTransit(openedHandle);
+    return openedHandle;
   }
 
   private nameOf(localPartition: number, remotePartition: number, ledger: LedgerEntry): Buffer {
     let names = this.names.get(ledger);
     if (!names) this.names.set(ledger, (names = new Map<number, Buffer>()));
-    const pair = localPartition * 0x1_0000 + remotePartition;
-    let name = names.get(pair);
+    const partitionPairKey = localPartition * 0x1_0000 + remotePartition;
+    let name = names.get(partitionPairKey);
     if (!name)
-      names.set(pair, (name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8')));
+      names.set(
+        partitionPairKey,
+        (name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8')),
+      );
     return name;
   }
 }

@@ -55,11 +55,11 @@ export class MultiPayerRules {
   ): boolean {
     const { crossTransfers } = this.tables;
     const { from, to, multiPayer, transfer, reversed, isOrdered } = command;
-    const first = crossTransfers.proposals.firstOf(id);
+    const firstProposalStart = crossTransfers.proposals.firstOf(id);
     const { digest } = multiPayer as MultiPayerTransaction;
     const start = context.offset;
-    if (first !== undefined && first !== group.first) {
-      const existing = crossTransfers.openAt(first + start - group.first);
+    if (firstProposalStart !== undefined && firstProposalStart !== group.first) {
+      const existing = crossTransfers.openAt(firstProposalStart + start - group.first);
       const isSameAttempt = existing !== undefined && unpackProposal(existing).isRetry === (command.isRetry === true);
       if (isSameAttempt && existing.multiPayer?.digest.equals(digest) === true)
         this.rules.writeInProgress(existing, context);
@@ -69,7 +69,7 @@ export class MultiPayerRules {
       else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
       return true;
     }
-    if (first === undefined && start !== group.first) return false;
+    if (firstProposalStart === undefined && start !== group.first) return false;
     crossTransfers.putOpen({
       start,
       time: context.time,

@@ -20,7 +20,7 @@ const TRANSFER_MASK = (1 << TRANSFER_PAGE_SHIFT) - 1;
  */
 const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;
 const ROW_IS_SET = OutcomeFlag.ROW_IS_SET << 16;
-const IS_REPLAYED = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
+const REPLAYED_ROW_FLAGS = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
 
 /**
  * Applies packed transfers. The common cases have a fast path here: a new, valid transfer of a small amount between two
@@ -70,13 +70,13 @@ export class PackedRules {
       prefetchSink ^= slots[(hash & ((slots.length >>> 1) - 1)) * 2] as number;
     }
     const pages = accounts.hot.pages;
-    const last = accounts.count;
+    const lastHandle = accounts.count;
     for (let i = 0; i < count; i++) {
       const at = start + i * PACKED_ROW_WORDS;
       const debit = word(words, at + 4);
       const credit = word(words, at + 6);
-      if (debit <= last) prefetchSink ^= hotWord(pages, debit);
-      if (credit <= last) prefetchSink ^= hotWord(pages, credit);
+      if (debit <= lastHandle) prefetchSink ^= firstHotWordOf(pages, debit);
+      if (credit <= lastHandle) prefetchSink ^= firstHotWordOf(pages, credit);
     }
     this.prefetchSink = prefetchSink;
   }
@@ -88,7 +88,7 @@ export class PackedRules {
     const credit = word(words, at + 6);
     const amountLow = word(words, at + 8);
     const amountHigh = word(words, at + 9);
-    const last = accounts.count;
+    const lastHandle = accounts.count;
     if (
       // The upper halves of the handles and of the amount, and the flags, must be zero.
       (word(words, at + 5) |
@@ -106,8 +106,8 @@ export class PackedRules {
       debit === credit ||
       debit === 0 ||
       credit === 0 ||
-      debit > last ||
-      credit > last ||
+      debit > lastHandle ||
+      credit > lastHandle ||
       // If ids are remembered for a limited time, their age has to be checked first.
       this.tables.dedupAge !== 0 ||
       // The id may belong to a cross-partition transfer that is not decided yet.
@@ -167,7 +167,7 @@ export class PackedRules {
       page[from + Row.CODE] === words[at + 14];
     if (!isSame) return false;
     const { rows, at: out } = context;
-    rows[out] = IS_REPLAYED;
+    rows[out] = REPLAYED_ROW_FLAGS;
     this.writeAccountsAndAmount(words, at, context);
     rows[out + 6] = word(page, from + Row.OFFSET);
     rows[out + 7] = offsetHighResultFlags;
@@ -202,6 +202,6 @@ export class PackedRules {
   }
 }
 
-function hotWord(pages: readonly Uint32Array[], handle: number): number {
+function firstHotWordOf(pages: readonly Uint32Array[], handle: number): number {
   return word(pages[handle >>> HOT_PAGE_SHIFT] as Uint32Array, (handle & HOT_MASK) * HOT_WORDS);
 }

@@ -30,7 +30,7 @@ import {
 
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const LIMIT_MASK = (1 << LIMIT_PAGE_SHIFT) - 1;
-const WORD = 0x1_0000_0000;
+const WORD_RANGE = 0x1_0000_0000;
 /**
  * A 128-bit number is small if it is below 2^52. Its second word is then below this limit, and its two upper words are
  * zero. The sum of two small numbers is exact as a double.
@@ -45,8 +45,8 @@ const POST_CHECK_MESSAGE = 'After a transfer is posted, the table must contain t
 const HOLD_CHECK_MESSAGE = 'After a hold is changed, the table must contain the new totals of both accounts.';
 
 /** Indexes into `scratch` of the operands of a comparison. */
-const LEFT = 0;
-const RIGHT = 4;
+const LEFT_OPERAND = 0;
+const RIGHT_OPERAND = 4;
 const MAX_TOTAL = 8;
 
 /**
@@ -85,23 +85,23 @@ export class Posting {
     ) {
       return false;
     }
-    const debitDebits = readSmall(debitPage, d + HotWord.DEBITS_POSTED);
-    const debitCredits = readSmall(debitPage, d + HotWord.CREDITS_POSTED);
-    const creditDebits = readSmall(creditPage, c + HotWord.DEBITS_POSTED);
-    const creditCredits = readSmall(creditPage, c + HotWord.CREDITS_POSTED);
-    if (debitDebits < 0 || debitCredits < 0 || creditDebits < 0 || creditCredits < 0) return false;
+    const payerDebits = readSmallAmount(debitPage, d + HotWord.DEBITS_POSTED);
+    const payerCredits = readSmallAmount(debitPage, d + HotWord.CREDITS_POSTED);
+    const payeeDebits = readSmallAmount(creditPage, c + HotWord.DEBITS_POSTED);
+    const payeeCredits = readSmallAmount(creditPage, c + HotWord.CREDITS_POSTED);
+    if (payerDebits < 0 || payerCredits < 0 || payeeDebits < 0 || payeeCredits < 0) return false;
     const floor = this.smallLimit(word(debitPage, d + HotWord.LIMITS), HAS_MINIMUM, MINIMUM_WORD);
     const ceiling = this.smallLimit(word(creditPage, c + HotWord.LIMITS), HAS_MAXIMUM, MAXIMUM_WORD);
-    const debits = debitDebits + amount;
-    const credits = creditCredits + amount;
-    if (debits > debitCredits + floor || credits > creditDebits + ceiling) return false;
-    setSmall(debitPage, d + HotWord.DEBITS_POSTED, debits);
-    setSmall(creditPage, c + HotWord.CREDITS_POSTED, credits);
+    const debits = payerDebits + amount;
+    const credits = payeeCredits + amount;
+    if (debits > payerCredits + floor || credits > payeeDebits + ceiling) return false;
+    writeSmallAmount(debitPage, d + HotWord.DEBITS_POSTED, debits);
+    writeSmallAmount(creditPage, c + HotWord.CREDITS_POSTED, credits);
     incrementVersion(debitPage, d);
     incrementVersion(creditPage, c);
     const isStored =
-      lowerHalf(hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array, d + HotWord.DEBITS_POSTED) === debits &&
-      lowerHalf(hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array, c + HotWord.CREDITS_POSTED) === credits;
+      readLower64Bits(hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array, d + HotWord.DEBITS_POSTED) === debits &&
+      readLower64Bits(hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array, c + HotWord.CREDITS_POSTED) === credits;
     invariant(isStored, POST_CHECK_MESSAGE);
     return true;
   }
@@ -116,12 +116,12 @@ export class Posting {
     const hot = accounts.hot.pageOf(debit);
     const at = accounts.hot.startOf(debit);
     const s = this.scratch;
-    copy128(s, LEFT, hot, at + HotWord.CREDITS_POSTED);
-    add128(s, LEFT, limitPage, limitAt + MINIMUM_WORD);
-    copy128(s, RIGHT, hot, at + HotWord.DEBITS_POSTED);
-    add128(s, RIGHT, accounts.cold.pageOf(debit), accounts.cold.startOf(debit) + ColdWord.DEBITS_PENDING);
-    add128(s, RIGHT, amount, 0);
-    return compare128(s, LEFT, s, RIGHT) >= 0;
+    copy128(s, LEFT_OPERAND, hot, at + HotWord.CREDITS_POSTED);
+    add128(s, LEFT_OPERAND, limitPage, limitAt + MINIMUM_WORD);
+    copy128(s, RIGHT_OPERAND, hot, at + HotWord.DEBITS_POSTED);
+    add128(s, RIGHT_OPERAND, accounts.cold.pageOf(debit), accounts.cold.startOf(debit) + ColdWord.DEBITS_PENDING);
+    add128(s, RIGHT_OPERAND, amount, 0);
+    return compare128(s, LEFT_OPERAND, s, RIGHT_OPERAND) >= 0;
   }
 
   /** Whether debits posted + maximum >= credits posted + credits pending + amount. */
@@ -134,12 +134,12 @@ export class Posting {
     const hot = accounts.hot.pageOf(credit);
     const at = accounts.hot.startOf(credit);
     const s = this.scratch;
-    copy128(s, LEFT, hot, at + HotWord.DEBITS_POSTED);
-    add128(s, LEFT, limitPage, limitAt + MAXIMUM_WORD);
-    copy128(s, RIGHT, hot, at + HotWord.CREDITS_POSTED);
-    add128(s, RIGHT, accounts.cold.pageOf(credit), accounts.cold.startOf(credit) + ColdWord.CREDITS_PENDING);
-    add128(s, RIGHT, amount, 0);
-    return compare128(s, LEFT, s, RIGHT) >= 0;
+    copy128(s, LEFT_OPERAND, hot, at + HotWord.DEBITS_POSTED);
+    add128(s, LEFT_OPERAND, limitPage, limitAt + MAXIMUM_WORD);
+    copy128(s, RIGHT_OPERAND, hot, at + HotWord.CREDITS_POSTED);
+    add128(s, RIGHT_OPERAND, accounts.cold.pageOf(credit), accounts.cold.startOf(credit) + ColdWord.CREDITS_PENDING);
+    add128(s, RIGHT_OPERAND, amount, 0);
+    return compare128(s, LEFT_OPERAND, s, RIGHT_OPERAND) >= 0;
   }
 
   /**
@@ -171,13 +171,13 @@ export class Posting {
   overflows(debit: number, credit: number, amount: Uint32Array): boolean {
     const { hot, cold } = this.tables.accounts;
     const s = this.scratch;
-    copy128(s, LEFT, hot.pageOf(debit), hot.startOf(debit) + HotWord.DEBITS_POSTED);
-    add128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
-    add128(s, LEFT, amount, 0);
-    copy128(s, RIGHT, hot.pageOf(credit), hot.startOf(credit) + HotWord.CREDITS_POSTED);
-    add128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
-    add128(s, RIGHT, amount, 0);
-    return compare128(s, LEFT, s, MAX_TOTAL) > 0 || compare128(s, RIGHT, s, MAX_TOTAL) > 0;
+    copy128(s, LEFT_OPERAND, hot.pageOf(debit), hot.startOf(debit) + HotWord.DEBITS_POSTED);
+    add128(s, LEFT_OPERAND, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
+    add128(s, LEFT_OPERAND, amount, 0);
+    copy128(s, RIGHT_OPERAND, hot.pageOf(credit), hot.startOf(credit) + HotWord.CREDITS_POSTED);
+    add128(s, RIGHT_OPERAND, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
+    add128(s, RIGHT_OPERAND, amount, 0);
+    return compare128(s, LEFT_OPERAND, s, MAX_TOTAL) > 0 || compare128(s, RIGHT_OPERAND, s, MAX_TOTAL) > 0;
   }
 
   /** Moves an amount from one account to the other. The caller has checked the limits. */
@@ -189,19 +189,19 @@ export class Posting {
     const debitPage = hot.writablePageOf(debit);
     const d = hot.startOf(debit);
     const s = this.scratch;
-    copy128(s, LEFT, debitPage, d + HotWord.DEBITS_POSTED);
-    add128(s, LEFT, amount, 0);
-    copy128(debitPage, d + HotWord.DEBITS_POSTED, s, LEFT);
+    copy128(s, LEFT_OPERAND, debitPage, d + HotWord.DEBITS_POSTED);
+    add128(s, LEFT_OPERAND, amount, 0);
+    copy128(debitPage, d + HotWord.DEBITS_POSTED, s, LEFT_OPERAND);
     incrementVersion(debitPage, d);
     const creditPage = hot.writablePageOf(credit);
     const c = hot.startOf(credit);
-    copy128(s, RIGHT, creditPage, c + HotWord.CREDITS_POSTED);
-    add128(s, RIGHT, amount, 0);
-    copy128(creditPage, c + HotWord.CREDITS_POSTED, s, RIGHT);
+    copy128(s, RIGHT_OPERAND, creditPage, c + HotWord.CREDITS_POSTED);
+    add128(s, RIGHT_OPERAND, amount, 0);
+    copy128(creditPage, c + HotWord.CREDITS_POSTED, s, RIGHT_OPERAND);
     incrementVersion(creditPage, c);
     const isStored =
-      compare128(hot.pageOf(debit), d + HotWord.DEBITS_POSTED, s, LEFT) === 0 &&
-      compare128(hot.pageOf(credit), c + HotWord.CREDITS_POSTED, s, RIGHT) === 0;
+      compare128(hot.pageOf(debit), d + HotWord.DEBITS_POSTED, s, LEFT_OPERAND) === 0 &&
+      compare128(hot.pageOf(credit), c + HotWord.CREDITS_POSTED, s, RIGHT_OPERAND) === 0;
     invariant(isStored, POST_CHECK_MESSAGE);
   }
 
@@ -209,10 +209,10 @@ export class Posting {
   hold(debit: number, credit: number, amount: Uint32Array): void {
     const { cold } = this.tables.accounts;
     const s = this.scratch;
-    copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
-    add128(s, LEFT, amount, 0);
-    copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
-    add128(s, RIGHT, amount, 0);
+    copy128(s, LEFT_OPERAND, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
+    add128(s, LEFT_OPERAND, amount, 0);
+    copy128(s, RIGHT_OPERAND, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
+    add128(s, RIGHT_OPERAND, amount, 0);
     this.writePending(debit, credit, true);
   }
 
@@ -223,12 +223,12 @@ export class Posting {
   release(debit: number, credit: number, amount: Uint32Array, bumpsVersion: boolean): void {
     const { cold } = this.tables.accounts;
     const s = this.scratch;
-    copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
-    copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
-    const hasEnoughOnHold = compare128(s, LEFT, amount, 0) >= 0 && compare128(s, RIGHT, amount, 0) >= 0;
+    copy128(s, LEFT_OPERAND, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);
+    copy128(s, RIGHT_OPERAND, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
+    const hasEnoughOnHold = compare128(s, LEFT_OPERAND, amount, 0) >= 0 && compare128(s, RIGHT_OPERAND, amount, 0) >= 0;
     invariant(hasEnoughOnHold, 'An account must have at least as much on hold as is released.');
-    subtract128(s, LEFT, amount, 0);
-    subtract128(s, RIGHT, amount, 0);
+    subtract128(s, LEFT_OPERAND, amount, 0);
+    subtract128(s, RIGHT_OPERAND, amount, 0);
     this.writePending(debit, credit, bumpsVersion);
   }
 
@@ -239,9 +239,9 @@ export class Posting {
    */
   hideTemporaryHold(debit: number, credit: number, isPosted: boolean): void {
     const { accounts } = this.tables;
-    const steps = temporaryHoldSteps(isPosted);
-    accounts.setVersion(debit, accounts.version(debit) - steps);
-    accounts.setVersion(credit, accounts.version(credit) - steps);
+    const versionSteps = temporaryHoldVersionSteps(isPosted);
+    accounts.setVersion(debit, accounts.version(debit) - versionSteps);
+    accounts.setVersion(credit, accounts.version(credit) - versionSteps);
   }
 
   private writePending(debit: number, credit: number, bumpsVersion: boolean): void {
@@ -249,11 +249,12 @@ export class Posting {
     const { cold } = accounts;
     journal.saveRow(cold, debit);
     journal.saveRow(cold, credit);
-    copy128(cold.writablePageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING, this.scratch, LEFT);
-    copy128(cold.writablePageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING, this.scratch, RIGHT);
+    copy128(cold.writablePageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING, this.scratch, LEFT_OPERAND);
+    copy128(cold.writablePageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING, this.scratch, RIGHT_OPERAND);
     const isStored =
-      compare128(cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING, this.scratch, LEFT) === 0 &&
-      compare128(cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING, this.scratch, RIGHT) === 0;
+      compare128(cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING, this.scratch, LEFT_OPERAND) === 0 &&
+      compare128(cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING, this.scratch, RIGHT_OPERAND) ===
+        0;
     invariant(isStored, HOLD_CHECK_MESSAGE);
     this.markHolds(debit, bumpsVersion);
     this.markHolds(credit, bumpsVersion);
@@ -263,10 +264,10 @@ export class Posting {
   private markHolds(handle: number, bumpsVersion: boolean): void {
     const { accounts, journal } = this.tables;
     const { cold, hot } = accounts;
-    const pending = cold.pageOf(handle);
+    const coldPage = cold.pageOf(handle);
     const at = cold.startOf(handle);
     const hasHolds =
-      !isZero128(pending, at + ColdWord.DEBITS_PENDING) || !isZero128(pending, at + ColdWord.CREDITS_PENDING);
+      !isZero128(coldPage, at + ColdWord.DEBITS_PENDING) || !isZero128(coldPage, at + ColdWord.CREDITS_PENDING);
     journal.saveRow(hot, handle);
     const page = hot.writablePageOf(handle);
     const start = hot.startOf(handle);
@@ -283,36 +284,36 @@ export class Posting {
     const page = this.tables.limits.rows.pages[row >>> LIMIT_PAGE_SHIFT] as Uint32Array;
     const start = (row & LIMIT_MASK) * LIMIT_WORDS;
     if ((word(page, start) & presenceFlag) === 0) return Infinity;
-    const limit = readSmall(page, start + at);
+    const limit = readSmallAmount(page, start + at);
     return limit < 0 ? -Infinity : limit;
   }
 }
 
 /** Returns a 128-bit number as a double if it is small, and -1 otherwise. */
-function readSmall(page: Uint32Array, at: number): number {
+function readSmallAmount(page: Uint32Array, at: number): number {
   const high = word(page, at + 1);
   if ((word(page, at + 2) | word(page, at + 3)) !== 0 || high >= SMALL_AMOUNT_HIGH_WORD_LIMIT) return -1;
-  return high * WORD + word(page, at);
+  return high * WORD_RANGE + word(page, at);
 }
 
 /** Returns the lower 64 bits as a double. The result is exact below 2^53, which covers any sum of two small numbers. */
-function lowerHalf(page: Uint32Array, at: number): number {
-  return word(page, at + 1) * WORD + word(page, at);
+function readLower64Bits(page: Uint32Array, at: number): number {
+  return word(page, at + 1) * WORD_RANGE + word(page, at);
 }
 
-function setSmall(page: Uint32Array, at: number, value: number): void {
+function writeSmallAmount(page: Uint32Array, at: number, value: number): void {
   const low = value >>> 0;
   page[at] = low;
-  page[at + 1] = (value - low) / WORD;
+  page[at + 1] = (value - low) / WORD_RANGE;
 }
 
 function incrementVersion(page: Uint32Array, row: number): void {
   const version = word(page, row + HotWord.VERSION) + 1;
   page[row + HotWord.VERSION] = version;
-  if (version === WORD) page[row + HotWord.VERSION_HIGH] = word(page, row + HotWord.VERSION_HIGH) + 1;
+  if (version === WORD_RANGE) page[row + HotWord.VERSION_HIGH] = word(page, row + HotWord.VERSION_HIGH) + 1;
 }
 
 /** Returns how many changes of a balance are due only to the temporary hold of a cross-partition transfer. */
-export function temporaryHoldSteps(isPosted: boolean): number {
+export function temporaryHoldVersionSteps(isPosted: boolean): number {
   return isPosted ? 1 : 2;
 }

@@ -29,7 +29,7 @@ import { haveSameOwnLabels } from '../labels/labels';
 export class RepeatRules {
   /** Extras of the original transfer. */
   private readonly original = new TransferExtras();
-  private readonly minor = new Uint32Array(4);
+  private readonly minorAmount = new Uint32Array(4);
 
   constructor(
     private readonly tables: Tables,
@@ -52,8 +52,8 @@ export class RepeatRules {
     const original = transfers.readExtras(row, this.original);
     if (transfers.transferFlags(row) !== fields.flags) return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
     if (!original.refersTo(fields.source, fields.reference)) {
-      const pending = fields.pending.isGiven || (transfers.transferFlags(row) & RESOLVING_FLAGS) !== 0;
-      return pending ? ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID : ResultCode.EXISTS_WITH_DIFFERENT_REVERSES;
+      const refersToHold = fields.pending.isGiven || (transfers.transferFlags(row) & RESOLVING_FLAGS) !== 0;
+      return refersToHold ? ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID : ResultCode.EXISTS_WITH_DIFFERENT_REVERSES;
     }
     const { debitKind, debitStart, debitLength, creditKind, creditStart, creditLength } = original;
     if (!this.isSameAccount(transfers.debit(row), debitKind, debitStart, debitLength, fields.debit, debit, fields)) {
@@ -83,8 +83,8 @@ export class RepeatRules {
       sameBytes(fields.source, fields.metadataStart, original.page, original.metadataStart, original.metadataLength);
     if (!sameMetadata) return ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
     if (original.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
-    const attributes = original.attributes.compare(fields.attributes);
-    if (attributes !== ResultCode.OK) return attributes;
+    const attributesResult = original.attributes.compare(fields.attributes);
+    if (attributesResult !== ResultCode.OK) return attributesResult;
     return haveSameOwnLabels(original.labels, fields.labels) ? ResultCode.OK : ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
   }
 
@@ -102,8 +102,8 @@ export class RepeatRules {
     const debit = transfers.debit(row);
     const credit = transfers.credit(row);
     if (result !== ResultCode.OK) {
-      const refused = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
-      context.write(result, refused, debit, credit, this.ledgerOf(row));
+      const replayedRefusalFlags = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
+      context.write(result, replayedRefusalFlags, debit, credit, this.ledgerOf(row));
       if (result === ResultCode.CONDITION_FAILED) context.setCondition(transfers.readExtras(row, this.original).detail);
     } else {
       const hold = transfers.hold(row);
@@ -113,8 +113,8 @@ export class RepeatRules {
       if ((kind & (TransferFlag.BALANCING | TransferFlag.ADJUST)) === 0) {
         context.setAmount(transfers.pageOf(row), transfers.startOf(row) + Row.AMOUNT);
       } else {
-        transfers.readExtras(row, this.original).copyMoved(this.minor, 0);
-        context.setAmount(this.minor, 0);
+        transfers.readExtras(row, this.original).copyMoved(this.minorAmount, 0);
+        context.setAmount(this.minorAmount, 0);
       }
     }
     context.setOffsetAndTime(transfers.offset(row), transfers.timestamp(row));
@@ -127,15 +127,15 @@ export class RepeatRules {
     const kind = transfers.transferFlags(row);
     if ((kind & RESOLVING_FLAGS) === 0) return (kind & TransferFlag.PENDING) === 0 ? 0 : OutcomeFlag.HOLDS;
     const { detail, hold } = transfers.readExtras(row, this.original);
-    const keepsHold = holds.resolver(hold) === row ? 0 : OutcomeFlag.KEEPS_HOLD;
+    const keepsHoldFlag = holds.resolver(hold) === row ? 0 : OutcomeFlag.KEEPS_HOLD;
     if ((kind & TransferFlag.POST) === 0) {
       return (
-        keepsHold |
+        keepsHoldFlag |
         ((kind & TransferFlag.VOID) !== 0 || detail === HOLD_DECREASE_DETAIL ? OutcomeFlag.RELEASES : OutcomeFlag.HOLDS)
       );
     }
-    const isPartial = keepsHold === 0 && transfers.amount(row) < holds.amount(hold);
-    return keepsHold | OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
+    const isPartial = keepsHoldFlag === 0 && transfers.amount(row) < holds.amount(hold);
+    return keepsHoldFlag | OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
   }
 
   /** Returns the ledger of a stored transfer, or undefined if the transfer was refused before its ledger was known. */
@@ -202,15 +202,15 @@ export class RepeatRules {
     const isText = fields.amountForm === AmountForm.TEXT;
     if (isDecimal && isText) {
       // Compare as decimals, because the original was refused before its amount was rounded to a ledger's scale.
-      this.decimal.readCoefficient(this.minor, 0);
-      return this.decimal.fractionDigits === this.original.detail && compare128(this.minor, 0, page, at) === 0;
+      this.decimal.readCoefficient(this.minorAmount, 0);
+      return this.decimal.fractionDigits === this.original.detail && compare128(this.minorAmount, 0, page, at) === 0;
     }
     if (!isDecimal && !isText) return compare128(fields.amount, 0, page, at) === 0;
     const ledger = this.ledgerOf(row) ?? currentLedger;
     if (ledger === undefined) return false;
     if (isText) {
-      const result = this.decimal.readMinor(ledger.scale, ledger.halfUp, this.minor, 0);
-      return result === ResultCode.OK && compare128(this.minor, 0, page, at) === 0;
+      const result = this.decimal.readMinor(ledger.scale, ledger.halfUp, this.minorAmount, 0);
+      return result === ResultCode.OK && compare128(this.minorAmount, 0, page, at) === 0;
     }
     return this.decimalEqualsMinor(toBigInt128(page, at), this.original.detail, ledger, fields.amount);
   }
@@ -238,13 +238,15 @@ export class RepeatRules {
    * to use bigints.
    */
   private decimalEqualsMinor(coefficient: bigint, digits: number, ledger: LedgerEntry, amount: Uint32Array): boolean {
-    const dropped = digits - ledger.scale;
-    if (dropped > 0 && !ledger.halfUp) return false;
-    const divisor = 10n ** BigInt(Math.max(dropped, 0));
-    const minor =
-      dropped > 0 ? (coefficient * 2n + divisor) / (divisor * 2n) : coefficient * 10n ** BigInt(Math.max(-dropped, 0));
-    if (minor >= 1n << 128n) return false;
-    fromBigInt128(this.minor, 0, minor);
-    return compare128(this.minor, 0, amount, 0) === 0;
+    const droppedDigits = digits - ledger.scale;
+    if (droppedDigits > 0 && !ledger.halfUp) return false;
+    const divisor = 10n ** BigInt(Math.max(droppedDigits, 0));
+    const minorAmount =
+      droppedDigits > 0
+        ? (coefficient * 2n + divisor) / (divisor * 2n)
+        : coefficient * 10n ** BigInt(Math.max(-droppedDigits, 0));
+    if (minorAmount >= 1n << 128n) return false;
+    fromBigInt128(this.minorAmount, 0, minorAmount);
+    return compare128(this.minorAmount, 0, amount, 0) === 0;
   }
 }

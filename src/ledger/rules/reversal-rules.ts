@@ -28,15 +28,16 @@ export class ReversalRules {
   ): ResultCode {
     const { accounts, ledgers, transfers } = this.tables;
     const isLocal = remote?.reversed === undefined || plan.remote === undefined;
-    const incoming = isLocal ? -1 : this.findIncoming(fields, plan.remote?.partition ?? 0, remote.reversed);
-    const local =
-      isLocal || (incoming < 0 && remote.isHere === true)
+    const incomingRow = isLocal ? -1 : this.findIncoming(fields, plan.remote?.partition ?? 0, remote.reversed);
+    const localRow =
+      isLocal || (incomingRow < 0 && remote.isHere === true)
         ? transfers.find(transfers.hashOf(fields.reverses.words, 0), fields.source, fields.reverses)
         : -1;
     // In a transaction that spans partitions, even a transfer within this partition is reversed through the in-transit
     // account.
-    const isThroughTransit = !isLocal && local >= 0;
-    const row = isThroughTransit && accounts.isInTransit(transfers.credit(local)) ? -1 : Math.max(incoming, local);
+    const isThroughTransit = !isLocal && localRow >= 0;
+    const row =
+      isThroughTransit && accounts.isInTransit(transfers.credit(localRow)) ? -1 : Math.max(incomingRow, localRow);
     if (row < 0) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
     const moved = transfers.moved(row);
     if (moved === 0n) return ResultCode.REVERSED_TRANSFER_NOT_POSTED;
@@ -54,7 +55,7 @@ export class ReversalRules {
     fromBigInt128(this.moved, 0, moved);
     const amountResult = plan.readAmount(fields, this.moved);
     if (amountResult !== ResultCode.OK) return amountResult;
-    return this.checkSum(row, plan);
+    return this.checkReversedTotal(row, plan);
   }
 
   /**
@@ -65,8 +66,8 @@ export class ReversalRules {
     const { transfers } = this.tables;
     const { reverses, source } = fields;
     if (!fields.isIdValid(reverses)) return -1;
-    const incoming = this.findIncoming(fields, from, start);
-    return incoming >= 0 ? incoming : transfers.find(transfers.hashOf(reverses.words, 0), source, reverses);
+    const incomingRow = this.findIncoming(fields, from, start);
+    return incomingRow >= 0 ? incomingRow : transfers.find(transfers.hashOf(reverses.words, 0), source, reverses);
   }
 
   private findIncoming({ source, reverses }: TransferFields, from: number, start: number): number {
@@ -80,7 +81,7 @@ export class ReversalRules {
   }
 
   /** Checks that this reversal and all earlier ones together do not exceed the amount that the transfer moved. */
-  private checkSum(row: number, plan: TransferPlan): ResultCode {
+  private checkReversedTotal(row: number, plan: TransferPlan): ResultCode {
     const { crossTransfers, reversals } = this.tables;
     const entry = reversals.find(row);
     plan.reversed = plan.referenced = row;

@@ -7,7 +7,7 @@ import { WireWriter } from '../commands/wire';
 import { decimalOf128, toBigInt64, word } from '../commands/words';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 
-const DOMAIN = Buffer.from('ledger-node/linked-group/v1\0');
+const HASH_DOMAIN_PREFIX = Buffer.from('ledger-node/linked-group/v1\0');
 const MINOR_PREFIX = Buffer.from('minor ');
 const UUID_BYTES = 16;
 
@@ -25,7 +25,7 @@ export class TransactionContent {
 
   begin(): void {
     this.out.clear();
-    this.out.raw(DOMAIN);
+    this.out.raw(HASH_DOMAIN_PREFIX);
   }
 
   add(fields: TransferFields): void {
@@ -76,7 +76,7 @@ export class TransactionContent {
   }
 
   /** Writes the prefix and the digits separately, because reading a concatenated string is slow. */
-  private addMinor(field: number, digits: string): void {
+  private addMinorAmount(field: number, digits: string): void {
     const { out } = this;
     out.beginBytes(field, MINOR_PREFIX.length + digits.length);
     out.raw(MINOR_PREFIX);
@@ -87,7 +87,7 @@ export class TransactionContent {
     const { decimal, out } = this;
     const { amountStart: start, amountLength: length, source } = fields;
     if (fields.amountForm === AmountForm.NONE) return;
-    if (fields.amountForm === AmountForm.MINOR) return this.addMinor(field, decimalOf128(fields.amount, 0));
+    if (fields.amountForm === AmountForm.MINOR) return this.addMinorAmount(field, decimalOf128(fields.amount, 0));
     if (!decimal.scan(source, start, length) || decimal.checkAtAnyScale() !== ResultCode.OK) {
       return out.range(field, source, start, length);
     }

@@ -8,7 +8,7 @@ import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 
 /** The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. */
-const Refusal = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
+const RefusalNoteLayout = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
 
 /**
  * Reserves the id of a cross-partition transaction in the partition that decides the transaction. The id then cannot be
@@ -34,15 +34,18 @@ export class TransactionIdRules {
     }
     const refusal = digest && notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words);
     if (!refusal) return false;
-    if (!digest.equals(refusal.subarray(0, Refusal.INDEX))) {
+    if (!digest.equals(refusal.subarray(0, RefusalNoteLayout.INDEX))) {
       context.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
       this.tables.count(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
       return true;
     }
-    const distance = fields.groupIndex - refusal.readUInt16LE(Refusal.INDEX);
-    const result = distance === 0 ? refusal.readUInt8(Refusal.RESULT) : ResultCode.LINKED_TRANSFER_FAILED;
+    const distance = fields.groupIndex - refusal.readUInt16LE(RefusalNoteLayout.INDEX);
+    const result = distance === 0 ? refusal.readUInt8(RefusalNoteLayout.RESULT) : ResultCode.LINKED_TRANSFER_FAILED;
     context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
-    context.setOffsetAndTime(refusal.readDoubleLE(Refusal.OFFSET) + distance, refusal.readDoubleLE(Refusal.TIME));
+    context.setOffsetAndTime(
+      refusal.readDoubleLE(RefusalNoteLayout.OFFSET) + distance,
+      refusal.readDoubleLE(RefusalNoteLayout.TIME),
+    );
     this.tables.replayed++;
     return true;
   }
@@ -54,13 +57,22 @@ export class TransactionIdRules {
    */
   replayLocalRefusal({ group, groupIndex, source }: TransferFields, digest: Buffer, context: ApplyContext): boolean {
     const { transactions } = this.tables;
-    const stored = transactions.find(source, group);
-    if (stored < 0 || transactions.failed(stored) < 0 || !transactions.hasDigest(stored, wordsOfDigest(digest)))
+    const storedTransaction = transactions.find(source, group);
+    if (
+      storedTransaction < 0 ||
+      transactions.failed(storedTransaction) < 0 ||
+      !transactions.hasDigest(storedTransaction, wordsOfDigest(digest))
+    )
       return false;
     const result =
-      transactions.failed(stored) === groupIndex ? transactions.result(stored) : ResultCode.LINKED_TRANSFER_FAILED;
+      transactions.failed(storedTransaction) === groupIndex
+        ? transactions.result(storedTransaction)
+        : ResultCode.LINKED_TRANSFER_FAILED;
     context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
-    context.setOffsetAndTime(transactions.offset(stored) + groupIndex, transactions.timestamp(stored));
+    context.setOffsetAndTime(
+      transactions.offset(storedTransaction) + groupIndex,
+      transactions.timestamp(storedTransaction),
+    );
     this.tables.replayed++;
     return true;
   }
@@ -75,14 +87,14 @@ export class TransactionIdRules {
     if (!this.appliesTo(fields)) return undefined;
     // The newest note describes the last transfer of the earlier transaction. The rows of that transaction are
     // consecutive.
-    const last = notes.find(NoteKind.TRANSACTION_MEMBER, fields.group.words);
-    if (last === undefined) {
+    const lastMemberNote = notes.find(NoteKind.TRANSACTION_MEMBER, fields.group.words);
+    if (lastMemberNote === undefined) {
       // A retry of a refused transaction would already have been recognised by its digest. So if this transfer was
       // refused earlier, that refusal was not part of this transaction.
       const { originalRow } = this.rules;
-      const earlier: ResultCode =
+      const earlierResult: ResultCode =
         hasDigest && originalRow >= 0 && result === ResultCode.OK ? transfers.result(originalRow) : ResultCode.OK;
-      if (earlier !== ResultCode.OK) return earlier;
+      if (earlierResult !== ResultCode.OK) return earlierResult;
       const isNew = originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
       const isTaken = isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(fields.transactionId);
       return isTaken ? this.rules.waiting.postpone(fields, 0, 0) : undefined;
@@ -90,7 +102,11 @@ export class TransactionIdRules {
     // A refused transaction has a note only for the transfer that failed, and `answerById` has already handled that
     // case.
     if (notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words) !== undefined) return undefined;
-    const [row, index, size] = [last.readUInt32LE(0), last.readUInt16LE(4), last.readUInt16LE(6)];
+    const [row, index, size] = [
+      lastMemberNote.readUInt32LE(0),
+      lastMemberNote.readUInt16LE(4),
+      lastMemberNote.readUInt16LE(6),
+    ];
     const isSameRow = size === fields.groupSize && this.rules.originalRow === row - index + fields.groupIndex;
     if (isSameRow && result === ResultCode.EXISTS_WITH_DIFFERENT_LABELS) return result;
     return isSameRow && result === ResultCode.OK ? undefined : ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
@@ -105,12 +121,12 @@ export class TransactionIdRules {
   ): void {
     const requestDigest = burnsId(result) && this.appliesTo(fields) ? digest() : undefined;
     if (requestDigest === undefined) return;
-    const note = Buffer.alloc(Refusal.BYTES);
+    const note = Buffer.alloc(RefusalNoteLayout.BYTES);
     requestDigest.copy(note);
-    note.writeUInt16LE(fields.groupIndex, Refusal.INDEX);
-    note.writeUInt8(result, Refusal.RESULT);
-    note.writeDoubleLE(context.offset, Refusal.OFFSET);
-    note.writeDoubleLE(context.time, Refusal.TIME);
+    note.writeUInt16LE(fields.groupIndex, RefusalNoteLayout.INDEX);
+    note.writeUInt8(result, RefusalNoteLayout.RESULT);
+    note.writeDoubleLE(context.offset, RefusalNoteLayout.OFFSET);
+    note.writeDoubleLE(context.time, RefusalNoteLayout.TIME);
     this.tables.notes.add(NoteKind.TRANSACTION_REFUSAL, fields.group.words, note);
   }
 

@@ -27,8 +27,8 @@ export const DECODED_MEMBERS = 8;
  * the transaction's size.
  */
 export class TransactionRules {
-  private readonly decoded = Array.from({ length: DECODED_MEMBERS }, () => new TransferFields());
-  private readonly later = new TransferFields();
+  private readonly decodedMembers = Array.from({ length: DECODED_MEMBERS }, () => new TransferFields());
+  private readonly laterMemberFields = new TransferFields();
   private readonly range = new CommandRange();
   private readonly wire = new WireReader();
   private readonly content: TransactionContent;
@@ -69,7 +69,7 @@ export class TransactionRules {
   ): void {
     this.content.begin();
     for (let i = 0; i < size; i++) {
-      const fields = this.decoded[i];
+      const fields = this.decodedMembers[i];
       invariant(fields !== undefined, 'All transfers of a computed transaction must stay decoded.');
       fields.clear(body);
       fields.groupIndex = i;
@@ -110,7 +110,7 @@ export class TransactionRules {
       if (this.range.field !== LogRecordField.TRANSFER) return 0;
       commandRanges[2 * i] = this.range.start;
       commandRanges[2 * i + 1] = this.range.end;
-      const fields = this.decoded[i] ?? this.later;
+      const fields = this.decodedMembers[i] ?? this.laterMemberFields;
       if (!this.decode(body, i, fields) || fields.groupIndex !== i) return 0;
       if (i === 0) {
         size = fields.groupSize;
@@ -123,8 +123,8 @@ export class TransactionRules {
 
   /** Returns a transfer of the transaction that `readMembers` has read. The next call may overwrite the result. */
   private member(body: Buffer, index: number): TransferFields {
-    if (index >= DECODED_MEMBERS) this.decode(body, index, this.later);
-    return this.decoded[index] ?? this.later;
+    if (index >= DECODED_MEMBERS) this.decode(body, index, this.laterMemberFields);
+    return this.decodedMembers[index] ?? this.laterMemberFields;
   }
 
   private decode(body: Buffer, index: number, fields: TransferFields): boolean {
@@ -170,7 +170,7 @@ export class TransactionRules {
 
   private execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
     const { rules, tables } = this;
-    const mark = tables.begin();
+    const savepoint = tables.begin();
     const { offset, time } = context;
     const firstRow = tables.transfers.count;
     const number = tables.transactions.count + 1;
@@ -184,7 +184,7 @@ export class TransactionRules {
         context.nextRecord();
         continue;
       }
-      tables.rollBack(mark);
+      tables.rollBack(savepoint);
       tables.uncount(ResultCode.OK, i);
       context.rewind(i);
       this.refuse(fields, size, result, context);
@@ -204,7 +204,7 @@ export class TransactionRules {
       });
       return;
     }
-    tables.commit(mark);
+    tables.commit(savepoint);
     for (const hold of adjustedHolds) tables.queueExpiry(hold);
     const result = ResultCode.OK;
     tables.transactions.add({
@@ -286,8 +286,8 @@ export class TransactionRules {
       if (failed < 0) this.rules.repeatRules.replayOutcome(first + i, context);
       else if (failed === i) this.rules.repeatRules.replayOutcome(first, context);
       else {
-        const refused = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
-        context.write(ResultCode.LINKED_TRANSFER_FAILED, refused, 0, 0, undefined);
+        const replayedRefusalFlags = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
+        context.write(ResultCode.LINKED_TRANSFER_FAILED, replayedRefusalFlags, 0, 0, undefined);
         context.setOffsetAndTime(offset < 0 ? offset : offset + i, transactions.timestamp(transaction));
         this.tables.replayed++;
       }

@@ -29,7 +29,7 @@ import { ReversalRules } from './reversal-rules';
 import { TransferPlan } from './transfer-plan';
 import { TransferValidator } from './transfer-validator';
 import { ConditionRules } from './condition-rules';
-import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedFrom } from '../labels/labels';
+import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedLabelsOf } from '../labels/labels';
 import { labelsOfTransfer } from '../labels/stored-labels';
 import { WaitingRules } from './waiting-rules';
 
@@ -169,7 +169,7 @@ export class TransferRules {
       plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
-    const result = this.checkNew(fields, time);
+    const result = this.checkNewTransfer(fields, time);
     if (waiting.dependsOnTransfersInFlight(result, fields, plan)) return waiting.postpone(fields, debit, credit);
     if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
       return ResultCode.LABELS_TOO_LARGE;
@@ -182,14 +182,14 @@ export class TransferRules {
   /** Adds the current labels of the referenced transfer to the plan. Returns false if there would be too many. */
   private inheritLabels(fields: TransferFields): boolean {
     const { plan, tables } = this;
-    const referenced = labelsOfTransfer(
+    const referencedLabels = labelsOfTransfer(
       tables,
       plan.referenced,
       tables.transfers.readExtras(plan.referenced, this.extras),
     );
-    if (!hasLabels(referenced)) return true;
+    if (!hasLabels(referencedLabels)) return true;
     const labels = allLabels(fields.labels);
-    const inherited = inheritedFrom(referenced, labels);
+    const inherited = inheritedLabelsOf(referencedLabels, labels);
     if (hasLabels(inherited)) plan.labels = encodeLabels(labels, inherited);
     return areWithinLimits({ ...inherited, ...labels });
   }
@@ -202,17 +202,17 @@ export class TransferRules {
   checkAge(source: Uint8Array, id: IdFields, time: number): ResultCode {
     const { dedupAge } = this.tables;
     if (dedupAge === 0) return ResultCode.OK;
-    const created = timeOfId(source, id);
+    const idCreationTime = timeOfId(source, id);
     // An id from further in the future would have to be remembered for longer than `dedupAge`.
-    if (created === undefined || created - time > dedupAge) return ResultCode.ID_MUST_CARRY_TIME;
-    return time - created > dedupAge ? ResultCode.ID_EXPIRED : ResultCode.OK;
+    if (idCreationTime === undefined || idCreationTime - time > dedupAge) return ResultCode.ID_MUST_CARRY_TIME;
+    return time - idCreationTime > dedupAge ? ResultCode.ID_EXPIRED : ResultCode.OK;
   }
 
   /**
    * Checks rules 3 to 7. Afterwards the plan's amounts are in minor units, unless the account checks refused the
    * transfer first.
    */
-  private checkNew(fields: TransferFields, time: number): ResultCode {
+  private checkNewTransfer(fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
     const { known } = this;
     if (known !== undefined && known.available === undefined) return this.knownRefusal(known, fields, time);
@@ -278,21 +278,21 @@ export class TransferRules {
     const { accounts } = this.tables;
     const { debit, credit, ledger } = this.plan;
     const debitResult =
-      debit === 0 ? this.checkMissing(fields, fields.debit, ResultCode.DEBIT_ACCOUNT_NOT_FOUND) : ResultCode.OK;
+      debit === 0 ? this.checkMissingAccount(fields, fields.debit, ResultCode.DEBIT_ACCOUNT_NOT_FOUND) : ResultCode.OK;
     if (debitResult !== ResultCode.OK) return debitResult;
     const hasNoPayee = credit === 0 || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const creditResult = hasNoPayee
-      ? this.checkMissing(fields, fields.credit, ResultCode.CREDIT_ACCOUNT_NOT_FOUND)
+      ? this.checkMissingAccount(fields, fields.credit, ResultCode.CREDIT_ACCOUNT_NOT_FOUND)
       : ResultCode.OK;
     if (creditResult !== ResultCode.OK) return creditResult;
     // A transfer that refers to another one may omit both the accounts and the ledger.
     if (ledger === undefined && fields.hasReference && fields.ledgerLength === 0) return ResultCode.OK;
-    const differs =
+    const ledgersDiffer =
       ledger === undefined ||
       this.payeeRefusal === ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER ||
       (debit !== 0 && accounts.ledgerOf(debit) !== ledger.number) ||
       (credit !== 0 && accounts.ledgerOf(credit) !== ledger.number);
-    return differs ? ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER : ResultCode.OK;
+    return ledgersDiffer ? ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER : ResultCode.OK;
   }
 
   /**
@@ -300,7 +300,7 @@ export class TransferRules {
    * specify the ledger and give the account by name. A transfer that refers to another one never
    * opens accounts, because the referenced transfer's accounts already exist.
    */
-  private checkMissing(fields: TransferFields, account: AccountFields, notFound: ResultCode): ResultCode {
+  private checkMissingAccount(fields: TransferFields, account: AccountFields, notFound: ResultCode): ResultCode {
     if (fields.hasReference) return account.isGiven ? notFound : ResultCode.OK;
     const ledger = this.validator.requestedLedger;
     if (!account.hasName || ledger === undefined) return notFound;
@@ -354,9 +354,10 @@ export class TransferRules {
   /** Executes a transfer that `decide` has accepted. */
   execute(fields: TransferFields, context: ApplyContext, group: number): void {
     const { plan } = this;
-    const opened = this.openMissingAccounts(fields, context);
+    const openedAccountFlags = this.openMissingAccounts(fields, context);
     const row = this.tables.transfers.count;
-    const flags = opened | this.move(row, fields, context) | (plan.labels ? OutcomeFlag.INHERITS_LABELS : 0);
+    const flags =
+      openedAccountFlags | this.move(row, fields, context) | (plan.labels ? OutcomeFlag.INHERITS_LABELS : 0);
     this.storeTransfer(ResultCode.OK, fields, context, group);
     context.write(ResultCode.OK, flags, plan.debit, plan.credit, plan.ledger);
     context.setAmount(plan.moved, 0);

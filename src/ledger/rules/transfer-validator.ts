@@ -68,7 +68,7 @@ export class TransferValidator {
     if (!fields.hasReference && !(debit.isGiven && credit.isGiven)) return ResultCode.MALFORMED_RECORD;
     const sameHandle =
       debit.hasHandle && debit.handleLow === credit.handleLow && debit.handleHigh === credit.handleHigh;
-    return sameHandle || hasSameName(fields) ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
+    return sameHandle || namesSameAccountTwice(fields) ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
   }
 
   /** Validates the amount. Only a transfer that refers to another one may omit it. */
@@ -91,7 +91,7 @@ export class TransferValidator {
   private areFlagsValid(fields: TransferFields): boolean {
     const { flags, timeout } = fields;
     const kind = flags & KIND_FLAGS;
-    const resolves = (flags & RESOLVING_FLAGS) !== 0;
+    const resolvesHold = (flags & RESOLVING_FLAGS) !== 0;
     const isBalancing = (flags & TransferFlag.BALANCING) !== 0;
     const keepsRest = (flags & TransferFlag.KEEP_REST) !== 0;
     const hasAmount = fields.amountForm !== AmountForm.NONE;
@@ -101,12 +101,12 @@ export class TransferValidator {
       (flags & ~KNOWN_FLAGS) === 0 &&
       // At most one kind flag may be set.
       (kind & (kind - 1)) === 0 &&
-      resolves === fields.pending.isGiven &&
+      resolvesHold === fields.pending.isGiven &&
       !(isBalancing && fields.hasReference) &&
       !(fields.reverses.isGiven && kind !== 0) &&
       ((flags & HOLD_CHANGE_FLAGS) === 0 || this.tables.rulesVersion >= MONEY_FLOWS_VERSION) &&
       (keepsRest
-        ? hasAmount && resolves && kind !== TransferFlag.ADJUST
+        ? hasAmount && resolvesHold && kind !== TransferFlag.ADJUST
         : !(kind === TransferFlag.VOID && hasAmount)) &&
       (kind !== TransferFlag.ADJUST || hasAmount || timeout !== 0) &&
       // A timeout counts from the ledger's own timestamp, which is meaningless for an imported hold.
@@ -145,7 +145,7 @@ export class TransferValidator {
   }
 }
 
-function hasSameName(fields: TransferFields): boolean {
+function namesSameAccountTwice(fields: TransferFields): boolean {
   const { debit, credit, source } = fields;
   if (!debit.hasName || debit.nameLength !== credit.nameLength) return false;
   return sameBytes(source, debit.nameStart, source, credit.nameStart, debit.nameLength);

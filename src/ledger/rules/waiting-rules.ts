@@ -69,9 +69,10 @@ export class WaitingRules {
     // The money may also come from a post or void, for which nothing is reserved.
     if (accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) < minimum)
       return true;
-    const paying = new Set(crossTransfers.incomingReservations.of(handle).values());
+    const payingTransactions = new Set(crossTransfers.incomingReservations.of(handle).values());
     return (
-      paying.size > 0 && [...crossTransfers.outgoingHolds.of(handle).values()].some((id) => id !== '' && paying.has(id))
+      payingTransactions.size > 0 &&
+      [...crossTransfers.outgoingHolds.of(handle).values()].some((id) => id !== '' && payingTransactions.has(id))
     );
   }
 
@@ -120,7 +121,7 @@ export class WaitingRules {
     if (handle === 0 || !this.isActive || !accounts.hasHolds(handle)) return false;
     const maximum = limits.maximum(accounts.limitsOf(handle)) ?? 0n;
     const balance = accounts.creditsPosted(handle) + accounts.creditsPending(handle) - accounts.debitsPosted(handle);
-    return reaches(this.amountsInFlight(handle, transaction), balance + amount - maximum);
+    return sumReaches(this.amountsInFlight(handle, transaction), balance + amount - maximum);
   }
 
   /**
@@ -144,7 +145,7 @@ export class WaitingRules {
     if (handle === 0 || !this.isActive || !accounts.hasHolds(handle)) return false;
     const minimum = limits.minimum(accounts.limitsOf(handle)) ?? 0n;
     const balance = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle);
-    return reaches(this.amountsInFlight(handle, transaction), minimum - (balance - amount));
+    return sumReaches(this.amountsInFlight(handle, transaction), minimum - (balance - amount));
   }
 
   private isCappedByTemporaryHold(fields: TransferFields, { debit, amount, moved }: TransferPlan): boolean {
@@ -176,7 +177,7 @@ export class WaitingRules {
   }
 }
 
-function reaches(amounts: Iterable<bigint>, needed: bigint): boolean {
+function sumReaches(amounts: Iterable<bigint>, needed: bigint): boolean {
   let sum = 0n;
   for (const amount of amounts) {
     sum += amount;

@@ -58,7 +58,7 @@ const optionalDecision = layoutField<CrossTransferDecision | undefined>(
   (bytes, decision, at) => decision && DECISION.write(bytes, decision, bytes.writeUInt8(1, at)),
 );
 
-const OPEN = new FixedLayout(98, {
+const OPEN_TRANSFER_LAYOUT = new FixedLayout(98, {
   start: i64(0),
   time: i64(8),
   to: u32(16),
@@ -70,7 +70,7 @@ const OPEN = new FixedLayout(98, {
   id: idWords(64),
   decision: optionalDecision(80),
 });
-const INCOMING = new FixedLayout(42, {
+const INCOMING_TRANSFER_LAYOUT = new FixedLayout(42, {
   start: i64(0),
   from: u32(8),
   debit: u32(12),
@@ -96,12 +96,13 @@ const RESPONSE = new FixedLayout(21, { partition: u32(0), proposal: i64(4), star
  * the hash of such a state is the same as under earlier rules versions.
  */
 export function* crossTransferFrames({ crossTransfers }: Tables): Generator<readonly [kind: number, body: Buffer]> {
-  for (const open of crossTransfers.open()) yield [CrossTransferFrame.OPEN, OPEN.encode(open, open.transfer)];
+  for (const open of crossTransfers.open())
+    yield [CrossTransferFrame.OPEN, OPEN_TRANSFER_LAYOUT.encode(open, open.transfer)];
   for (const [partition, offset] of crossTransfers.finished())
     yield [CrossTransferFrame.FINISHED, PARTITION_OFFSET.encode({ partition, offset })];
   for (const incoming of crossTransfers.incoming()) {
     const status = STATUSES.indexOf(incoming.status);
-    yield [CrossTransferFrame.INCOMING, INCOMING.encode({ ...incoming, status }, incoming.transfer)];
+    yield [CrossTransferFrame.INCOMING, INCOMING_TRANSFER_LAYOUT.encode({ ...incoming, status }, incoming.transfer)];
   }
   for (const { start, holdStart, hold, reversed } of crossTransfers.open()) {
     if (hold !== 0 || reversed >= 0 || holdStart !== 0)
@@ -121,9 +122,13 @@ export function* crossTransferFrames({ crossTransfers }: Tables): Generator<read
 /** Restores one frame. Returns false if the body is truncated or the frame kind is not one of the kinds above. */
 export function restoreCrossTransfer({ crossTransfers }: Tables, kind: number, body: Buffer): boolean {
   const { length } = body;
-  if (kind === CrossTransferFrame.OPEN && length >= OPEN.size) crossTransfers.putOpen(decodeOpen(body));
-  else if (kind === CrossTransferFrame.INCOMING && length >= INCOMING.size) {
-    const [incoming, transfer] = [INCOMING.decode(body), Buffer.from(body.subarray(INCOMING.size))];
+  if (kind === CrossTransferFrame.OPEN && length >= OPEN_TRANSFER_LAYOUT.size)
+    crossTransfers.putOpen(decodeOpenCrossTransfer(body));
+  else if (kind === CrossTransferFrame.INCOMING && length >= INCOMING_TRANSFER_LAYOUT.size) {
+    const [incoming, transfer] = [
+      INCOMING_TRANSFER_LAYOUT.decode(body),
+      Buffer.from(body.subarray(INCOMING_TRANSFER_LAYOUT.size)),
+    ];
     crossTransfers.putIncoming({ ...incoming, status: STATUSES[incoming.status] ?? 'cancelled', transfer });
   } else if (kind === CrossTransferFrame.FINISHED && length === PARTITION_OFFSET.size) {
     const { partition, offset } = PARTITION_OFFSET.decode(body);
@@ -159,11 +164,11 @@ function restoreMultiPayer(crossTransfers: CrossTransferTable, body: Buffer): bo
 }
 
 /** Decodes an OPEN frame. All data is copied, because the frame's buffer is reused. */
-function decodeOpen(body: Buffer): OpenCrossTransfer {
-  const stored = OPEN.decode(body);
-  const transfer = Buffer.from(body.subarray(OPEN.size));
+function decodeOpenCrossTransfer(body: Buffer): OpenCrossTransfer {
+  const stored = OPEN_TRANSFER_LAYOUT.decode(body);
+  const transfer = Buffer.from(body.subarray(OPEN_TRANSFER_LAYOUT.size));
   const command = decodeTransferCommand(transfer, 0, transfer.length);
-  const requested = kindOf(command);
-  const kind = requested === 'adjust' && stored.moved > 0n ? 'increase' : requested;
+  const requestedKind = kindOf(command);
+  const kind = requestedKind === 'adjust' && stored.moved > 0n ? 'increase' : requestedKind;
   return { ...stored, kind, transfer, group: transactionRangeOf(stored.start, command?.group), ...NO_REFERENCES };
 }

@@ -153,11 +153,11 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
     throw new SnapshotFormatError('This is not a snapshot of a ledger: its header is missing or invalid.');
   }
   const version = head.readUInt32LE(4);
-  const results = head.readUInt32LE(56);
+  const resultCodeCount = head.readUInt32LE(56);
   const isKnown = version >= OLDEST_VERSION && version <= VERSION;
-  if (!isKnown || results > RESULT_CODE_COUNT || head.length !== headBytes(version) + 8 * results) {
+  if (!isKnown || resultCodeCount > RESULT_CODE_COUNT || head.length !== headBytes(version) + 8 * resultCodeCount) {
     throw new SnapshotFormatError(
-      `The snapshot has format version ${version} with ${results} results; this program reads versions ${OLDEST_VERSION} to ` +
+      `The snapshot has format version ${version} with ${resultCodeCount} results; this program reads versions ${OLDEST_VERSION} to ` +
         `${VERSION} with ${RESULT_CODE_COUNT} or fewer. Run the version that wrote it, or a newer one.`,
     );
   }
@@ -166,7 +166,7 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
   tables.replayed = readInteger(head, 24);
   tables.rulesVersion = head.readUInt32LE(60) + 1;
   tables.dedupAge = readInteger(head, 72);
-  for (let result = 0; result < results; result++) {
+  for (let result = 0; result < resultCodeCount; result++) {
     tables.transfersByResult[result] = readInteger(head, headBytes(version) + 8 * result);
   }
   if (version === VERSION) tables.transfers.extras.lengthsFrom = head.readUInt32LE(OLD_HEAD_BYTES);

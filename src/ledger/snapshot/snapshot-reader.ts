@@ -37,7 +37,7 @@ export class SnapshotReader {
    * word-aligned.
    */
   private frame = Buffer.allocUnsafeSlow(INITIAL_BUFFER_BYTES);
-  private filled = 0;
+  private filledBytes = 0;
   private lastKind = 0;
 
   /**
@@ -56,13 +56,13 @@ export class SnapshotReader {
 
   push(chunk: Buffer): void {
     for (let at = 0; at < chunk.length;) {
-      const neededBytes = this.filled < FRAME_HEADER_BYTES ? FRAME_HEADER_BYTES : this.frameBytes();
-      const copied = chunk.copy(this.frame, this.filled, at, at + neededBytes - this.filled);
+      const neededBytes = this.filledBytes < FRAME_HEADER_BYTES ? FRAME_HEADER_BYTES : this.frameBytes();
+      const copied = chunk.copy(this.frame, this.filledBytes, at, at + neededBytes - this.filledBytes);
       at += copied;
-      this.filled += copied;
-      if (this.filled < FRAME_HEADER_BYTES || this.filled < this.frameBytes()) continue;
-      this.restoreFrame(this.frame.readUInt32LE(0), this.frame.subarray(FRAME_HEADER_BYTES, this.filled));
-      this.filled = 0;
+      this.filledBytes += copied;
+      if (this.filledBytes < FRAME_HEADER_BYTES || this.filledBytes < this.frameBytes()) continue;
+      this.restoreFrame(this.frame.readUInt32LE(0), this.frame.subarray(FRAME_HEADER_BYTES, this.filledBytes));
+      this.filledBytes = 0;
     }
   }
 
@@ -71,9 +71,9 @@ export class SnapshotReader {
     const length = this.frame.readUInt32LE(4);
     if (length > MAX_FRAME_BYTES) throw new SnapshotFormatError(`A frame of ${length} bytes is longer than any page.`);
     if (this.frame.length < FRAME_HEADER_BYTES + length) {
-      const larger = Buffer.allocUnsafeSlow(FRAME_HEADER_BYTES + MAX_FRAME_BYTES);
-      this.frame.copy(larger, 0, 0, this.filled);
-      this.frame = larger;
+      const largerBuffer = Buffer.allocUnsafeSlow(FRAME_HEADER_BYTES + MAX_FRAME_BYTES);
+      this.frame.copy(largerBuffer, 0, 0, this.filledBytes);
+      this.frame = largerBuffer;
     }
     return FRAME_HEADER_BYTES + length;
   }
@@ -82,10 +82,10 @@ export class SnapshotReader {
   finish(): Tables {
     const { tables, counts } = this;
     const { accounts, arena, transactions, holds, ledgers, limits, reversals, transfers } = tables;
-    if (this.lastKind !== FrameKind.END || this.filled > 0 || counts === undefined) {
+    if (this.lastKind !== FrameKind.END || this.filledBytes > 0 || counts === undefined) {
       throw new SnapshotFormatError('The snapshot is not complete: its end marker is missing.');
     }
-    const complete =
+    const hasExpectedCounts =
       ledgers.count === counts.ledgers &&
       limits.rows.rows === counts.limits &&
       accounts.hot.rows === counts.accounts &&
@@ -97,7 +97,8 @@ export class SnapshotReader {
       reversals.count === counts.reversals &&
       transactions.count === counts.transactions &&
       counts.accounts > 0;
-    if (!complete) throw new SnapshotFormatError('The snapshot does not have as many rows as its header says.');
+    if (!hasExpectedCounts)
+      throw new SnapshotFormatError('The snapshot does not have as many rows as its header says.');
     accounts.indexAll();
     transfers.indexAll();
     reversals.indexAll();
@@ -108,8 +109,8 @@ export class SnapshotReader {
   }
 
   private checkArchive(expected: number): void {
-    const found = this.archive?.rows ?? 0;
-    if (expected !== found) throw archiveMismatchError(expected, found);
+    const archivedRowCount = this.archive?.rows ?? 0;
+    if (expected !== archivedRowCount) throw archiveMismatchError(expected, archivedRowCount);
   }
 
   private checkOrder(kind: number): void {
@@ -189,9 +190,9 @@ export class SnapshotReader {
   }
 }
 
-function archiveMismatchError(expected: number, found: number): SnapshotFormatError {
+function archiveMismatchError(expected: number, archivedRowCount: number): SnapshotFormatError {
   return new SnapshotFormatError(
-    `The snapshot needs an archive with the first ${expected} transfers, but the archive has ${found}.`,
+    `The snapshot needs an archive with the first ${expected} transfers, but the archive has ${archivedRowCount}.`,
   );
 }
 

@@ -28,8 +28,8 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const head = [frame(FrameKind.HEAD, encodeHead(tables, archived))];
   for (const ledger of tables.ledgers.all()) head.push(frame(FrameKind.LEDGER, encodeLedger(ledger)));
   const limitRows = limits.rows.capture();
-  const hot = accounts.hot.freeze();
-  const cold = accounts.cold.freeze();
+  const hotAccountRows = accounts.hot.freeze();
+  const coldAccountRows = accounts.cold.freeze();
   const transferRows = transfers.rows.capture();
   const extras = transfers.extras.table.capture(archived);
   const texts = arena.capture();
@@ -51,11 +51,11 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   function* frames(): Generator<Buffer> {
     yield* head;
     yield* rowFrames(FrameKind.LIMITS, limitRows, limits.rows);
-    yield* rowFrames(FrameKind.HOT, hot, accounts.hot);
-    yield* rowFrames(FrameKind.COLD, cold, accounts.cold);
+    yield* rowFrames(FrameKind.HOT, hotAccountRows, accounts.hot);
+    yield* rowFrames(FrameKind.COLD, coldAccountRows, accounts.cold);
     for (const [i, page] of texts.pages.entries()) {
-      const used = i + 1 === texts.pages.length ? texts.lastUsed : ARENA_PAGE_BYTES;
-      yield* pageFrame(FrameKind.ARENA, page.buffer as ArrayBuffer, 0, used);
+      const usedBytes = i + 1 === texts.pages.length ? texts.lastUsed : ARENA_PAGE_BYTES;
+      yield* pageFrame(FrameKind.ARENA, page.buffer as ArrayBuffer, 0, usedBytes);
     }
     yield* rowFrames(FrameKind.TRANSFERS, transferRows, transfers.rows, archived);
     for (const page of extras)
@@ -77,8 +77,8 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
   return withCleanup(frames(), () => {
-    accounts.hot.thaw(hot);
-    accounts.cold.thaw(cold);
+    accounts.hot.thaw(hotAccountRows);
+    accounts.cold.thaw(coldAccountRows);
     holds.rows.thaw(holdRows);
     reversals.rows.thaw(reversalRows);
   });
@@ -102,9 +102,9 @@ export function withCleanup(pieces: Generator<Buffer>, cleanup: () => void): Ite
       cleanup();
     }
   }
-  const started = piecesWithCleanup();
-  started.next();
-  return started;
+  const startedGenerator = piecesWithCleanup();
+  startedGenerator.next();
+  return startedGenerator;
 }
 
 const NO_BYTES = Buffer.alloc(0);

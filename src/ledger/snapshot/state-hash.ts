@@ -20,10 +20,10 @@ export class StateHasher {
   private readonly notes = new RunningHash();
   private readonly subjects = createHash('sha256');
   private subjectsHashed = 0;
-  private readonly cached: readonly CachedHash[];
+  private readonly cachedPartHashes: readonly CachedHash[];
 
   constructor(private readonly tables: Tables) {
-    this.cached = cachedHashes(tables);
+    this.cachedPartHashes = cachedHashes(tables);
   }
 
   hash(): string {
@@ -41,7 +41,7 @@ export class StateHasher {
     total.update(this.transactions.digest(transactions.rows.pages, bytesInLastPage(transactions.rows)));
     updateAccess(total, this.tables);
     this.updateSubjects(total);
-    for (const part of this.cached) part.addTo(total);
+    for (const part of this.cachedPartHashes) part.addTo(total);
     updatePositions(total, this.tables);
     for (const piece of encodeProducers(this.tables.producers)) total.update(piece);
     for (const page of this.tables.producers.keys.capture()) total.update(page);
@@ -147,14 +147,14 @@ function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
  * transfers.
  */
 export class StateSlices {
-  private readonly cached: readonly CachedHash[];
+  private readonly cachedPartHashes: readonly CachedHash[];
 
   constructor(
     private readonly tables: Tables,
     /** Approximate size of a slice. */
     private readonly sliceBytes: number,
   ) {
-    this.cached = cachedHashes(tables);
+    this.cachedPartHashes = cachedHashes(tables);
   }
 
   /** Returns the SHA-256 of the current rows of slice `number`, together with all state that is not in a table. */
@@ -165,7 +165,7 @@ export class StateSlices {
     const slices = Math.max(1, Math.ceil(total / this.sliceBytes));
     const from = (number % slices) * this.sliceBytes;
     updateAccess(hash, this.tables);
-    for (const part of this.cached) part.addTo(hash);
+    for (const part of this.cachedPartHashes) part.addTo(hash);
     updatePositions(hash, this.tables);
     const { producers } = this.tables;
     // Only the counts are hashed. Hashing all producers would take too long, and producer data is simply copied from

@@ -27,8 +27,8 @@ export function assertInvariants(tables: Tables): void {
     invariant(sum.debits === sum.credits, `The posted balances of ledger ${code} do not sum to zero.`);
     invariant(sum.debitsHeld === sum.creditsHeld, `The holds of ledger ${code} do not sum to zero.`);
   });
-  assertPosted(tables);
-  assertReversed(tables);
+  assertPostedTotals(tables);
+  assertReversedTotals(tables);
 }
 
 function assertWithinLimits(tables: Tables, handle: number): void {
@@ -88,7 +88,7 @@ function assertNameIsIndexed(tables: Tables, handle: number): void {
  * the sums of its pending holds and undecided cross-partition transfers. This shows that each id took effect exactly
  * once.
  */
-function assertPosted(tables: Tables): void {
+function assertPostedTotals(tables: Tables): void {
   const { accounts, holds, transfers } = tables;
   const sums = [0, 1, 2, 3].map(() => new Array<bigint>(accounts.count + 1).fill(0n));
   const [debits, credits, debitsHeld, creditsHeld] = sums as [bigint[], bigint[], bigint[], bigint[]];
@@ -134,7 +134,7 @@ function assertPosted(tables: Tables): void {
 }
 
 /** No transfer may be reversed by more than it moved, and the stored totals must match the reversals. */
-function assertReversed(tables: Tables): void {
+function assertReversedTotals(tables: Tables): void {
   const { reversals, transfers } = tables;
   const extras = new TransferExtras();
   for (let entry = 0; entry < reversals.count; entry++) {

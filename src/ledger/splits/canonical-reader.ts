@@ -17,7 +17,7 @@ export class ByteRange {
   length = 0;
 }
 
-export function textIn(bytes: Uint8Array, { start, length }: ByteRange): string {
+export function decodeTextRange(bytes: Uint8Array, { start, length }: ByteRange): string {
   return textOf(bytes, start, start + length);
 }
 
@@ -28,7 +28,7 @@ export function textIn(bytes: Uint8Array, { start, length }: ByteRange): string 
 export function canonicalId(bytes: Uint8Array, range: ByteRange): TransferId | undefined {
   const { start, length } = range;
   if (!readUuidBytes(bytes, start, length, uuid.bytes)) {
-    const id = normaliseId(textIn(bytes, range));
+    const id = normaliseId(decodeTextRange(bytes, range));
     return id?.kind === 'text' ? id : undefined;
   }
   for (let at = start; at < start + length; at++) {
@@ -104,10 +104,10 @@ export class CanonicalReader {
     if (length > MAX_RECENT_TEXT_LENGTH) return textOf(bytes, start, start + length);
     let slot = 0;
     for (let i = 0; i < length; i++) slot = (slot * 31 + (bytes[start + i] as number)) & (recentTexts.length - 1);
-    const recent = recentTexts[slot] as string;
-    let isSame = recent.length === length;
-    for (let i = 0; isSame && i < length; i++) isSame = recent.charCodeAt(i) === bytes[start + i];
-    return isSame ? recent : (recentTexts[slot] = textOf(bytes, start, start + length));
+    const recentText = recentTexts[slot] as string;
+    let isSame = recentText.length === length;
+    for (let i = 0; isSame && i < length; i++) isSame = recentText.charCodeAt(i) === bytes[start + i];
+    return isSame ? recentText : (recentTexts[slot] = textOf(bytes, start, start + length));
   }
 
   /** Enters a nested message. Only one level of nesting is supported. Returns false if another field is next. */

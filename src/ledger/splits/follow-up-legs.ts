@@ -4,9 +4,9 @@ import { TransferFlag } from '../commands/transfer-fields';
 import { type HoldRules } from '../rules/hold-rules';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { minorIn } from './send-legs';
+import { toMinorUnits } from './send-legs';
 import { divide, smaller, sumOf } from './shares';
-import { type FollowUp, type Leg, targetChoice } from './split';
+import { type FollowUp, type Leg, targetLegSelector } from './split';
 
 /** The remaining amount of a target. */
 export interface Remainder {
@@ -28,15 +28,15 @@ export function remaindersOf(
   time: number,
 ): Remainder[] | ResultCode {
   const { accounts, crossTransfers, holds, ledgers, reversals, transfers } = tables;
-  const reverses = order.action === 'reverse';
+  const isReversal = order.action === 'reverse';
   const remainders: Remainder[] = [];
   for (const { id } of order.targets) {
     const row = transfers.findId(id);
     const ledger =
       row < 0 || transfers.result(row) !== 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(transfers.debit(row)));
     if (ledger === undefined)
-      return reverses ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
-    if (reverses) {
+      return isReversal ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
+    if (isReversal) {
       const [moved, entry] = [transfers.moved(row), reversals.find(row)];
       const left = moved - (entry < 0 ? 0n : reversals.sum(entry)) - crossTransfers.undecidedReversalTotal(row);
       const refusal =
@@ -70,9 +70,9 @@ export function followUpLegs(
   const parts = amount === undefined ? left : partsOf(order, amount, remainders);
   if (typeof parts === 'number') return parts;
   const legs = parts.flatMap((part, i): Leg[] => {
-    if (part > 0n) return [{ selector: targetChoice(i), amount: part }];
+    if (part > 0n) return [{ selector: targetLegSelector(i), amount: part }];
     const releasesHold = action === 'post' && !keepRest && left[i] !== 0n;
-    return releasesHold ? [{ selector: targetChoice(i, true), amount: left[i] ?? 0n }] : [];
+    return releasesHold ? [{ selector: targetLegSelector(i, true), amount: left[i] ?? 0n }] : [];
   });
   // If money passed through an account, the legs have to be reversed in the opposite order, so that the money can flow
   // back.
@@ -89,27 +89,29 @@ function partsOf({ action, targets }: FollowUp, text: string, remainders: readon
   if (ledger === undefined || remainders.some((other) => other.ledger.number !== ledger.number)) {
     return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
   }
-  const amount = minorIn(ledger, text);
+  const amount = toMinorUnits(ledger, text);
   if (typeof amount === 'number') return amount;
   if (amount === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
-  const byLeg = new Map(
+  const remainderByLeg = new Map(
     targets
       .map(({ leg }) => leg)
       .sort((a, b) => a - b)
       .map((leg) => [leg, 0n]),
   );
-  targets.forEach(({ leg }, i) => byLeg.set(leg, (byLeg.get(leg) ?? 0n) + (remainders[i]?.left ?? 0n)));
-  const weights = [...byLeg.values()];
+  targets.forEach(({ leg }, i) =>
+    remainderByLeg.set(leg, (remainderByLeg.get(leg) ?? 0n) + (remainders[i]?.left ?? 0n)),
+  );
+  const weights = [...remainderByLeg.values()];
   if (amount > sumOf(weights)) {
     return action === 'reverse'
       ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED
       : ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
   }
   const shares = divide(amount, weights);
-  const missing = new Map([...byLeg.keys()].map((leg, i) => [leg, shares[i] ?? 0n]));
+  const unassignedByLeg = new Map([...remainderByLeg.keys()].map((leg, i) => [leg, shares[i] ?? 0n]));
   return targets.map(({ leg }, i) => {
-    const part = smaller(missing.get(leg) ?? 0n, remainders[i]?.left ?? 0n);
-    missing.set(leg, (missing.get(leg) ?? 0n) - part);
+    const part = smaller(unassignedByLeg.get(leg) ?? 0n, remainders[i]?.left ?? 0n);
+    unassignedByLeg.set(leg, (unassignedByLeg.get(leg) ?? 0n) - part);
     return part;
   });
 }

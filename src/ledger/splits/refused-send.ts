@@ -3,13 +3,13 @@ import { type TransferCommand } from '../commands/commands';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyContext } from '../rules/apply-context';
 import { type Tables } from '../tables/tables';
-import { legTransfer, type Send, sendChoice, type SplitRequest } from './split';
+import { legTransfer, type Send, sendLegSelector, type SplitRequest } from './split';
 
 /**
  * Whether a refused send appears in the history. A postponed send does not appear, because the send is submitted again
  * and only the final result matters.
  */
-function isListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
+function isRefusalListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
   return listsRefusal === true && result !== ResultCode.OK && result !== ResultCode.PARTITION_UNAVAILABLE;
 }
 
@@ -25,14 +25,14 @@ function payeeOf({ destinations: [first, second] }: Send): string {
  * Writes the outcome of a split without legs. If the refusal is shown in the history, the outcome names the accounts,
  * so that the refusal appears in those accounts' statements.
  */
-export function writeWithoutLegs(
+export function writeOutcomeWithoutLegs(
   tables: Tables,
   request: SplitRequest,
   result: ResultCode,
   context: ApplyContext,
 ): void {
   const { order } = request;
-  if (order.action !== 'send' || !isListed(request, result)) return context.write(result, 0, 0, 0, undefined);
+  if (order.action !== 'send' || !isRefusalListed(request, result)) return context.write(result, 0, 0, 0, undefined);
   const { accounts, ledgers } = tables;
   const debit = accounts.findText(order.sources[0]?.account ?? '');
   const credit = accounts.findText(payeeOf(order));
@@ -46,10 +46,10 @@ export function writeWithoutLegs(
  * distinguishes this transfer from a real transfer.
  */
 export function refusedSend(request: SplitRequest | undefined, result: ResultCode): TransferCommand | undefined {
-  if (request?.order.action !== 'send' || !isListed(request, result)) return undefined;
+  if (request?.order.action !== 'send' || !isRefusalListed(request, result)) return undefined;
   const transfer = legTransfer(
     request,
-    { selector: sendChoice(0, 0), amount: 0n },
+    { selector: sendLegSelector(0, 0), amount: 0n },
     { id: request.id, index: 0, size: 0 },
   );
   if (transfer.kind !== 'transfer') return undefined;

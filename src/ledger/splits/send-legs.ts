@@ -4,7 +4,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { divide, smaller, sumOf, weightsOf } from './shares';
-import { type Destination, type Leg, type Send, sendChoice, type Source, type SplitRequest } from './split';
+import { type Destination, type Leg, type Send, sendLegSelector, type Source, type SplitRequest } from './split';
 import { StoredParty } from './stored-parties';
 
 const NO_SOURCES: Send['sources'] = [];
@@ -23,27 +23,27 @@ export function sendLegs(
   const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : NO_SOURCES;
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
-  const requested = optionalMinor(ledger, request.amount);
-  if (typeof requested === 'number') return requested;
+  const requestedAmount = optionalMinorUnits(ledger, request.amount);
+  if (typeof requestedAmount === 'number') return requestedAmount;
   // The arrays in this file are created at their final size, because the first `push` would allocate 17 elements.
   const capacities = new Array<bigint | undefined>(handles.length);
   for (let i = 0; i < handles.length; i++) {
     const source = send.sources[i] as Source;
-    const max = optionalMinor(ledger, source.max);
+    const max = optionalMinorUnits(ledger, source.max);
     if (typeof max === 'number') return max;
     const handle = handles[i] ?? 0;
-    const available = availableIn(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
+    const available = availableFromSource(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
     capacities[i] = available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
   }
-  if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
-  if (requested === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
-  const total = requested ?? sumOf(capacities.map((capacity) => capacity ?? 0n));
+  if (requestedAmount === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
+  if (requestedAmount === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
+  const total = requestedAmount ?? sumOf(capacities.map((capacity) => capacity ?? 0n));
   if (total === 0n) return [];
   if (total > MAX_MINOR) return ResultCode.AMOUNT_TOO_LARGE;
-  const wanted = amountsOf(send.destinations, total, ledger, requested === undefined);
-  if (typeof wanted === 'number') return wanted;
-  const offered = capacities.map((capacity) => capacity ?? total);
-  return sumOf(offered) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(offered, wanted);
+  const destinationAmounts = amountsOf(send.destinations, total, ledger, requestedAmount === undefined);
+  if (typeof destinationAmounts === 'number') return destinationAmounts;
+  const sourceAmounts = capacities.map((capacity) => capacity ?? total);
+  return sumOf(sourceAmounts) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(sourceAmounts, destinationAmounts);
 }
 
 function handleOf({ accounts }: Tables, source: Source): number {
@@ -72,7 +72,7 @@ function ledgerOf(
 }
 
 /** Returns the amount that a source can pay, or undefined if it has no minimum balance. */
-function availableIn(
+function availableFromSource(
   { accounting, accounts, limits }: Tables,
   handle: number,
   ledger: LedgerEntry,
@@ -91,15 +91,15 @@ function availableIn(
 }
 
 /** Converts a decimal, which may be zero, to minor units. */
-export function minorIn(ledger: Pick<LedgerEntry, 'scale' | 'halfUp'>, text: string): bigint | ResultCode {
+export function toMinorUnits(ledger: Pick<LedgerEntry, 'scale' | 'halfUp'>, text: string): bigint | ResultCode {
   const converted = minorFromText(text, ledger.scale, ledger.halfUp ? 'half_up' : 'reject');
   if ('minor' in converted) return converted.minor;
   if (converted.error === 'amount_must_not_be_zero') return 0n;
   return converted.error === 'amount_precision' ? ResultCode.AMOUNT_PRECISION : ResultCode.AMOUNT_TOO_LARGE;
 }
 
-function optionalMinor(ledger: LedgerEntry, text: string | undefined): bigint | undefined | ResultCode {
-  return text === undefined ? undefined : minorIn(ledger, text);
+function optionalMinorUnits(ledger: LedgerEntry, text: string | undefined): bigint | undefined | ResultCode {
+  return text === undefined ? undefined : toMinorUnits(ledger, text);
 }
 
 /** Returns the amount for each destination. Fixed amounts are taken first, and the shares divide the rest. */
@@ -109,43 +109,43 @@ function amountsOf(
   ledger: LedgerEntry,
   sendsAll: boolean,
 ): bigint[] | ResultCode {
-  const fixed = new Array<bigint | undefined>(destinations.length);
+  const fixedAmounts = new Array<bigint | undefined>(destinations.length);
   const shares = new Array<string>(destinations.length);
   let rest = total;
   for (let i = 0; i < destinations.length; i++) {
     const destination = destinations[i] as Destination;
-    const amount = optionalMinor(ledger, destination.amount);
+    const amount = optionalMinorUnits(ledger, destination.amount);
     if (typeof amount === 'number') return amount;
     if (amount !== undefined) rest -= amount;
-    fixed[i] = amount;
+    fixedAmounts[i] = amount;
     shares[i] = destination.share ?? '0/1';
   }
   if (rest < 0n) return sendsAll ? ResultCode.INSUFFICIENT_FUNDS : ResultCode.SEND_AMOUNTS_MISMATCH;
-  if (!fixed.includes(undefined)) {
-    return rest === 0n ? fixed.map((amount) => amount ?? 0n) : ResultCode.SEND_AMOUNTS_MISMATCH;
+  if (!fixedAmounts.includes(undefined)) {
+    return rest === 0n ? fixedAmounts.map((amount) => amount ?? 0n) : ResultCode.SEND_AMOUNTS_MISMATCH;
   }
   const weights = weightsOf(shares);
   if (weights === undefined) return ResultCode.SEND_AMOUNTS_MISMATCH;
   const parts = divide(rest, weights);
-  return rest === total ? parts : parts.map((part, i) => fixed[i] ?? part);
+  return rest === total ? parts : parts.map((part, i) => fixedAmounts[i] ?? part);
 }
 
 /**
  * Matches sources to destinations in order. Each leg empties a source or fills a destination, so there are fewer legs
  * than sources and destinations together.
  */
-function matchInOrder(offered: bigint[], wanted: readonly bigint[]): Leg[] {
-  const legs = new Array<Leg>(offered.length + wanted.length - 1);
+function matchInOrder(sourceAmounts: bigint[], destinationAmounts: readonly bigint[]): Leg[] {
+  const legs = new Array<Leg>(sourceAmounts.length + destinationAmounts.length - 1);
   let count = 0;
   let source = 0;
-  for (let destination = 0; destination < wanted.length; destination++) {
-    for (let missing = wanted[destination] as bigint; missing > 0n;) {
-      const left = offered[source] ?? 0n;
-      const amount = smaller(left, missing);
-      if (amount > 0n) legs[count++] = { selector: sendChoice(source, destination), amount };
-      offered[source] = left - amount;
+  for (let destination = 0; destination < destinationAmounts.length; destination++) {
+    for (let missing = destinationAmounts[destination] as bigint; missing > 0n;) {
+      const leftInSource = sourceAmounts[source] ?? 0n;
+      const amount = smaller(leftInSource, missing);
+      if (amount > 0n) legs[count++] = { selector: sendLegSelector(source, destination), amount };
+      sourceAmounts[source] = leftInSource - amount;
       missing -= amount;
-      if (left === amount) source++;
+      if (leftInSource === amount) source++;
     }
   }
   return count === legs.length ? legs : legs.slice(0, count);

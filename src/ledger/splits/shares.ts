@@ -25,7 +25,7 @@ const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
 const knownShares = new Map<string, Share>();
 const MAX_KNOWN_SHARES = 1_000;
 /** The last result of `weightsOf`. The next send is likely to need the same weights. */
-let latest: { readonly shares: readonly string[]; readonly weights: readonly bigint[] | undefined } = {
+let lastWeightsCache: { readonly shares: readonly string[]; readonly weights: readonly bigint[] | undefined } = {
   shares: [],
   weights: undefined,
 };
@@ -35,8 +35,8 @@ let latest: { readonly shares: readonly string[]; readonly weights: readonly big
  * text, and for a share above 1.
  */
 export function parseShare(text: string): Share | undefined {
-  const known = knownShares.get(text);
-  if (known !== undefined) return known;
+  const cachedShare = knownShares.get(text);
+  if (cachedShare !== undefined) return cachedShare;
   const share = readShare(text);
   if (knownShares.size >= MAX_KNOWN_SHARES) knownShares.clear();
   if (share !== undefined) knownShares.set(text, share);
@@ -63,9 +63,11 @@ function readShare(text: string): Share | undefined {
  * the shares sum to 1.
  */
 export function weightsOf(shares: readonly string[]): readonly bigint[] | undefined {
-  const isSame = shares.length === latest.shares.length && shares.every((share, i) => share === latest.shares[i]);
-  if (!isSame) latest = { shares: [...shares], weights: computeWeights(shares) };
-  return latest.weights;
+  const isSame =
+    shares.length === lastWeightsCache.shares.length &&
+    shares.every((share, i) => share === lastWeightsCache.shares[i]);
+  if (!isSame) lastWeightsCache = { shares: [...shares], weights: computeWeights(shares) };
+  return lastWeightsCache.weights;
 }
 
 function computeWeights(shares: readonly string[]): bigint[] | undefined {
@@ -78,11 +80,11 @@ function computeWeights(shares: readonly string[]): bigint[] | undefined {
     1n,
   );
   const weights = fractions.map(({ numerator, denominator }) => (numerator * whole) / denominator);
-  const rest = whole - sumOf(weights);
-  const remaining = shares.indexOf(REMAINING);
-  if (remaining < 0) return rest === 0n ? weights : undefined;
-  if (rest < 0n || shares.lastIndexOf(REMAINING) !== remaining) return undefined;
-  weights[remaining] = rest;
+  const remainingWeight = whole - sumOf(weights);
+  const remainingShareIndex = shares.indexOf(REMAINING);
+  if (remainingShareIndex < 0) return remainingWeight === 0n ? weights : undefined;
+  if (remainingWeight < 0n || shares.lastIndexOf(REMAINING) !== remainingShareIndex) return undefined;
+  weights[remainingShareIndex] = remainingWeight;
   return weights;
 }
 

@@ -35,18 +35,18 @@ export interface SplitNote {
 export function encodeSplitNote({ digest, labels, offset, time, legs, result, condition }: SplitNote): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_BYTES + legs.length * LEG_BYTES + labels.length);
   for (let i = 0; i < NOTE_DIGEST_BYTES; i++) bytes[i] = digest.charCodeAt(i);
-  put(bytes, 16, lowWord(offset), 4);
-  put(bytes, 20, highWord(offset), 2);
-  put(bytes, 22, lowWord(time), 4);
-  put(bytes, 26, highWord(time), 4);
+  writeLittleEndian(bytes, 16, lowWord(offset), 4);
+  writeLittleEndian(bytes, 20, highWord(offset), 2);
+  writeLittleEndian(bytes, 22, lowWord(time), 4);
+  writeLittleEndian(bytes, 26, highWord(time), 4);
   bytes[30] = result;
   bytes[31] = condition;
-  put(bytes, 32, legs.length, 2);
+  writeLittleEndian(bytes, 32, legs.length, 2);
   let at = HEADER_BYTES;
   for (const { selector, amount } of legs) {
-    put(bytes, at, selector, 2);
+    writeLittleEndian(bytes, at, selector, 2);
     fromBigInt128(amountWords, 0, amount);
-    for (let i = 0; i < 4; i++) put(bytes, at + 2 + 4 * i, word(amountWords, i), 4);
+    for (let i = 0; i < 4; i++) writeLittleEndian(bytes, at + 2 + 4 * i, word(amountWords, i), 4);
     at += LEG_BYTES;
   }
   if (labels.length > 0) labels.copy(bytes, at);
@@ -54,7 +54,7 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
 }
 
 /** Writes a little-endian integer. The methods of Buffer are slower, because they validate their arguments. */
-function put(bytes: Uint8Array, at: number, value: number, length: 2 | 4): void {
+function writeLittleEndian(bytes: Uint8Array, at: number, value: number, length: 2 | 4): void {
   for (let i = 0; i < length; i++) bytes[at + i] = value >>> (8 * i);
 }
 

@@ -11,7 +11,7 @@ import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
-import { writeWithoutLegs } from './refused-send';
+import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
 import { type Leg, legCommand, type SplitRequest } from './split';
 import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
@@ -109,8 +109,10 @@ export class SplitRules {
     const isKnown = (record: SplitRecord): boolean => {
       const id = legIdOf(body, record);
       const { words } = idFieldsOf(id).id;
-      const undecided = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
-      return transfers.findId(id) >= 0 || undecided.some((open) => open.id.every((part, i) => part === words[i]));
+      const undecidedTransfers = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
+      return (
+        transfers.findId(id) >= 0 || undecidedTransfers.some((open) => open.id.every((part, i) => part === words[i]))
+      );
     };
     return transactions.find(key.source, key.id) >= 0 || records.some(isKnown) ? decodeSplitNote(bytes) : undefined;
   }
@@ -129,8 +131,8 @@ export class SplitRules {
     if (!note.labels.equals(split.labels))
       return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
     if (note.legs.length > 0) return this.applyLegs(split, note.legs, context, applyRecords);
-    const refused = note.result === ResultCode.OK ? 0 : OutcomeFlag.REFUSED_BEFORE;
-    context.write(note.result, OutcomeFlag.REPLAYED | refused, 0, 0, undefined);
+    const refusedBeforeFlag = note.result === ResultCode.OK ? 0 : OutcomeFlag.REFUSED_BEFORE;
+    context.write(note.result, OutcomeFlag.REPLAYED | refusedBeforeFlag, 0, 0, undefined);
     context.setOffsetAndTime(note.offset, note.time);
     context.setCondition(note.condition);
     this.tables.replayed++;
@@ -145,9 +147,9 @@ export class SplitRules {
     if (this.mustWait(request, legs)) return this.writeResult(split, this.rules.waiting.postponeAll(), context);
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
-    const before = transactions.count;
+    const transactionCountBefore = transactions.count;
     this.applyLegs(split, legs, context, applyRecords);
-    if (transactions.count === before && request.partitions === undefined) return;
+    if (transactions.count === transactionCountBefore && request.partitions === undefined) return;
     const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
   }
@@ -217,18 +219,19 @@ export class SplitRules {
     const { notes, transactions } = this.tables;
     const { request, key, digest, labels } = split;
     const { offset, time } = context;
-    const versions =
+    const versionConditions =
       computed === ResultCode.INSUFFICIENT_FUNDS ? request.conditions.filter(({ test }) => test === 'version') : [];
     const condition =
-      this.rules.conditions.firstUnmet(computed === ResultCode.OK ? request.conditions : versions)?.number ?? 0;
+      this.rules.conditions.firstUnmet(computed === ResultCode.OK ? request.conditions : versionConditions)?.number ??
+      0;
     const result = condition === 0 ? computed : ResultCode.CONDITION_FAILED;
-    writeWithoutLegs(this.tables, request, result, context);
+    writeOutcomeWithoutLegs(this.tables, request, result, context);
     context.setCondition(condition);
     context.nextRecord();
     if (result !== ResultCode.OK && !burnsId(result)) return;
     // Store an empty transaction to reserve the id. The digest is all zeros, so no real list of transfers matches it.
-    const empty = { digest: new Uint32Array(DIGEST_WORDS), firstRow: 0, size: 0, failed: -1 };
-    transactions.add({ ...key, ...empty, offset, time, result });
+    const emptyTransaction = { digest: new Uint32Array(DIGEST_WORDS), firstRow: 0, size: 0, failed: -1 };
+    transactions.add({ ...key, ...emptyTransaction, offset, time, result });
     notes.add(
       NoteKind.SPLIT,
       key.id.words,
@@ -237,7 +240,7 @@ export class SplitRules {
   }
 
   private writeResult({ request }: Split, result: ResultCode, context: ApplyContext): void {
-    writeWithoutLegs(this.tables, request, result, context);
+    writeOutcomeWithoutLegs(this.tables, request, result, context);
     context.nextRecord();
   }
 }

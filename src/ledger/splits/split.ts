@@ -23,13 +23,13 @@ export const MAX_TARGETS = 1_000;
 
 /** A transfer that the state machine has computed. */
 export interface Leg {
-  /** A 16-bit number that selects the leg's accounts; see `sendChoice` and `targetChoice`. */
+  /** A 16-bit number that selects the leg's accounts; see `sendLegSelector` and `targetLegSelector`. */
   readonly selector: number;
   /** Minor units. */
   readonly amount: bigint;
 }
 
-export function sendChoice(source: number, destination: number): number {
+export function sendLegSelector(source: number, destination: number): number {
   return source * 256 + destination;
 }
 
@@ -38,7 +38,7 @@ export function sendChoice(source: number, destination: number): number {
  * @param voids true if the target's hold is voided instead of posted. This happens if the hold's share of the posted
  * amount is zero.
  */
-export function targetChoice(target: number, voids = false): number {
+export function targetLegSelector(target: number, voids = false): number {
   return target * 2 + (voids ? 1 : 0);
 }
 

@@ -4,7 +4,7 @@
  */
 import { DECODED_MEMBERS } from '../rules/transaction-rules';
 import { type AccountTable } from '../tables/account-table';
-import { ByteRange, type CanonicalReader, textIn } from './canonical-reader';
+import { ByteRange, type CanonicalReader, decodeTextRange } from './canonical-reader';
 import { type Destination, type Source } from './split';
 
 /** A source or a destination. The name is decoded only on demand. A successful send never needs the decoded name. */
@@ -18,7 +18,7 @@ export class StoredParty implements Source, Destination {
   handle = 0;
 
   get account(): string {
-    return textIn(this.bytes, this.name);
+    return decodeTextRange(this.bytes, this.name);
   }
 
   get max(): string | undefined {
@@ -39,7 +39,7 @@ export class StoredParty implements Source, Destination {
 export class PartyReader {
   private readonly parties = Array.from({ length: DECODED_MEMBERS }, () => new StoredParty());
   /** For each possible count, a list of that many parties. */
-  private readonly lists = this.parties.map((_, i) => this.parties.slice(0, i + 1));
+  private readonly partyListsByLength = this.parties.map((_, i) => this.parties.slice(0, i + 1));
 
   constructor(private readonly side: 'sources' | 'destinations') {}
 
@@ -58,6 +58,6 @@ export class PartyReader {
       party.share = this.side === 'destinations' && party.amount === undefined ? reader.text(3) : undefined;
       if (!reader.leave()) return undefined;
     }
-    return count === 0 ? undefined : this.lists[count - 1];
+    return count === 0 ? undefined : this.partyListsByLength[count - 1];
   }
 }

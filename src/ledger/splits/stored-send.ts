@@ -18,7 +18,7 @@ import {
 } from '../commands/transfer-fields';
 import { copy128, fromBigInt128, highWord, lowWord } from '../commands/words';
 import { DECODED_MEMBERS } from '../rules/transaction-rules';
-import { ByteRange, canonicalId, CanonicalReader, textIn } from './canonical-reader';
+import { ByteRange, canonicalId, CanonicalReader, decodeTextRange } from './canonical-reader';
 import { type Leg, maxLegsOf, type Send, type SplitRequest } from './split';
 import { digestOf, Field, isAmount } from './split-codec';
 import { PartyReader, StoredParty } from './stored-parties';
@@ -85,7 +85,7 @@ export class StoredSend implements SplitRequest {
   private readonly reader = new CanonicalReader();
 
   get id(): TransferId {
-    return normaliseId(textIn(this.reader.bytes, this.ranges.id)) as TransferId;
+    return normaliseId(decodeTextRange(this.reader.bytes, this.ranges.id)) as TransferId;
   }
 
   get metadata(): Buffer {

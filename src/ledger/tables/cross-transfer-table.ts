@@ -146,9 +146,9 @@ export class CrossTransferTable {
    * over a Map has to skip all recently deleted entries, so finding the first entry again for every record would be too
    * slow.
    */
-  private readonly firstIncoming = new Map<number, number>();
+  private readonly firstIncomingByPartition = new Map<number, number>();
   /** The cached start offset of the oldest open transfer. Finding that transfer in the map is slow. */
-  private firstOpen = -1;
+  private oldestOpenStart = -1;
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossTransferHold>();
@@ -182,8 +182,8 @@ export class CrossTransferTable {
 
   /** Start offset of the oldest open transfer. */
   get oldest(): number | undefined {
-    if (!this.openByStart.has(this.firstOpen)) this.firstOpen = this.openByStart.keys().next().value ?? -1;
-    return this.firstOpen < 0 ? undefined : this.firstOpen;
+    if (!this.openByStart.has(this.oldestOpenStart)) this.oldestOpenStart = this.openByStart.keys().next().value ?? -1;
+    return this.oldestOpenStart < 0 ? undefined : this.oldestOpenStart;
   }
 
   /** Returns the open transfers in the order in which they started. */
@@ -220,8 +220,8 @@ export class CrossTransferTable {
     this.countReversal(crossTransfer, 1n);
     this.outgoingHolds.add(crossTransfer);
     const hash = this.hashOf(id);
-    const sameHash = this.undecided.get(hash);
-    this.undecided.set(hash, sameHash ? [...sameHash, crossTransfer] : [crossTransfer]);
+    const transfersWithHash = this.undecided.get(hash);
+    this.undecided.set(hash, transfersWithHash ? [...transfersWithHash, crossTransfer] : [crossTransfer]);
   }
 
   private indexHold(crossTransfer: OpenCrossTransfer): void {
@@ -247,19 +247,20 @@ export class CrossTransferTable {
 
   private unindex(crossTransfer: OpenCrossTransfer | undefined): void {
     if (crossTransfer !== undefined && crossTransfer.hold !== 0) {
-      const others = this.openByHold.get(crossTransfer.hold);
-      if (others?.delete(crossTransfer) === true && others.size === 0) this.openByHold.delete(crossTransfer.hold);
+      const transfersOnHold = this.openByHold.get(crossTransfer.hold);
+      if (transfersOnHold?.delete(crossTransfer) === true && transfersOnHold.size === 0)
+        this.openByHold.delete(crossTransfer.hold);
     }
     if (crossTransfer === undefined || !isUndecidedTransfer(crossTransfer)) return;
     this.countReversal(crossTransfer, -1n);
     this.outgoingHolds.remove(crossTransfer);
     const hash = this.hashOf(crossTransfer.id);
-    const all = this.undecidedWith(hash);
-    if (all.length === 1) this.undecided.delete(hash);
+    const transfersWithSameHash = this.undecidedWith(hash);
+    if (transfersWithSameHash.length === 1) this.undecided.delete(hash);
     else
       this.undecided.set(
         hash,
-        all.filter((other) => other !== crossTransfer),
+        transfersWithSameHash.filter((other) => other !== crossTransfer),
       );
   }
 
@@ -369,8 +370,8 @@ export class CrossTransferTable {
       refill(undecidedReversals, savedReversals);
       refill(finishedBefore, finished);
       refill(incomingByPartition, incoming);
-      this.firstIncoming.clear();
-      this.firstOpen = -1;
+      this.firstIncomingByPartition.clear();
+      this.oldestOpenStart = -1;
       restoreProposals();
       this.openByHold.clear();
       for (const crossTransfer of this.open()) this.indexHold(crossTransfer);
@@ -398,11 +399,11 @@ export class CrossTransferTable {
     // entries that follow that entry. Until then, `isFinished` already reports those entries as finished.
     const mustKeep = ({ start, status }: IncomingCrossTransfer): boolean =>
       !this.isFinished(from, start) || status === 'held';
-    const first = rows.get(this.firstIncoming.get(from) ?? -1);
+    const first = rows.get(this.firstIncomingByPartition.get(from) ?? -1);
     if (first !== undefined && mustKeep(first)) return;
-    this.firstIncoming.delete(from);
+    this.firstIncomingByPartition.delete(from);
     for (const entry of rows.values()) {
-      if (mustKeep(entry)) return void this.firstIncoming.set(from, entry.start);
+      if (mustKeep(entry)) return void this.firstIncomingByPartition.set(from, entry.start);
       rows.delete(entry.start);
     }
   }

@@ -1,7 +1,7 @@
 import { HoldStatus, type HoldTable } from './hold-table';
 
 /** Minimum heap size for a cleanup. Removing outdated entries from a smaller heap is not worth the effort. */
-const MIN_CLEANUP = 1024;
+const MIN_CLEANUP_HEAP_SIZE = 1024;
 
 /** A heap entry. It has its own copy of the expiry time, because an adjustment can change the hold's expiry time. */
 interface Entry {
@@ -18,7 +18,7 @@ interface Entry {
  */
 export class ExpiryQueue {
   private heap: Entry[] = [];
-  private cleanUpAt = MIN_CLEANUP;
+  private cleanUpHeapSize = MIN_CLEANUP_HEAP_SIZE;
 
   /** @param isLocked whether a hold must not expire yet. A locked hold has to be pushed again when its lock ends. */
   constructor(
@@ -27,7 +27,7 @@ export class ExpiryQueue {
   ) {}
 
   push(hold: number): void {
-    if (this.heap.length >= this.cleanUpAt) this.cleanUp();
+    if (this.heap.length >= this.cleanUpHeapSize) this.cleanUp();
     const { heap } = this;
     const entry = { hold, expiresAt: this.holds.expiresAt(hold) };
     let at = heap.length;
@@ -87,7 +87,7 @@ export class ExpiryQueue {
   private sortHeap(): void {
     // A sorted array is a valid heap.
     this.heap.sort((a, b) => (isBefore(a, b) ? -1 : 1));
-    this.cleanUpAt = Math.max(MIN_CLEANUP, 2 * this.heap.length);
+    this.cleanUpHeapSize = Math.max(MIN_CLEANUP_HEAP_SIZE, 2 * this.heap.length);
   }
 
   private dropFirst(): void {

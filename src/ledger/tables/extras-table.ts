@@ -31,11 +31,11 @@ export class ExtrasTable {
   private readonly addresses: (Float64Array | undefined)[] = [];
   /** The blocks of `addresses` before this index have been dropped. */
   private firstBlock = 0;
-  private total = 0;
+  private totalBytes = 0;
 
   /** Total size of all entries in memory. */
   get bytes(): number {
-    return this.total;
+    return this.totalBytes;
   }
 
   /**
@@ -54,7 +54,7 @@ export class ExtrasTable {
     (this.addresses[row >>> BLOCK_SHIFT] ??= new Float64Array(BLOCK_ROWS))[row % BLOCK_ROWS] = address + 1;
     page.used += length;
     page.lastRow = row;
-    this.total += length;
+    this.totalBytes += length;
     return address;
   }
 
@@ -85,33 +85,33 @@ export class ExtrasTable {
     const { bytes, used } = this.pageContaining(address);
     const start = this.startOf(address);
     if (start + length <= used) return bytes.subarray(start, start + length);
-    const all = new Uint8Array(length);
+    const joinedBytes = new Uint8Array(length);
     for (let filled = 0; filled < length;) {
       const page = this.pageContaining(address);
       const part = page.bytes.subarray(
         this.startOf(address),
         Math.min(page.used, this.startOf(address) + length - filled),
       );
-      all.set(part, filled);
+      joinedBytes.set(part, filled);
       filled += part.length;
       address = (Math.floor(address / EXTRAS_PAGE_BYTES) + 1) * EXTRAS_PAGE_BYTES;
     }
-    return all;
+    return joinedBytes;
   }
 
   /** Returns the current entries of `row` and of all later rows, page by page. */
   capture(row: number): readonly Uint8Array[] {
     const address = this.firstAddressFrom(row);
     if (address < 0) return [];
-    const first = Math.floor(address / EXTRAS_PAGE_BYTES) - this.droppedPages;
+    const firstPage = Math.floor(address / EXTRAS_PAGE_BYTES) - this.droppedPages;
     return this.pages
-      .slice(first)
+      .slice(firstPage)
       .map(({ bytes, used }, i) => bytes.subarray(i === 0 ? this.startOf(address) : 0, used));
   }
 
   /** Returns the first row to keep, so that the entries in memory take at most about `bytes` bytes. */
   firstToKeep(bytes: number): number {
-    let remainingBytes = this.total;
+    let remainingBytes = this.totalBytes;
     let row = 0;
     for (const page of this.pages) {
       if (remainingBytes <= bytes) break;
@@ -124,7 +124,7 @@ export class ExtrasTable {
   /** Drops the pages that hold only entries of rows before `row`. Pages that were captured remain readable. */
   dropBefore(row: number): void {
     for (let page = this.pages[0]; page !== undefined && page.lastRow < row; page = this.pages[0]) {
-      this.total -= page.used;
+      this.totalBytes -= page.used;
       this.pages.shift();
       this.droppedPages += 1;
     }
@@ -136,12 +136,12 @@ export class ExtrasTable {
   truncate(row: number): void {
     const address = this.firstAddressFrom(row);
     if (address < 0) return;
-    const last = Math.floor(address / EXTRAS_PAGE_BYTES) - this.droppedPages;
-    for (const { used } of this.pages.splice(last + 1)) this.total -= used;
-    const page = this.pages[last] as Page;
+    const lastPage = Math.floor(address / EXTRAS_PAGE_BYTES) - this.droppedPages;
+    for (const { used } of this.pages.splice(lastPage + 1)) this.totalBytes -= used;
+    const page = this.pages[lastPage] as Page;
     const start = this.startOf(address);
     page.bytes.fill(0, start, page.used);
-    this.total -= page.used - start;
+    this.totalBytes -= page.used - start;
     page.used = start;
     page.lastRow = row - 1;
     if (start === 0) this.pages.pop();

@@ -116,15 +116,15 @@ export class HashIndex {
       this.slots = this.slots.flatMap((slots) => [slots, slots]);
       this.depth++;
     }
-    const span = 1 << (this.depth - segment.depth);
-    const first = this.entryOf(hash) & ~(span - 1);
+    const directorySpan = 1 << (this.depth - segment.depth);
+    const first = this.entryOf(hash) & ~(directorySpan - 1);
     if (canSplit) {
       const [lower, upper] = segment.split();
-      this.assignSegment(lower, first, span / 2);
-      this.assignSegment(upper, first + span / 2, span / 2);
+      this.assignSegment(lower, first, directorySpan / 2);
+      this.assignSegment(upper, first + directorySpan / 2, directorySpan / 2);
     } else {
       segment.grow();
-      this.assignSegment(segment, first, span);
+      this.assignSegment(segment, first, directorySpan);
     }
   }
 
@@ -136,9 +136,9 @@ export class HashIndex {
 
 class Segment {
   slots: Int32Array;
-  private used = 0;
+  private usedSlots = 0;
   private fillLimit: number;
-  private sweptTo = 0;
+  private lastSweepLimit = 0;
 
   constructor(
     /** Number of leading bits that all hashes in this segment share. */
@@ -157,7 +157,7 @@ class Segment {
   }
 
   isFull(): boolean {
-    return this.used >= this.fillLimit;
+    return this.usedSlots >= this.fillLimit;
   }
 
   /**
@@ -170,30 +170,30 @@ class Segment {
 
   /** Removes all numbers up to `upTo`. Returns whether that freed enough slots. */
   sweep(upTo: number): boolean {
-    if (upTo === this.sweptTo || this.capacity > MAX_SLOTS) return false;
-    this.sweptTo = upTo;
-    const old = splitCopy.subarray(0, this.slots.length);
-    old.set(this.slots);
+    if (upTo === this.lastSweepLimit || this.capacity > MAX_SLOTS) return false;
+    this.lastSweepLimit = upTo;
+    const oldSlots = splitCopy.subarray(0, this.slots.length);
+    oldSlots.set(this.slots);
     this.slots.fill(0);
-    this.used = moveAbove(old, upTo, this.slots);
-    return this.used <= this.fillLimit * MAX_FILL_AFTER_SWEEP;
+    this.usedSlots = moveSlotsAboveLimit(oldSlots, upTo, this.slots);
+    return this.usedSlots <= this.fillLimit * MAX_FILL_AFTER_SWEEP;
   }
 
   put(hash: number, number: number): void {
     putSlot(this.slots, hash, number);
-    this.used++;
+    this.usedSlots++;
   }
 
   remove(hash: number, number: number): void {
     removeSlot(this.slots, hash, number);
-    this.used--;
+    this.usedSlots--;
   }
 
   grow(): void {
-    const old = this.slots;
-    this.slots = new Int32Array(old.length * 2);
+    const oldSlots = this.slots;
+    this.slots = new Int32Array(oldSlots.length * 2);
     this.fillLimit = this.computeFillLimit();
-    moveSlots(old, 0, this.slots, this.slots);
+    moveSlots(oldSlots, 0, this.slots, this.slots);
   }
 
   /**
@@ -201,13 +201,17 @@ class Segment {
    * copying the slots.
    */
   split(): [Segment, Segment] {
-    const old = splitCopy.subarray(0, this.slots.length);
-    old.set(this.slots);
+    const oldSlots = splitCopy.subarray(0, this.slots.length);
+    oldSlots.set(this.slots);
     const lower = new Segment(this.depth + 1, this.slots.fill(0), (this.loadJitter + LOWER_JITTER_STEP) % 1);
-    const upper = new Segment(this.depth + 1, new Int32Array(old.length), (this.loadJitter + UPPER_JITTER_STEP) % 1);
-    upper.used = moveSlots(old, 1 << (31 - this.depth), lower.slots, upper.slots);
-    lower.used = this.used - upper.used;
-    lower.sweptTo = upper.sweptTo = this.sweptTo;
+    const upper = new Segment(
+      this.depth + 1,
+      new Int32Array(oldSlots.length),
+      (this.loadJitter + UPPER_JITTER_STEP) % 1,
+    );
+    upper.usedSlots = moveSlots(oldSlots, 1 << (31 - this.depth), lower.slots, upper.slots);
+    lower.usedSlots = this.usedSlots - upper.usedSlots;
+    lower.lastSweepLimit = upper.lastSweepLimit = this.lastSweepLimit;
     return [lower, upper];
   }
 }
@@ -246,12 +250,12 @@ function removeSlot(slots: Int32Array, hash: number, number: number): void {
 }
 
 /** Distributes the entries by one bit of their hashes. Returns how many have the bit set. */
-function moveSlots(old: Int32Array, bit: number, unset: Int32Array, set: Int32Array): number {
+function moveSlots(oldSlots: Int32Array, bit: number, unset: Int32Array, set: Int32Array): number {
   let moved = 0;
-  for (let i = 0; i < old.length; i += 2) {
-    const number = old[i + 1] as number;
+  for (let i = 0; i < oldSlots.length; i += 2) {
+    const number = oldSlots[i + 1] as number;
     if (number === 0) continue;
-    const hash = old[i] as number;
+    const hash = oldSlots[i] as number;
     const isSet = (hash & bit) !== 0;
     if (isSet) moved++;
     putSlot(isSet ? set : unset, hash, number);
@@ -260,13 +264,13 @@ function moveSlots(old: Int32Array, bit: number, unset: Int32Array, set: Int32Ar
 }
 
 /** Copies the entries with numbers above `limit`, and returns how many were copied. */
-function moveAbove(old: Int32Array, limit: number, to: Int32Array): number {
+function moveSlotsAboveLimit(oldSlots: Int32Array, limit: number, to: Int32Array): number {
   let moved = 0;
-  for (let i = 0; i < old.length; i += 2) {
-    const number = old[i + 1] as number;
+  for (let i = 0; i < oldSlots.length; i += 2) {
+    const number = oldSlots[i + 1] as number;
     if (number >>> 0 <= limit) continue;
     moved++;
-    putSlot(to, old[i] as number, number);
+    putSlot(to, oldSlots[i] as number, number);
   }
   return moved;
 }
@@ -278,7 +282,7 @@ export function hashWords(a: number, b: number, c: number, d: number, seed: numb
   let hash = mixWord(seed, a);
   hash = mixWord(hash, b);
   hash = mixWord(hash, c);
-  return finish(mixWord(hash, d) ^ 16);
+  return finalizeHash(mixWord(hash, d) ^ 16);
 }
 
 /** A signed 32-bit hash of bytes. */
@@ -288,7 +292,7 @@ export function hashBytes(bytes: Uint8Array, start: number, length: number, seed
     // Use FNV-1a, because names are short and need not be aligned.
     hash = Math.imul(hash ^ (bytes[i] as number), 0x01000193);
   }
-  return finish(hash ^ length);
+  return finalizeHash(hash ^ length);
 }
 
 /** One round of MurmurHash3 (x86, 32 bits). */
@@ -300,7 +304,7 @@ function mixWord(hash: number, value: number): number {
 }
 
 /** MurmurHash3's finaliser: every bit of the input changes about half of the output. */
-function finish(hash: number): number {
+function finalizeHash(hash: number): number {
   let h = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
   return h ^ (h >>> 16);

@@ -26,9 +26,9 @@ export class Journal {
     const at = this.usedWords;
     this.usedWords += table.wordsPerRow;
     if (this.usedWords > this.words.length) {
-      const grown = new Uint32Array(2 * this.usedWords);
-      grown.set(this.words);
-      this.words = grown;
+      const grownWords = new Uint32Array(2 * this.usedWords);
+      grownWords.set(this.words);
+      this.words = grownWords;
     }
     const { words } = this;
     const page = table.pageOf(row);

@@ -19,7 +19,7 @@ export class PagedRows {
   readonly pages: Uint32Array[] = [];
   /** Frozen rows that are still being read. */
   private frozenViews: readonly FrozenRows[] = [];
-  private used = 0;
+  private usedRows = 0;
   private firstRow = 0;
 
   constructor(
@@ -29,7 +29,7 @@ export class PagedRows {
   ) {}
 
   get rows(): number {
-    return this.used;
+    return this.usedRows;
   }
 
   /** The first row that is in memory; earlier ones were dropped. */
@@ -47,14 +47,14 @@ export class PagedRows {
    * a stream partition stay empty.
    */
   skipFirst(): void {
-    invariant(this.used === 0 && this.pages.length === 0, 'Only an empty table can skip its first row.');
+    invariant(this.usedRows === 0 && this.pages.length === 0, 'Only an empty table can skip its first row.');
     this.pages.push(new Uint32Array(this.wordsPerRow));
-    this.used = 1;
+    this.usedRows = 1;
   }
 
   /** Appends a row of zeros and returns its number. */
   append(): number {
-    const row = this.used;
+    const row = this.usedRows;
     invariant(
       row < MAX_ROWS,
       'A table of the ledger is full: it has reached the maximum number of rows for 32-bit row numbers.',
@@ -65,7 +65,7 @@ export class PagedRows {
     if (row === 1 && this.pageOf(row).length === this.wordsPerRow) {
       this.pages[0] = newPage(this.wordsPerRow << this.pageShift);
     }
-    this.used = row + 1;
+    this.usedRows = row + 1;
     return row;
   }
 
@@ -91,7 +91,7 @@ export class PagedRows {
    * Returns a copy-on-write view of the current rows, for tables whose rows change. Call `thaw` after reading the view.
    */
   freeze(): FrozenRows {
-    const frozen = new FrozenRows(this.pages.slice(), this.used, this.wordsPerRow, this.pageShift);
+    const frozen = new FrozenRows(this.pages.slice(), this.usedRows, this.wordsPerRow, this.pageShift);
     this.frozenViews = [...this.frozenViews, frozen];
     return frozen;
   }
@@ -103,7 +103,7 @@ export class PagedRows {
 
   /** Drops the rows before `row` from memory. Captured and frozen pages remain readable. */
   dropBefore(row: number): void {
-    invariant(row >= this.firstRow && row <= this.used, 'Only rows that are in memory can be dropped.');
+    invariant(row >= this.firstRow && row <= this.usedRows, 'Only rows that are in memory can be dropped.');
     for (let page = this.firstRow >>> this.pageShift; page < row >>> this.pageShift; page++)
       this.pages[page] = DROPPED_PAGE;
     this.firstRow = row;
@@ -111,30 +111,30 @@ export class PagedRows {
 
   /** Makes an empty table begin with row `row`, because earlier rows are in an archive. */
   beginAt(row: number): void {
-    invariant(this.used === 0 && row < MAX_ROWS, 'The first row can only be set while the table is empty.');
+    invariant(this.usedRows === 0 && row < MAX_ROWS, 'The first row can only be set while the table is empty.');
     for (let page = 0; page < row >>> this.pageShift; page++) this.pages.push(DROPPED_PAGE);
     if (row % (1 << this.pageShift) !== 0) this.pages.push(newPage(this.wordsPerRow << this.pageShift));
-    this.firstRow = this.used = row;
+    this.firstRow = this.usedRows = row;
   }
 
   /** Returns a view of the current rows, for tables whose rows never change. */
   capture(): CapturedRows {
-    return new CapturedPages(this.used, this.pages.slice());
+    return new CapturedPages(this.usedRows, this.pages.slice());
   }
 
   /** Removes all rows numbered `rows` or higher. Frozen views still contain them. */
   truncate(rows: number): void {
-    for (let row = rows; row < this.used; row++) {
+    for (let row = rows; row < this.usedRows; row++) {
       const start = this.startOf(row);
       this.writablePageOf(row).fill(0, start, start + this.wordsPerRow);
     }
-    this.used = rows;
+    this.usedRows = rows;
     this.pages.length = Math.ceil(rows / (1 << this.pageShift));
   }
 
   /** Removes all rows. This is done before the rows of a snapshot are restored. */
   clear(): void {
-    this.pages.length = this.used = this.firstRow = 0;
+    this.pages.length = this.usedRows = this.firstRow = 0;
     this.frozenViews = [];
   }
 
@@ -146,12 +146,12 @@ export class PagedRows {
   restorePage(words: Uint32Array): boolean {
     const rows = words.length / this.wordsPerRow;
     const capacity = 1 << this.pageShift;
-    const rowsInLastPage = this.used % capacity;
+    const rowsInLastPage = this.usedRows % capacity;
     if (!Number.isInteger(rows) || rows === 0 || rows > capacity - rowsInLastPage) return false;
-    if (rowsInLastPage !== 0 && this.used !== this.firstRow) return false;
+    if (rowsInLastPage !== 0 && this.usedRows !== this.firstRow) return false;
     if (rowsInLastPage === 0) this.pages.push(newPage(this.wordsPerRow * capacity));
     (this.pages[this.pages.length - 1] as Uint32Array).set(words, rowsInLastPage * this.wordsPerRow);
-    this.used += rows;
+    this.usedRows += rows;
     return true;
   }
 }

@@ -37,7 +37,7 @@ const scratch = Buffer.alloc(8_192);
  */
 export class RowChain {
   private hashedRows = 0;
-  private value: Uint8Array = chainStart();
+  private chainHash: Uint8Array = chainStart();
 
   constructor(
     private readonly table: PagedRows,
@@ -51,28 +51,31 @@ export class RowChain {
    * Resumes hashing from `value`, the known hash of the first `rows` rows. Does nothing if those rows have already been
    * hashed.
    */
-  resumeFrom(rows: number, value: Uint8Array): void {
+  resumeFrom(rows: number, chainHash: Uint8Array): void {
     invariant(rows % CHAIN_ROWS === 0, 'The hash can only continue after a whole unit of rows.');
     if (rows <= this.hashedRows) return;
     this.hashedRows = rows;
-    this.value = value;
+    this.chainHash = chainHash;
   }
 
   /** SHA-256 over the chained hash of all whole units, the remaining rows and their extras. */
   digest(): Buffer {
     const { table } = this;
     while (this.hashedRows + CHAIN_ROWS <= table.rows) {
-      this.value = extendChain(
-        this.value,
+      this.chainHash = extendChain(
+        this.chainHash,
         this.bytesFrom(this.hashedRows, CHAIN_ROWS),
         this.extrasOf(this.hashedRows, CHAIN_ROWS),
       );
       this.hashedRows += CHAIN_ROWS;
     }
-    const total = createHash('sha256').update(this.value);
-    const rest = table.rows - this.hashedRows;
-    if (rest > 0) total.update(this.bytesFrom(this.hashedRows, rest)).update(this.extrasOf(this.hashedRows, rest));
-    return total.digest();
+    const finalHash = createHash('sha256').update(this.chainHash);
+    const unhashedRows = table.rows - this.hashedRows;
+    if (unhashedRows > 0)
+      finalHash
+        .update(this.bytesFrom(this.hashedRows, unhashedRows))
+        .update(this.extrasOf(this.hashedRows, unhashedRows));
+    return finalHash.digest();
   }
 
   private bytesFrom(row: number, rows: number): Uint8Array {

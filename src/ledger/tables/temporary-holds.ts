@@ -3,7 +3,7 @@ import { TransferFields } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
 
 /** The side of a cross-partition transfer that is in this partition. */
-interface Side {
+interface LocalTransferSide {
   /** Account handles. One of the two accounts is an in-transit account. */
   readonly debit: number;
   readonly credit: number;
@@ -18,34 +18,34 @@ const scratch = { reader: new WireReader(), fields: new TransferFields() };
  * Finds the undecided cross-partition transfers of an account or of a transaction. This is an index over
  * CrossTransferTable, so it is neither in snapshots nor in the state's hash.
  */
-export class TemporaryHolds<T extends Side> {
+export class TemporaryHolds<T extends LocalTransferSide> {
   private readonly byAccount = new Map<number, Map<T, string>>();
   private readonly countByTransaction = new Map<string, number>();
   /**
    * The transfers that are not indexed yet. Indexing is lazy, because most transfers are removed again before any
    * lookup.
    */
-  private readonly added = new Set<T>();
+  private readonly unindexedSides = new Set<T>();
 
   /** Returns the transfers that involve the account, each with the id of its transaction or an empty string. */
   of(handle: number): ReadonlyMap<T, string> {
-    this.indexAdded();
+    this.indexNewSides();
     return this.byAccount.get(handle) ?? NO_HOLDS;
   }
 
   hasTransaction(id: string): boolean {
-    this.indexAdded();
+    this.indexNewSides();
     return this.countByTransaction.has(id);
   }
 
   add(side: T): void {
-    this.added.add(side);
+    this.unindexedSides.add(side);
   }
 
-  private indexAdded(): void {
-    if (this.added.size === 0) return;
-    for (const side of this.added) this.index(side);
-    this.added.clear();
+  private indexNewSides(): void {
+    if (this.unindexedSides.size === 0) return;
+    for (const side of this.unindexedSides) this.index(side);
+    this.unindexedSides.clear();
   }
 
   private index(side: T): void {
@@ -61,7 +61,7 @@ export class TemporaryHolds<T extends Side> {
 
   /** Removes a transfer. Does nothing if it is not in the index. */
   remove(side: T | undefined): void {
-    if (side === undefined || this.added.delete(side)) return;
+    if (side === undefined || this.unindexedSides.delete(side)) return;
     const transaction = this.byAccount.get(side.debit)?.get(side);
     if (transaction === undefined) return;
     for (const handle of [side.debit, side.credit]) {
@@ -73,7 +73,7 @@ export class TemporaryHolds<T extends Side> {
   }
 
   clear(): void {
-    this.added.clear();
+    this.unindexedSides.clear();
     this.byAccount.clear();
     this.countByTransaction.clear();
   }

@@ -137,7 +137,7 @@ export class TransferExtras {
     this.movedStart = at;
     if ((parts & Part.MOVED) !== 0) at += UUID_BYTES;
     if ((parts & Part.HOLD) !== 0) this.hold = readWord(page, (at += 4) - 4);
-    if ((parts & Part.TIMEOUT) !== 0) this.timeout = readLong(page, (at += 8) - 8);
+    if ((parts & Part.TIMEOUT) !== 0) this.timeout = readInt64(page, (at += 8) - 8);
     if ((parts & Part.REFERENCE) !== 0) {
       this.referenceKind = page[at] as number;
       this.referenceLength = page[at + 1] as number;
@@ -145,7 +145,7 @@ export class TransferExtras {
       at += 2 + this.referenceLength;
     }
     for (let i = 0; i < ATTRIBUTE_PARTS.length; i++) {
-      if ((parts & (ATTRIBUTE_PARTS[i] as number)) !== 0) this.attributes.set(i, readLong(page, (at += 8) - 8));
+      if ((parts & (ATTRIBUTE_PARTS[i] as number)) !== 0) this.attributes.set(i, readInt64(page, (at += 8) - 8));
     }
     if ((parts & Part.GROUP) !== 0) this.group = readWord(page, (at += 4) - 4);
     if ((parts & Part.REVERSAL) !== 0) this.previousReversal = readWord(page, at);
@@ -223,7 +223,7 @@ function readWord(page: Uint8Array, at: number): number {
   return (low | ((page[at + 3] as number) << 24)) >>> 0;
 }
 
-function readLong(page: Uint8Array, at: number): number {
+function readInt64(page: Uint8Array, at: number): number {
   return joinWords(readWord(page, at), readWord(page, at + 4));
 }
 
@@ -352,11 +352,11 @@ function writeParts(
   let at = start;
   if ((parts & Part.MOVED) !== 0) at = writeWords(page, at, plan.moved);
   if ((parts & Part.HOLD) !== 0) at = writeWord(page, at, plan.hold);
-  if ((parts & Part.TIMEOUT) !== 0) at = writeLong(page, at, fields.timeoutLow, fields.timeoutHigh);
+  if ((parts & Part.TIMEOUT) !== 0) at = writeInt64(page, at, fields.timeoutLow, fields.timeoutHigh);
   if ((parts & Part.REFERENCE) !== 0) at = writeReference(page, at, fields);
   for (let i = 0; i < ATTRIBUTE_PARTS.length; i++) {
     const value = fields.attributes.at(i);
-    if (value !== 0) at = writeLong(page, at, lowWord(value), highWord(value));
+    if (value !== 0) at = writeInt64(page, at, lowWord(value), highWord(value));
   }
   if ((parts & Part.GROUP) !== 0) at = writeWord(page, at, group);
   if ((parts & Part.REVERSAL) !== 0) writeWord(page, at, plan.previousReversal);
@@ -395,7 +395,7 @@ function writeLocation(page: Uint8Array, at: number, { partition, start }: Remot
 
 function copyRef(page: Uint8Array, at: number, fields: TransferFields, account: AccountFields): number {
   if (account.hasName) return copyRange(page, at, fields.source, account.nameStart, account.nameLength);
-  return writeLong(page, at, account.handleLow, account.handleHigh);
+  return writeInt64(page, at, account.handleLow, account.handleHigh);
 }
 
 function copyRange(page: Uint8Array, at: number, source: Uint8Array, start: number, length: number): number {
@@ -413,6 +413,6 @@ function writeWords(page: Uint8Array, at: number, words: Uint32Array): number {
   return at + UUID_BYTES;
 }
 
-function writeLong(page: Uint8Array, at: number, low: number, high: number): number {
+function writeInt64(page: Uint8Array, at: number, low: number, high: number): number {
   return writeWord(page, writeWord(page, at, low), high);
 }

@@ -36,7 +36,7 @@ export const MAY_BE_CLAIMED = -2;
  * A mask of flag bits in Row.OFFSET_HIGH_RESULT_FLAGS. If a transfer moved exactly its requested amount, all of these
  * bits are clear.
  */
-const NOT_PLAIN_BITS =
+const NON_PLAIN_TRANSFER_BITS =
   (0xff << 16) |
   ((TransferFlag.PENDING | TransferFlag.VOID | TransferFlag.ADJUST | TransferFlag.BALANCING) <<
     (24 + ROW_TRANSFER_FLAGS_SHIFT));
@@ -267,7 +267,7 @@ export class TransferTable {
     let row = 0;
     for (const words of this.archive?.scan?.() ?? []) {
       for (let at = 0; at < words.length; at += TRANSFER_WORDS, row++) {
-        const isPlain = (word(words, at + Row.OFFSET_HIGH_RESULT_FLAGS) & NOT_PLAIN_BITS) === 0;
+        const isPlain = (word(words, at + Row.OFFSET_HIGH_RESULT_FLAGS) & NON_PLAIN_TRANSFER_BITS) === 0;
         const moved = isPlain ? toBigInt128(words, at + Row.AMOUNT) : this.moved(row);
         visit(word(words, at + Row.DEBIT), word(words, at + Row.CREDIT), moved);
       }

@@ -1,6 +1,6 @@
-import { DRY_RUN_PROGRAM } from '../../api/grpc/dry-run-stream';
+import { DRY_RUN_PROGRAM_PATH } from '../../api/grpc/dry-run-stream';
 import { NodeError } from '../../errors/node-error';
-import { decodePositions, tokenInvalid } from '../../group/consistency-token';
+import { decodePositions, invalidTokenError } from '../../group/consistency-token';
 import { DryRunManager, type DryRunOptions } from '../../group/dry-run/dry-run-manager';
 import type { AnyDryRunSource } from '../../group/dry-run/dry-run-source';
 import { remoteDryRunSource } from '../../group/dry-run/remote-source';
@@ -36,7 +36,7 @@ export class NodeBackend implements Backend {
   constructor(options: NodeBackendOptions) {
     const state = new ServingState(options);
     this.state = state;
-    this.dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM, ...options.dryRuns });
+    this.dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM_PATH, ...options.dryRuns });
     this.cluster = new NodeCluster(state, options);
     this.streams = {
       webhookTargets: options.webhookTargets,
@@ -83,19 +83,19 @@ function projectionReads(
   return {
     async history(partition, query, needs, deadlineMs) {
       state.running();
-      const rows = projection();
-      if (rows) return rows.queryHistory(query, needs, deadlineMs, partition);
+      const nodeProjection = projection();
+      if (nodeProjection) return nodeProjection.queryHistory(query, needs, deadlineMs, partition);
       const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
       throw new NodeError('NO_PROJECTION', message);
     },
     async readRows(request, token, deadlineMs) {
       const { partitionCount } = state.running();
       const positions = token === '' ? [] : decodePositions(state.clusterId, token);
-      if (typeof positions === 'string') throw tokenInvalid('token', positions);
-      const foreign = positions.find(({ group }) => group >= partitionCount);
-      if (foreign) {
-        const message = `The token belongs to group ${foreign.group}, which is no partition of the ledger: it has no rows.`;
-        throw tokenInvalid('token', message);
+      if (typeof positions === 'string') throw invalidTokenError('token', positions);
+      const nonLedgerPosition = positions.find(({ group }) => group >= partitionCount);
+      if (nonLedgerPosition) {
+        const message = `The token belongs to group ${nonLedgerPosition.group}, which is no partition of the ledger: it has no rows.`;
+        throw invalidTokenError('token', message);
       }
       return readProjection(projection(), request, positions, deadlineMs);
     },

@@ -171,13 +171,14 @@ export class NodeCluster implements Cluster {
         .configuration.servers.map(({ id }) => id) ?? [];
     const partitions = [0, ...this.otherPartitions()].map((partition) => {
       const members = state.remotePartition(partition)?.memberIds ?? ownMembers(partition);
-      const assigned = partition === 0 ? members : (first.machine.reader.catalog.group(partition)?.members ?? []);
+      const assignedMembers =
+        partition === 0 ? members : (first.machine.reader.catalog.group(partition)?.members ?? []);
       const leader = state.leaderOf(partition);
       return {
         partition,
         leader: leader === '' ? '' : cluster.nameOf(leader),
         nodes: members.map((id) => cluster.nameOf(id)).sort(),
-        isMoving: members.length !== assigned.length || !assigned.every((id) => members.includes(id)),
+        isMoving: members.length !== assignedMembers.length || !assignedMembers.every((id) => members.includes(id)),
       };
     });
     return { isSpread: others?.isSpread === true, partitions };

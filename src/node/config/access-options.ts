@@ -24,8 +24,8 @@ export function issuerOf(flags: AccessFlags): IssuerOptions | undefined {
   const [issuer, audience, keys] = [flags['oidc-issuer'], flags['oidc-audience'], flags['oidc-keys']];
   if (OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;
   if (issuer === undefined || audience === undefined) {
-    const missing = issuer === undefined ? 'issuer' : 'audience';
-    throw new OptionError(`--oidc-${missing} is missing: tokens need an issuer and an audience`);
+    const missingOption = issuer === undefined ? 'issuer' : 'audience';
+    throw new OptionError(`--oidc-${missingOption} is missing: tokens need an issuer and an audience`);
   }
   if (keys === undefined && !(isUrl(issuer) && URL.canParse(issuer))) {
     throw new OptionError(`--oidc-keys is missing: the issuer "${issuer}" is not a URL where they could be discovered`);

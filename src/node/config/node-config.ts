@@ -72,9 +72,9 @@ export function parseDatabase(text: string): DatabaseConfig {
   if (text === 'off') return { kind: 'off' };
   if (!/^postgres(ql)?:\/\/./.test(text)) {
     // Redact more than may be necessary, because in an unknown notation the password could be anywhere.
-    const redacted = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
+    const redactedUrl = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
     throw new OptionError(
-      `"${redacted}" is not a database: write postgres://user@host:port/name, or off${socketHint(text)}`,
+      `"${redactedUrl}" is not a database: write postgres://user@host:port/name, or off${socketHint(text)}`,
     );
   }
   try {
@@ -271,12 +271,12 @@ function checkCombination(config: NodeConfig, raw: RawOptions): void {
       throw new OptionError(`--${name}: ${formatAddress(address)} has no port that others could connect to`);
     }
   }
-  const advertised: [string, Address][] = [
+  const advertisedAddresses: [string, Address][] = [
     ['advertise-addr', config.advertiseAddr ?? config.bindAddr],
     ['advertise-rpc-addr', config.advertiseRpcAddr ?? config.rpcAddr],
     ...(config.advertiseHttpAddr ? [['advertise-http-addr', config.advertiseHttpAddr] as [string, Address]] : []),
   ];
-  for (const [name, address] of advertised) {
+  for (const [name, address] of advertisedAddresses) {
     if (isWildcard(address.host)) {
       throw new OptionError(
         `--${name}: ${formatAddress(address)} is a wildcard, nobody can connect to it; advertise an address of this machine`,

@@ -6,7 +6,7 @@ import type { RawOptions } from './node-config';
 import { OptionError } from './units';
 
 const MAX_CONFIG_FILE_BYTES = 1 << 20;
-const byName = new Map(OPTIONS.map((option) => [option.name, option]));
+const optionsByName = new Map(OPTIONS.map((option) => [option.name, option]));
 
 /**
  * Merges all sources of settings. In order of precedence, they are flags, the environment, the configuration file and
@@ -30,20 +30,20 @@ export function mergeSources(
 }
 
 function requireSupportedOption(name: string, location: string): OptionSpec {
-  const option = byName.get(name);
+  const option = optionsByName.get(name);
   if (!option) throw new OptionError(`${location}: unknown option; see ledger-node --help`);
   if (option.notImplemented !== undefined) throw new OptionError(`${location}: ${option.notImplemented}`);
   return option;
 }
 
 function readEnvironment(environment: Readonly<Record<string, string | undefined>>): RawOptions {
-  const found: Record<string, string | boolean> = {};
+  const foundOptions: Record<string, string | boolean> = {};
   for (const option of OPTIONS) {
     const variable = environmentName(option.name);
     const text = environment[variable];
     if (text === undefined || text === '') continue;
     requireSupportedOption(option.name, variable);
-    found[option.name] = option.kind === 'switch' ? toBoolean(text, variable) : text;
+    foundOptions[option.name] = option.kind === 'switch' ? toBoolean(text, variable) : text;
   }
   const validNames = new Set([
     ...OPTIONS.map((option) => environmentName(option.name)),
@@ -58,7 +58,7 @@ function readEnvironment(environment: Readonly<Record<string, string | undefined
       throw new OptionError(`${variable}: unknown option in the environment; see ledger-node --help`);
     }
   }
-  return found;
+  return foundOptions;
 }
 
 /**
@@ -93,13 +93,13 @@ function readFile(file: string): RawOptions {
   if (typeof content !== 'object' || Array.isArray(content)) {
     throw new OptionError(`--config-file ${file}: expected keys with values, such as "node-name: node-1"`);
   }
-  const found: Record<string, string | boolean> = {};
+  const foundOptions: Record<string, string | boolean> = {};
   for (const [key, value] of Object.entries(content)) {
     const name = key.replaceAll('_', '-');
     const option = requireSupportedOption(name, `${file}: ${key}`);
-    found[name] = fileValue(option, value, `${file}: ${key}`);
+    foundOptions[name] = fileValue(option, value, `${file}: ${key}`);
   }
-  return found;
+  return foundOptions;
 }
 
 /**

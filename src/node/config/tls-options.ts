@@ -47,11 +47,12 @@ export function checkExposure(config: ExposureConfig): void {
   const { bindAddr, httpAddr, insecure, nodeName, peerTls, rpcAddr, serverTls } = config;
   if (insecure) return;
   const [forClients, forPeers] = ['--server-tls-cert-file', '--peer-tls-cert-file'];
-  const joinMissing = (...flags: (string | false)[]): string => flags.filter((flag) => flag !== false).join(' and ');
+  const listMissingFlags = (...flags: (string | false)[]): string =>
+    flags.filter((flag) => flag !== false).join(' and ');
   const listeners = [
-    ['rpc-addr', rpcAddr, joinMissing(!serverTls && forClients, !peerTls && forPeers)],
-    ['http-addr', httpAddr, joinMissing(!serverTls && forClients)],
-    ['bind-addr', bindAddr, joinMissing(!peerTls && forPeers)],
+    ['rpc-addr', rpcAddr, listMissingFlags(!serverTls && forClients, !peerTls && forPeers)],
+    ['http-addr', httpAddr, listMissingFlags(!serverTls && forClients)],
+    ['bind-addr', bindAddr, listMissingFlags(!peerTls && forPeers)],
   ] as const;
   for (const [name, address, flags] of listeners) {
     if (!address || isLoopback(address.host) || flags === '') continue;

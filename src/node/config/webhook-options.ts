@@ -9,10 +9,10 @@ export function parseTargets(text: string): TargetRules {
   const items = parseList(text.toLowerCase(), 'host names or networks');
   const networks = items.flatMap((item) => networkOf(item) ?? []);
   const names = items.filter((item) => item !== PUBLIC_KEYWORD && networkOf(item) === undefined);
-  const invalid = names.find((name) => !HOST_NAME_PATTERN.test(name));
-  if (invalid !== undefined) {
+  const invalidName = names.find((name) => !HOST_NAME_PATTERN.test(name));
+  if (invalidName !== undefined) {
     throw new OptionError(
-      `"${invalid}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,
+      `"${invalidName}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,
     );
   }
   return { names, networks, isPublicAllowed: items.includes(PUBLIC_KEYWORD) };

@@ -19,7 +19,7 @@ import { firstConfiguration, type BootstrapPlan } from '../membership/bootstrap-
 import type { VoteRecord } from '../membership/bootstrap-vote';
 import type { Adoption } from '../membership/join-service';
 import { loadVote, saveVote } from './bootstrap-vote-file';
-import { newNodeId, openStable } from './stable-directory';
+import { newNodeId, openStableStore } from './stable-directory';
 import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
 
@@ -52,7 +52,7 @@ export class DataDirectory {
     const lock = acquireLock(config.dataDir);
     let stable: StableStore | undefined;
     try {
-      stable = await openStable({ config, files, events });
+      stable = await openStableStore({ config, files, events });
       const voteRecord = await loadBootstrapVote(config.dataDir, files, stable, events);
       const directory = new DataDirectory(config.dataDir, files, stable, lock, voteRecord);
       for (const damage of stable.damage) events.warn({ damage }, 'damage in the stable store');

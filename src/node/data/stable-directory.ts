@@ -35,27 +35,27 @@ export interface StableDirectoryOptions {
  * no cluster that can do this, or if the cluster's id is uncertain, startup fails with an error that names the corrupt
  * file and position.
  */
-export async function openStable(options: StableDirectoryOptions): Promise<StableStore> {
+export async function openStableStore(options: StableDirectoryOptions): Promise<StableStore> {
   const { config, files, events } = options;
   const problems = await auditLevel(files, join(config.dataDir, STABLE_DIRECTORY));
   for (const problem of problems)
     events.warn({ ...problem }, 'a file of the database for votes and identity is damaged or torn');
-  const opened = await openUnlessDamaged(options, problems);
-  if (typeof opened === 'string') return recreateStore(options, opened);
+  const openedStore = await openUnlessDamaged(options, problems);
+  if (typeof openedStore === 'string') return recreateStore(options, openedStore);
   try {
-    const doubtfulVote = firstDoubtfulVote(opened);
-    if (!doubtfulVote) return opened;
+    const doubtfulVote = firstDoubtfulVote(openedStore);
+    if (!doubtfulVote) return openedStore;
     const location = `${doubtfulVote.file} from byte ${doubtfulVote.position} on${problems.map(describeProblem).join('')}`;
-    if (!knowsPeers(opened, config)) throw votesLostError(location, doubtfulVote.reason);
-    const previousNodeId = opened.identity?.nodeId;
-    await opened.reincarnate(newNodeId());
+    if (!knowsPeers(openedStore, config)) throw votesLostError(location, doubtfulVote.reason);
+    const previousNodeId = openedStore.identity?.nodeId;
+    await openedStore.reincarnate(newNodeId());
     events.warn(
-      { ...doubtfulVote, before: previousNodeId, nodeId: opened.identity?.nodeId },
+      { ...doubtfulVote, before: previousNodeId, nodeId: openedStore.identity?.nodeId },
       'this node no longer knows how it voted: it continues as a new node of the same name, and the cluster replaces the old one with it',
     );
-    return opened;
+    return openedStore;
   } catch (error) {
-    await opened.close();
+    await openedStore.close();
     throw error;
   }
 }
@@ -88,7 +88,7 @@ async function recreateStore({ config, files, events }: StableDirectoryOptions, 
   const { dataDir, nodeName } = config;
   const owner = await ownerFromVoteFiles(files, dataDir);
   if (!owner || config.startJoinAddrs.length === 0) throw identityLostError(dataDir, reason, owner !== undefined);
-  const quarantinedPath = await quarantineStable(files, dataDir);
+  const quarantinedPath = await quarantineStableStore(files, dataDir);
   const identity = { clusterId: owner.clusterId, nodeName, nodeId: newNodeId(), createdAt: systemClock.wallMicros() };
   const partitions = owner.groups.filter((group) => group < FIRST_STREAM_GROUP).length;
   const store = await recreateStable({ dataDir, files }, { ...identity, partitions }, owner);
@@ -99,7 +99,7 @@ async function recreateStore({ config, files, events }: StableDirectoryOptions, 
   return store;
 }
 
-async function quarantineStable(files: FileSystem, dataDir: string): Promise<string | undefined> {
+async function quarantineStableStore(files: FileSystem, dataDir: string): Promise<string | undefined> {
   const path = join(dataDir, STABLE_DIRECTORY);
   if (!(await files.exists(path))) return undefined;
   const numbers = (await files.list(dataDir)).map((name) => Number(/^stable\.damaged-(\d+)$/.exec(name)?.[1] ?? 0));

@@ -18,25 +18,25 @@ const THROTTLE_MS = 20;
 
 /** Calls `onStep` soon after each change of the catalog, and once a second. */
 export class CatalogWatch {
-  private readonly stopped: ChangeSignal;
+  private readonly stopSignal: ChangeSignal;
   private readonly now: () => number;
   private isStopped = false;
-  private watching: Promise<void> | undefined;
+  private watchLoop: Promise<void> | undefined;
 
   constructor(private readonly options: CatalogWatchOptions) {
     const { after, clock } = options.environment ?? systemEnvironment;
-    this.stopped = new ChangeSignal(after);
+    this.stopSignal = new ChangeSignal(after);
     this.now = () => clock.monotonicMs();
   }
 
   start(): void {
-    this.watching = this.watch();
+    this.watchLoop = this.watch();
   }
 
   async stop(): Promise<void> {
     this.isStopped = true;
-    this.stopped.notify();
-    await this.watching;
+    this.stopSignal.notify();
+    await this.watchLoop;
   }
 
   private async watch(): Promise<void> {
@@ -48,11 +48,11 @@ export class CatalogWatch {
       onStep();
       while (!this.isStopped && catalog() === lastCatalog && lastCatalog.revision === revision) {
         const remainingMs = deadline - this.now();
-        await Promise.race([appliedSignal.next(remainingMs), this.stopped.next(remainingMs)]);
+        await Promise.race([appliedSignal.next(remainingMs), this.stopSignal.next(remainingMs)]);
         // Don't wait for the last few milliseconds before the deadline, because that would wake an idle node one more
         // time.
         if (this.isStopped || deadline - this.now() < THROTTLE_MS) break;
-        if (catalog() === lastCatalog && lastCatalog.revision === revision) await this.stopped.next(THROTTLE_MS);
+        if (catalog() === lastCatalog && lastCatalog.revision === revision) await this.stopSignal.next(THROTTLE_MS);
       }
     }
   }

@@ -15,10 +15,10 @@ const QUEUE_BYTES = 64 << 20;
  * and all larger logs are cut to the limit.
  */
 export function fairShare(sizes: readonly number[], maxBytes: number): number {
-  const ascending = [...sizes].sort((a, b) => a - b);
+  const ascendingSizes = [...sizes].sort((a, b) => a - b);
   let remaining = maxBytes;
-  for (const [i, size] of ascending.entries()) {
-    const share = remaining / (ascending.length - i);
+  for (const [i, size] of ascendingSizes.entries()) {
+    const share = remaining / (ascendingSizes.length - i);
     if (size > share) return Math.floor(share);
     remaining -= size;
   }
@@ -45,10 +45,10 @@ export class GroupBudgets {
   /** Recomputes the budgets. Called once a second. */
   divide(groups: readonly BudgetedGroup[]): void {
     const batches = new Map(groups.map(({ id, log }) => [id, log.stats().batches]));
-    const busy = new Set(groups.filter(({ id }) => batches.get(id) !== this.previousBatchCounts.get(id)));
+    const busyGroups = new Set(groups.filter(({ id }) => batches.get(id) !== this.previousBatchCounts.get(id)));
     this.previousBatchCounts = batches;
     const idleBytes = Math.min(IDLE_CACHE_BYTES, CACHE_BYTES / groups.length);
-    for (const group of groups) group.log.limitCache(busy.has(group) ? CACHE_BYTES / busy.size : idleBytes);
+    for (const group of groups) group.log.limitCache(busyGroups.has(group) ? CACHE_BYTES / busyGroups.size : idleBytes);
     if (this.retentionBytes === undefined) return;
     const sizes = groups.map(({ log }) => log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0));
     this.logBytes = fairShare(sizes, this.retentionBytes);

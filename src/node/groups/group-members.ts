@@ -27,14 +27,14 @@ export function nextMemberChange(view: MembersView): MemberChange | undefined {
   const { self, configuration, targetMembers, servers, caughtUp, mayVote } = view;
   const { voters, learners } = configuration;
   if (configuration.votersOutgoing.length > 0 || targetMembers.length === 0) return undefined;
-  const joining = targetMembers.find((id) => !voters.includes(id) && (mayVote(id) || !learners.includes(id)));
-  if (joining !== undefined) {
-    if (learners.includes(joining)) return caughtUp(joining) ? promotionOf(joining, view) : undefined;
-    const server = servers.find(({ id }) => id === joining);
+  const joiningNodeId = targetMembers.find((id) => !voters.includes(id) && (mayVote(id) || !learners.includes(id)));
+  if (joiningNodeId !== undefined) {
+    if (learners.includes(joiningNodeId)) return caughtUp(joiningNodeId) ? promotionOf(joiningNodeId, view) : undefined;
+    const server = servers.find(({ id }) => id === joiningNodeId);
     return server && { type: 'addLearner', server };
   }
-  const leaving = [...learners, ...voters].filter((id) => !targetMembers.includes(id));
-  const next = leaving.find((id) => id !== self) ?? leaving[0];
+  const leavingNodeIds = [...learners, ...voters].filter((id) => !targetMembers.includes(id));
+  const next = leavingNodeIds.find((id) => id !== self) ?? leavingNodeIds[0];
   return next === undefined ? nextDemotion(view) : { type: 'remove', id: next };
 }
 
@@ -46,9 +46,9 @@ export function nextMemberChange(view: MembersView): MemberChange | undefined {
 function promotionOf(learner: NodeId, { self, configuration, targetMembers, servers }: MembersView): MemberChange {
   const hasLeft = (id: NodeId): boolean =>
     id !== self && !targetMembers.includes(id) && !servers.some((server) => server.id === id);
-  const remaining = configuration.voters.filter((id) => !hasLeft(id));
-  if (remaining.length === configuration.voters.length) return { type: 'promote', id: learner };
-  return { type: 'setVoters', voters: [...remaining, learner] };
+  const remainingVoters = configuration.voters.filter((id) => !hasLeft(id));
+  if (remainingVoters.length === configuration.voters.length) return { type: 'promote', id: learner };
+  return { type: 'setVoters', voters: [...remainingVoters, learner] };
 }
 
 /**

@@ -33,9 +33,9 @@ export class GroupNotifier<T> {
    */
   notify(event: string, notify: (group: T) => void): void {
     if (this.isStopped) return;
-    const running = this.rounds.get(event);
-    if (running) {
-      running.isRepeated = true;
+    const runningRound = this.rounds.get(event);
+    if (runningRound) {
+      runningRound.isRepeated = true;
       return;
     }
     const round = { remaining: [...this.groups()], notify, isRepeated: false };

@@ -33,12 +33,14 @@ export function firstPlacements(
 ): Placement[] {
   const groupCounts = groupsPerNode(groups, nodes);
   const count = (id: NodeId): number => groupCounts.get(id) ?? 0;
-  const isDown = (id: NodeId): number => (alive.has(id) ? 0 : 1);
+  const downRank = (id: NodeId): number => (alive.has(id) ? 0 : 1);
   const placements: Placement[] = [];
   for (const { group, members } of groups) {
     if (members.length > 0) continue;
-    const order = [...nodes].sort((a, b) => isDown(a) - isDown(b) || count(a) - count(b) || (a < b ? -1 : 1));
-    const [first, ...others] = order.slice(0, REPLICAS);
+    const nodesByPreference = [...nodes].sort(
+      (a, b) => downRank(a) - downRank(b) || count(a) - count(b) || (a < b ? -1 : 1),
+    );
+    const [first, ...others] = nodesByPreference.slice(0, REPLICAS);
     if (first === undefined) return placements;
     for (const id of [first, ...others]) groupCounts.set(id, count(id) + 1);
     placements.push({ group, members: [first, ...others] });
@@ -59,18 +61,19 @@ export function ledgerPlacements(
   voters: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
 ): readonly Placement[] {
-  const placed = new Map(groups.map(({ group, members }) => [group, members]));
+  const membersByGroup = new Map(groups.map(({ group, members }) => [group, members]));
   const numbers = Array.from({ length: partitions - 1 }, (_, i) => i + 1);
-  const first = numbers.flatMap((group) => (placed.has(group) ? [] : (placementOf(group, voters) ?? [])));
+  const first = numbers.flatMap((group) => (membersByGroup.has(group) ? [] : (placementOf(group, voters) ?? [])));
   if (first.length > 0) return first;
   for (const group of numbers) {
-    const members = placed.get(group) ?? [];
-    const remaining = members.filter((id) => nodes.includes(id));
+    const members = membersByGroup.get(group) ?? [];
+    const remainingMembers = members.filter((id) => nodes.includes(id));
     // All members have left the cluster, so the group can't commit a change.
-    if (remaining.length === 0) continue;
-    const added = nodes.find((id) => alive.has(id) && !members.includes(id));
-    const next = added === undefined ? remaining : [...remaining, added];
-    const placement = next.length === members.length && added === undefined ? undefined : placementOf(group, next);
+    if (remainingMembers.length === 0) continue;
+    const addedNode = nodes.find((id) => alive.has(id) && !members.includes(id));
+    const nextMembers = addedNode === undefined ? remainingMembers : [...remainingMembers, addedNode];
+    const placement =
+      nextMembers.length === members.length && addedNode === undefined ? undefined : placementOf(group, nextMembers);
     if (placement) return [placement];
   }
   return [];
@@ -106,16 +109,16 @@ function shrinkingMove(
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
 ): Placement | undefined {
-  const overReplicated = groups.find(({ members }) => members.length > REPLICAS);
-  if (!overReplicated) return undefined;
+  const overReplicatedGroup = groups.find(({ members }) => members.length > REPLICAS);
+  if (!overReplicatedGroup) return undefined;
   const counts = groupsPerNode(
     groups.filter(({ members }) => members.length <= REPLICAS),
     nodes,
   );
-  const order = [...overReplicated.members].sort(
+  const nodesByPreference = [...overReplicatedGroup.members].sort(
     (a, b) => Number(alive.has(b)) - Number(alive.has(a)) || loadOf(counts, a) - loadOf(counts, b) || (a < b ? -1 : 1),
   );
-  return placementOf(overReplicated.group, order.slice(0, REPLICAS));
+  return placementOf(overReplicatedGroup.group, nodesByPreference.slice(0, REPLICAS));
 }
 
 /**
@@ -130,36 +133,39 @@ export function nextMove(
   alive: ReadonlySet<NodeId>,
 ): Placement | undefined {
   const groupCounts = groupsPerNode(groups, nodes);
-  const byLoad = nodes
+  const nodesByLoad = nodes
     .filter((id) => alive.has(id))
     .sort((a, b) => loadOf(groupCounts, a) - loadOf(groupCounts, b) || (a < b ? -1 : 1));
   for (const { group, members } of groups) {
     if (members.length === 0) continue;
-    const remaining = members.filter((id) => groupCounts.has(id));
+    const remainingMembers = members.filter((id) => groupCounts.has(id));
     // All members have left the cluster, so the group can't commit a change.
-    if (remaining.length === 0) continue;
-    const added = remaining.length < REPLICAS ? byLoad.find((id) => !members.includes(id)) : undefined;
-    const next = added === undefined ? remaining : [...remaining, added];
-    if (next.length !== members.length || added !== undefined) return placementOf(group, next);
+    if (remainingMembers.length === 0) continue;
+    const addedNode = remainingMembers.length < REPLICAS ? nodesByLoad.find((id) => !members.includes(id)) : undefined;
+    const nextMembers = addedNode === undefined ? remainingMembers : [...remainingMembers, addedNode];
+    if (nextMembers.length !== members.length || addedNode !== undefined) return placementOf(group, nextMembers);
   }
-  return rebalancingMove(groups, byLoad, groupCounts);
+  return rebalancingMove(groups, nodesByLoad, groupCounts);
 }
 
 /** Moves a group from the most loaded node to the least loaded one, if that improves the balance. */
 function rebalancingMove(
   groups: readonly PlacedGroup[],
-  byLoad: readonly NodeId[],
+  nodesByLoad: readonly NodeId[],
   groupCounts: ReadonlyMap<NodeId, number>,
 ): Placement | undefined {
-  const [leastLoaded, mostLoaded] = [byLoad[0], byLoad.at(-1)];
+  const [leastLoaded, mostLoaded] = [nodesByLoad[0], nodesByLoad.at(-1)];
   if (
     leastLoaded === undefined ||
     mostLoaded === undefined ||
     loadOf(groupCounts, mostLoaded) - loadOf(groupCounts, leastLoaded) < 2
   )
     return undefined;
-  const moved = groups.find(({ members }) => members.includes(mostLoaded) && !members.includes(leastLoaded));
-  return moved && placementOf(moved.group, [...moved.members.filter((id) => id !== mostLoaded), leastLoaded]);
+  const groupToMove = groups.find(({ members }) => members.includes(mostLoaded) && !members.includes(leastLoaded));
+  return (
+    groupToMove &&
+    placementOf(groupToMove.group, [...groupToMove.members.filter((id) => id !== mostLoaded), leastLoaded])
+  );
 }
 
 function loadOf(groupCounts: ReadonlyMap<NodeId, number>, id: NodeId): number {
@@ -180,14 +186,14 @@ export function preferredLeaders(
   mayLead: (group: number, id: NodeId) => boolean,
 ): ReadonlyMap<number, NodeId> {
   const leaderCounts = new Map<NodeId, number>();
-  const preferred = new Map<number, NodeId>();
+  const leaderByGroup = new Map<number, NodeId>();
   for (const { group, members } of groups) {
     const [best] = members
       .filter((id) => mayLead(group, id))
       .sort((a, b) => loadOf(leaderCounts, a) - loadOf(leaderCounts, b) || (a < b ? -1 : 1));
     if (best === undefined) continue;
     leaderCounts.set(best, loadOf(leaderCounts, best) + 1);
-    preferred.set(group, best);
+    leaderByGroup.set(group, best);
   }
-  return preferred;
+  return leaderByGroup;
 }

@@ -55,7 +55,7 @@ export class GroupPlacer {
   /** The group that was moved most recently. */
   private lastMovedGroup: number | undefined;
   /** Groups that have lost a member but did not respond when a replacement was due. */
-  private readonly unresponsive = new Set<number>();
+  private readonly unresponsiveGroups = new Set<number>();
 
   constructor(private readonly options: GroupPlacerOptions) {}
 
@@ -91,7 +91,7 @@ export class GroupPlacer {
     if (streams.length === 0) return ledgerChanges;
     const first = firstPlacements(streams, nodes(), alive());
     if (first.length > 0) return first.slice(0, MAX_PLACEMENTS_PER_ENTRY);
-    const moves = [ledgerMove, nextMove(this.prioritized(streams), nodes(), alive())].filter(
+    const moves = [ledgerMove, nextMove(this.prioritizeGroups(streams), nodes(), alive())].filter(
       (move) => move !== undefined,
     );
     const move = moves.find((candidate) => this.hasLostMember(candidate)) ?? moves[0];
@@ -109,11 +109,13 @@ export class GroupPlacer {
       { length: partitions() - 1 },
       (_, i) => catalog().group(i + 1) ?? { group: i + 1, members: [] },
     );
-    return spreadPlacements(this.prioritized(groups), nodes(), alive());
+    return spreadPlacements(this.prioritizeGroups(groups), nodes(), alive());
   }
 
-  private prioritized(groups: readonly PlacedGroup[]): readonly PlacedGroup[] {
-    return [...groups].sort((a, b) => Number(this.unresponsive.has(a.group)) - Number(this.unresponsive.has(b.group)));
+  private prioritizeGroups(groups: readonly PlacedGroup[]): readonly PlacedGroup[] {
+    return [...groups].sort(
+      (a, b) => Number(this.unresponsiveGroups.has(a.group)) - Number(this.unresponsiveGroups.has(b.group)),
+    );
   }
 
   private membersBefore({ group }: Placement): readonly NodeId[] {
@@ -122,8 +124,8 @@ export class GroupPlacer {
 
   private hasLostMember(move: Placement): boolean {
     const { members, nodes } = this.options;
-    const current = new Set(move.group < FIRST_STREAM_GROUP ? members() : nodes());
-    return this.membersBefore(move).some((id) => !current.has(id));
+    const currentNodes = new Set(move.group < FIRST_STREAM_GROUP ? members() : nodes());
+    return this.membersBefore(move).some((id) => !currentNodes.has(id));
   }
 
   private async mayPlace(placements: readonly Placement[]): Promise<boolean> {
@@ -141,11 +143,11 @@ export class GroupPlacer {
    * priority from now on.
    */
   private async isResponsive(group: number): Promise<boolean> {
-    this.unresponsive.delete(group);
+    this.unresponsiveGroups.delete(group);
     if ((await this.options.membersOf(group)) !== undefined) return true;
     const { catalog } = this.options;
-    for (const other of this.unresponsive) if (!catalog().group(other)) this.unresponsive.delete(other);
-    this.unresponsive.add(group);
+    for (const other of this.unresponsiveGroups) if (!catalog().group(other)) this.unresponsiveGroups.delete(other);
+    this.unresponsiveGroups.add(group);
     return false;
   }
 

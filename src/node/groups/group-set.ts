@@ -45,28 +45,28 @@ const LEAVE_RETRY_DELAY_MS = 1_000;
  * other nodes is kept until its members confirm the move.
  */
 export class GroupSet {
-  private readonly running = new Map<number, GroupRuntime>();
+  private readonly runningGroups = new Map<number, GroupRuntime>();
   /** Groups that exist in the stable store. */
-  private readonly stored: Set<number>;
+  private readonly storedGroups: Set<number>;
   /** Stored groups that have moved to other nodes. Only their votes remain. */
   private readonly emptiedGroups = new Set<number>();
   private readonly tasksInProgress = new Map<number, Promise<void>>();
   private readonly retryAt = new Map<number, number>();
-  private waiting: number[] = [];
+  private waitingGroups: number[] = [];
   private isCaughtUp = false;
   private isStopped = false;
 
   constructor(private readonly options: GroupSetOptions) {
-    this.stored = new Set(options.data.stable.groups());
-    this.stored.delete(FIRST_GROUP);
+    this.storedGroups = new Set(options.data.stable.groups());
+    this.storedGroups.delete(FIRST_GROUP);
   }
 
   get(group: number): GroupRuntime | undefined {
-    return this.running.get(group);
+    return this.runningGroups.get(group);
   }
 
   all(): IterableIterator<GroupRuntime> {
-    return this.running.values();
+    return this.runningGroups.values();
   }
 
   /**
@@ -76,7 +76,7 @@ export class GroupSet {
     const placed = this.options.catalog().groups();
     const now = this.options.now();
     for (const [group, at] of this.retryAt) if (at <= now) this.retryAt.delete(group);
-    this.waiting = [...new Set([...this.stored, ...placed.map(({ group }) => group)])].reverse();
+    this.waitingGroups = [...new Set([...this.storedGroups, ...placed.map(({ group }) => group)])].reverse();
     this.startTasks();
   }
 
@@ -84,13 +84,13 @@ export class GroupSet {
   async stop(): Promise<void> {
     this.isStopped = true;
     await Promise.all(this.tasksInProgress.values());
-    await Promise.all([...this.running.values()].map((group) => group.stop()));
-    this.running.clear();
+    await Promise.all([...this.runningGroups.values()].map((group) => group.stop()));
+    this.runningGroups.clear();
   }
 
   private startTasks(): void {
     while (this.tasksInProgress.size < MAX_CONCURRENT_TASKS && !this.isStopped) {
-      const group = this.waiting.pop();
+      const group = this.waitingGroups.pop();
       if (group === undefined) return;
       const task = this.tasksInProgress.has(group) || this.retryAt.has(group) ? undefined : this.taskOf(group);
       if (!task) continue;
@@ -105,15 +105,15 @@ export class GroupSet {
   private taskOf(group: number): Task | undefined {
     const { data, catalog } = this.options;
     // Don't touch the group during a backup, because that would abort the backup.
-    if (this.running.get(group)?.backup.isRunning === true) return undefined;
+    if (this.runningGroups.get(group)?.backup.isRunning === true) return undefined;
     const placed = catalog().group(group);
     const isMember = placed?.members.includes(data.nodeId) === true;
-    if (!this.stored.has(group) || this.emptiedGroups.has(group)) {
+    if (!this.storedGroups.has(group) || this.emptiedGroups.has(group)) {
       if (isMember) return 'create';
-      if (!this.stored.has(group)) return undefined;
+      if (!this.storedGroups.has(group)) return undefined;
     }
     if (!placed && group >= FIRST_STREAM_GROUP && group < catalog().nextGroup) return 'delete';
-    if (this.running.has(group)) return placed && !isMember ? 'leave' : undefined;
+    if (this.runningGroups.has(group)) return placed && !isMember ? 'leave' : undefined;
     return this.emptiedGroups.has(group) ? undefined : 'open';
   }
 
@@ -137,7 +137,7 @@ export class GroupSet {
 
   private async start(group: number): Promise<void> {
     const runtime = await this.options.open(group);
-    this.running.set(group, runtime);
+    this.runningGroups.set(group, runtime);
   }
 
   private async create(group: number): Promise<void> {
@@ -147,11 +147,11 @@ export class GroupSet {
     const placed = catalog().group(group);
     if (this.isStopped) return;
     if (placed?.members.includes(data.nodeId) !== true) {
-      if (this.stored.has(group)) this.emptiedGroups.add(group);
+      if (this.storedGroups.has(group)) this.emptiedGroups.add(group);
       return;
     }
     await data.createGroup(group, this.firstConfiguration(placed));
-    this.stored.add(group);
+    this.storedGroups.add(group);
     this.emptiedGroups.delete(group);
     events.debug({ group, stream: placed.stream, partition: placed.partition }, 'created a group');
     await this.start(group);
@@ -174,15 +174,15 @@ export class GroupSet {
   private async delete(group: number): Promise<void> {
     await this.close(group);
     await this.options.data.stable.deleteGroup(group);
-    this.stored.delete(group);
+    this.storedGroups.delete(group);
     this.emptiedGroups.delete(group);
     this.options.events.debug({ group }, 'deleted a group');
   }
 
   private async close(group: number): Promise<void> {
-    const runtime = this.running.get(group);
+    const runtime = this.runningGroups.get(group);
     await runtime?.stop();
-    this.running.delete(group);
+    this.runningGroups.delete(group);
     // Wake the readers that are waiting for the group's next record, so that they notice that the group is gone.
     runtime?.appliedSignal.notify();
   }

@@ -24,10 +24,10 @@ export class HeldPartitions {
    * False while every node holds every partition. In that case, a partition that is not open is reported as not ready.
    */
   private mayLackPartitions = false;
-  private assigned: readonly boolean[] = [];
+  private isAssignedByPartition: readonly boolean[] = [];
   private readonly remotes: RemotePartition[] = [];
   /** The local replicas whose configuration has listed this node as a member at some point. */
-  private readonly joined = new WeakSet<GroupRuntime>();
+  private readonly joinedReplicas = new WeakSet<GroupRuntime>();
 
   constructor(private readonly options: HeldPartitionsOptions) {}
 
@@ -41,7 +41,7 @@ export class HeldPartitions {
   /** If this node does not serve the partition itself, returns the port that reaches the partition on other nodes. */
   remotePartition(partition: number): RemotePartition | undefined {
     const mayBeElsewhere = this.mayLackPartitions && partition > 0 && partition < this.options.count;
-    return mayBeElsewhere && !this.serving(partition) ? this.remote(partition) : undefined;
+    return mayBeElsewhere && !this.servingReplica(partition) ? this.remote(partition) : undefined;
   }
 
   onOpen(group: GroupRuntime): void {
@@ -54,7 +54,10 @@ export class HeldPartitions {
     const reader = first();
     this.mayLackPartitions = count > 1 && reader.replication() !== undefined;
     if (!this.mayLackPartitions) return;
-    this.assigned = Array.from({ length: count }, (_, group) => !!reader.catalog.group(group)?.members.includes(self));
+    this.isAssignedByPartition = Array.from(
+      { length: count },
+      (_, group) => !!reader.catalog.group(group)?.members.includes(self),
+    );
     for (let partition = 1; partition < count; partition++) void this.remotePartition(partition)?.refresh();
   }
 
@@ -63,20 +66,20 @@ export class HeldPartitions {
     this.remotes.forEach((remote) => remote.notify());
   }
 
-  private serving(partition: number): GroupRuntime | undefined {
+  private servingReplica(partition: number): GroupRuntime | undefined {
     const { self, open } = this.options;
-    const group = this.assigned[partition] === true ? open(partition) : undefined;
+    const group = this.isAssignedByPartition[partition] === true ? open(partition) : undefined;
     if (!group || group.replica.appliedIndex < this.remote(partition).reportedIndex) return undefined;
-    if (this.joined.has(group)) return group;
+    if (this.joinedReplicas.has(group)) return group;
     if (!group.replica.status().configuration.servers.some(({ id }) => id === self)) return undefined;
-    this.joined.add(group);
+    this.joinedReplicas.add(group);
     return group;
   }
 
   private remote(partition: number): RemotePartition {
     const { remoteOptions, first } = this.options;
     return (this.remotes[partition] ??= new RemotePartition(
-      { ...remoteOptions(partition), local: () => this.serving(partition) },
+      { ...remoteOptions(partition), local: () => this.servingReplica(partition) },
       first,
     ));
   }

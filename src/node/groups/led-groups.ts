@@ -46,7 +46,7 @@ const MAX_HANDOVERS_PER_STEP = 16;
 export class LedGroups {
   private busy = false;
   private readonly pauseSignal: ChangeSignal;
-  private preferred: ReadonlyMap<number, NodeId> = new Map();
+  private preferredLeaderByGroup: ReadonlyMap<number, NodeId> = new Map();
   private preferredCacheKey:
     { readonly catalog: CatalogReader; readonly revision: number; readonly voters: string } | undefined;
 
@@ -70,17 +70,17 @@ export class LedGroups {
     }
   }
 
-  private led(): GroupRuntime[] {
+  private groupsLedByThisNode(): GroupRuntime[] {
     return [...this.options.groups()].filter(({ replica }) => replica.isLeader);
   }
 
   /** Makes the next membership change in each group that needs one. Resolves to true if any group needed a change. */
   private async changeMembers(): Promise<boolean> {
-    const changing = this.led().filter((group) => this.nextChange(group) !== undefined);
-    if (changing.length === 0) return false;
+    const groupsToChange = this.groupsLedByThisNode().filter((group) => this.nextChange(group) !== undefined);
+    if (groupsToChange.length === 0) return false;
     // Catch up first, because acting on an outdated catalog could undo a newer placement.
     await this.options.caughtUp();
-    for (const group of changing) {
+    for (const group of groupsToChange) {
       const change = group.replica.isLeader ? this.nextChange(group) : undefined;
       // Look up the node's name first, because the group may no longer know the name after the change.
       const node = change && this.nameOf(group, change);
@@ -128,19 +128,19 @@ export class LedGroups {
 
   private async balanceLeaders(): Promise<void> {
     const { self, catalog, events } = this.options;
-    const current = catalog();
-    const { revision } = current;
+    const currentCatalog = catalog();
+    const { revision } = currentCatalog;
     const voters = [this.options.isSpread(), ...this.options.configuration().voters].join();
     const cacheKey = this.preferredCacheKey;
-    if (cacheKey?.catalog !== current || cacheKey.revision !== revision || cacheKey.voters !== voters) {
-      this.preferred = preferredLeaders(current.groups(), (group, id) => this.mayVote(group, id));
-      this.preferredCacheKey = { catalog: current, revision, voters };
+    if (cacheKey?.catalog !== currentCatalog || cacheKey.revision !== revision || cacheKey.voters !== voters) {
+      this.preferredLeaderByGroup = preferredLeaders(currentCatalog.groups(), (group, id) => this.mayVote(group, id));
+      this.preferredCacheKey = { catalog: currentCatalog, revision, voters };
     }
-    let remaining = MAX_HANDOVERS_PER_STEP;
-    for (const group of this.led()) {
-      const to = this.preferred.get(group.id);
-      if (to === undefined || to === self || remaining === 0 || !canLead(group, to)) continue;
-      remaining -= 1;
+    let remainingHandovers = MAX_HANDOVERS_PER_STEP;
+    for (const group of this.groupsLedByThisNode()) {
+      const to = this.preferredLeaderByGroup.get(group.id);
+      if (to === undefined || to === self || remainingHandovers === 0 || !canLead(group, to)) continue;
+      remainingHandovers -= 1;
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
       await handOver(group, to, this.options.environment.clock);
     }
@@ -157,11 +157,12 @@ export class LedGroups {
       !replica.isLeader &&
       replica.leaderId !== '' &&
       !configuration().servers.some(({ id }) => id === replica.leaderId);
-    const affected = [...groups()].filter(hasRemovedLeader).slice(0, MAX_HANDOVERS_PER_STEP);
-    if (affected.length === 0) return;
+    const groupsWithRemovedLeader = [...groups()].filter(hasRemovedLeader).slice(0, MAX_HANDOVERS_PER_STEP);
+    if (groupsWithRemovedLeader.length === 0) return;
     // Catch up first, because an unknown leader may also be a new member that this node does not know yet.
     await caughtUp();
-    for (const group of affected.filter(hasRemovedLeader)) await handOver(group, self, this.options.environment.clock);
+    for (const group of groupsWithRemovedLeader.filter(hasRemovedLeader))
+      await handOver(group, self, this.options.environment.clock);
   }
 }
 

@@ -34,7 +34,7 @@ const TIMEOUT_MS = 5_000;
  */
 export class LedgerGroups {
   private readonly drivers: readonly CrossTransferDriver[];
-  private stopCopying = (): void => undefined;
+  private cancelCopyTimer = (): void => undefined;
   private busy = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
@@ -66,11 +66,11 @@ export class LedgerGroups {
 
   start(): void {
     for (const driver of this.drivers) driver.start();
-    this.stopCopying = this.options.scheduler.every(COPY_INTERVAL_MS, () => void this.copyLedgers());
+    this.cancelCopyTimer = this.options.scheduler.every(COPY_INTERVAL_MS, () => void this.copyLedgers());
   }
 
   stop(): void {
-    this.stopCopying();
+    this.cancelCopyTimer();
     for (const driver of this.drivers) driver.stop();
   }
 

@@ -7,7 +7,7 @@ import { consistentCut, dependentEntry, type DependentEntry, type PartitionEnd }
 
 const RETRY_DELAY_MS = 100;
 
-interface BackedUpNode {
+interface NodeToBackUp {
   /** The partitions of the ledger. The first partition contains the catalog. */
   readonly ledger: readonly [
     Pick<GroupRuntime, 'backup' | 'machine'>,
@@ -26,15 +26,15 @@ interface BackedUpNode {
  * Backs up the ledger first and the streams second, so that every stream in the backed-up catalog already exists when
  * the streams are read. Rejects with a NodeError.
  */
-export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Promise<RunningBackup> {
+export async function backupOfNode(node: NodeToBackUp, deadlineMs: number): Promise<RunningBackup> {
   const { ledger } = node;
   const partitions = await ledgerBackups(
     ledger.map(({ backup }) => backup),
     deadlineMs,
   );
-  const running = new Set(partitions);
+  const runningBackups = new Set(partitions);
   const close = async (item: RunningBackup): Promise<void> => {
-    if (running.delete(item)) await item.close();
+    if (runningBackups.delete(item)) await item.close();
   };
   const streams = placedStreams(ledger[0]);
   async function* bytes(): AsyncGenerator<Buffer, void, undefined> {
@@ -45,7 +45,7 @@ export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Prom
     for (const group of streams) {
       const stream = await streamBackup(node, group, deadlineMs);
       if (!stream) continue;
-      running.add(stream);
+      runningBackups.add(stream);
       yield* stream.bytes;
       await close(stream);
     }
@@ -55,13 +55,17 @@ export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Prom
     (a, b) => a + b,
     0,
   );
-  return { expectedBytes, bytes: bytes(), close: () => Promise.all([...running].map(close)).then(() => undefined) };
+  return {
+    expectedBytes,
+    bytes: bytes(),
+    close: () => Promise.all([...runningBackups].map(close)).then(() => undefined),
+  };
 }
 
 /** Returns the numbers of all placed stream groups, in ascending order. */
-function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[] {
-  const placed = machine.reader.catalog.groups().filter(({ members }) => members.length > 0);
-  const groups = placed.map(({ group }) => group).filter((group) => group >= FIRST_STREAM_GROUP);
+function placedStreams({ machine }: NodeToBackUp['ledger'][0]): readonly number[] {
+  const placedGroups = machine.reader.catalog.groups().filter(({ members }) => members.length > 0);
+  const groups = placedGroups.map(({ group }) => group).filter((group) => group >= FIRST_STREAM_GROUP);
   return groups.sort((a, b) => a - b);
 }
 
@@ -71,7 +75,7 @@ function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[
  * stream has been deleted.
  */
 async function streamBackup(
-  { ledger, get, remoteBackup }: BackedUpNode,
+  { ledger, get, remoteBackup }: NodeToBackUp,
   group: number,
   deadlineMs: number,
 ): Promise<RunningBackup | undefined> {
@@ -94,18 +98,18 @@ async function ledgerBackups(
   partitions: readonly Pick<GroupBackup, 'prepare'>[],
   deadlineMs: number,
 ): Promise<readonly RunningBackup[]> {
-  const prepared: PreparedBackup[] = [];
-  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(prepared.map((item) => item.end(deadlineMs)));
+  const preparedBackups: PreparedBackup[] = [];
+  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(preparedBackups.map((item) => item.end(deadlineMs)));
   try {
-    for (const partition of partitions) prepared.push(await partition.prepare());
+    for (const partition of partitions) preparedBackups.push(await partition.prepare());
     const acknowledgedEnds = await currentEnds();
     const ends =
       partitions.length === 1
         ? acknowledgedEnds
-        : await findConsistentEnds(prepared, acknowledgedEnds, await currentEnds());
-    return prepared.map((item, partition) => item.run(ends[partition] as PartitionEnd));
+        : await findConsistentEnds(preparedBackups, acknowledgedEnds, await currentEnds());
+    return preparedBackups.map((item, partition) => item.run(ends[partition] as PartitionEnd));
   } catch (error) {
-    await Promise.all(prepared.map((item) => item.close()));
+    await Promise.all(preparedBackups.map((item) => item.close()));
     throw error;
   }
 }
@@ -115,11 +119,11 @@ async function ledgerBackups(
  * @param from the earlier log ends. No entry up to `from` depends on an entry after `to`
  */
 async function findConsistentEnds(
-  prepared: readonly PreparedBackup[],
+  preparedBackups: readonly PreparedBackup[],
   from: readonly PartitionEnd[],
   to: readonly PartitionEnd[],
 ): Promise<readonly PartitionEnd[]> {
-  const logs = prepared.map(async (item, partition) => {
+  const logs = preparedBackups.map(async (item, partition) => {
     const end = to[partition] as PartitionEnd;
     const dependents: DependentEntry[] = [];
     for await (const batches of item.entries((from[partition] as PartitionEnd).lastIndex + 1, end.lastIndex)) {

@@ -54,10 +54,10 @@ const MAX_UNANIMOUS_VOTERS = 2;
 /** Runs all groups other than group 0, according to the catalog in group 0. */
 export class NodeGroups {
   readonly partitions: HeldPartitions;
-  private readonly set: GroupSet;
+  private readonly groupSet: GroupSet;
   private readonly placer: GroupPlacer;
-  private readonly led: LedGroups;
-  private readonly watch: CatalogWatch;
+  private readonly ledGroups: LedGroups;
+  private readonly catalogWatch: CatalogWatch;
   private readonly environment: GroupEnvironment;
   private readonly timers: IntervalTimers;
   private readonly maintenanceTimers: IntervalTimers;
@@ -72,13 +72,13 @@ export class NodeGroups {
     this.environment = environment;
     this.timers = new IntervalTimers(scheduler);
     this.maintenanceTimers = new IntervalTimers({ ...scheduler, every: (...job) => maintenanceTimers.every(...job) });
-    this.notifier = new GroupNotifier(() => this.set.all(), scheduler);
+    this.notifier = new GroupNotifier(() => this.groupSet.all(), scheduler);
     const catalog = (): CatalogReader => first.machine.reader.catalog;
     this.budgets = new GroupBudgets(options.retentionBytes);
     const servers = (): readonly Server[] => first.replica.status().configuration.servers;
     const caughtUp = (): Promise<void> => first.replica.linearizable(CATCH_UP_TIMEOUT_MS);
     this.partitions = this.heldPartitions();
-    this.set = new GroupSet({
+    this.groupSet = new GroupSet({
       data,
       catalog,
       servers,
@@ -101,8 +101,8 @@ export class NodeGroups {
       partitions: () => (first.machine.rulesVersion >= ACCESS_CONTROL_VERSION ? data.partitions : 1),
       events,
     });
-    this.led = new LedGroups({
-      groups: () => this.set.all(),
+    this.ledGroups = new LedGroups({
+      groups: () => this.groupSet.all(),
       self: data.nodeId,
       catalog,
       configuration: () => first.replica.status().configuration,
@@ -111,7 +111,7 @@ export class NodeGroups {
       events,
       environment,
     });
-    this.watch = new CatalogWatch({
+    this.catalogWatch = new CatalogWatch({
       catalog,
       appliedSignal: first.appliedSignal,
       onStep: () => this.step(),
@@ -142,28 +142,28 @@ export class NodeGroups {
   }
 
   start(): void {
-    this.watch.start();
+    this.catalogWatch.start();
   }
 
   async stop(): Promise<void> {
     this.notifier.stop();
-    await this.watch.stop();
-    await this.set.stop();
+    await this.catalogWatch.stop();
+    await this.groupSet.stop();
   }
 
   /** Returns a group, or undefined if it is not open on this node. */
   get(group: number): GroupRuntime | undefined {
-    return this.set.get(group);
+    return this.groupSet.get(group);
   }
 
   /** Returns the groups that are open on this node. */
   all(): Iterable<GroupRuntime> {
-    return this.set.all();
+    return this.groupSet.all();
   }
 
   /** Returns the port for a group that is not open on this node. */
   remotePort(group: number): GroupPort {
-    return this.portTo(group);
+    return this.portToGroup(group);
   }
 
   /** Gets a group's backup from another node. Rejects with a NodeError. */
@@ -171,18 +171,18 @@ export class NodeGroups {
     const { transport } = this.options.optionsOf(group);
     const call: CallMember = (to, method, body, timeoutMs) =>
       transport.call(to, group, method, body, { deadlineMs: timeoutMs });
-    return backupFromMember(this.peersIn(group), call, deadlineMs);
+    return backupFromMember(this.peersInGroup(group), call, deadlineMs);
   }
 
   /** Wakes all readers that are waiting for a record. Called when this node stops. */
   wake(): void {
     for (const port of this.ports.values()) port.notify();
     this.partitions.wake();
-    for (const { appliedSignal } of this.set.all()) appliedSignal.notify();
+    for (const { appliedSignal } of this.groupSet.all()) appliedSignal.notify();
   }
 
   receive(group: number, message: Message): void {
-    this.set.get(group)?.replica.receive(message);
+    this.groupSet.get(group)?.replica.receive(message);
   }
 
   unreachable(peer: NodeId): void {
@@ -209,7 +209,7 @@ export class NodeGroups {
         this.options.events.debug({ group: group.id, err: error }, 'leadership was not handed over');
       }
     };
-    await Promise.all([...this.set.all()].map(handOver));
+    await Promise.all([...this.groupSet.all()].map(handOver));
   }
 
   /**
@@ -223,7 +223,7 @@ export class NodeGroups {
     const isNeeded = ({ id, replica }: GroupRuntime): boolean =>
       replica.status().configuration.voters.length <= MAX_UNANIMOUS_VOTERS ||
       (this.isSpread && id < this.options.data.partitions);
-    for (const group of [...this.set.all()].filter(isNeeded)) {
+    for (const group of [...this.groupSet.all()].filter(isNeeded)) {
       while (clock.monotonicMs() < deadline && !(await this.hasLeft(group.id))) {
         // Hand over leadership. This node's catalog is no longer updated, so this node cannot know which members the
         // group should have.
@@ -267,7 +267,7 @@ export class NodeGroups {
   }
 
   private newestPosition(group: number): Promise<MemberPosition> {
-    return this.portTo(group).newestPosition(QUERY_TIMEOUT_MS);
+    return this.portToGroup(group).newestPosition(QUERY_TIMEOUT_MS);
   }
 
   /**
@@ -286,7 +286,7 @@ export class NodeGroups {
     }
   }
 
-  private portTo(group: number): RemoteGroup {
+  private portToGroup(group: number): RemoteGroup {
     const port = this.ports.get(group) ?? new RemoteGroup(this.remoteOptions(group));
     this.ports.set(group, port);
     return port;
@@ -299,7 +299,7 @@ export class NodeGroups {
       group,
       self: data.nodeId,
       clusterId: () => data.clusterId,
-      members: () => this.peersIn(group),
+      members: () => this.peersInGroup(group),
       local: () => this.get(group),
       open: () => this.get(group),
       assertRunning: () => {
@@ -315,7 +315,7 @@ export class NodeGroups {
   }
 
   /** The other members of the group, live ones first. */
-  private peersIn(group: number): NodeId[] {
+  private peersInGroup(group: number): NodeId[] {
     const { first, livePeers } = this.options;
     const members = first.machine.reader.catalog.group(group)?.members ?? [];
     return livePeers().filter((id) => members.includes(id));
@@ -323,14 +323,14 @@ export class NodeGroups {
 
   private step(): void {
     this.partitions.step();
-    this.set.reconcile();
+    this.groupSet.reconcile();
     const { catalog } = this.options.first.machine.reader;
     for (const group of this.ports.keys()) if (!catalog.group(group)) this.ports.delete(group);
-    this.budgets.divide([...this.set.all()]);
+    this.budgets.divide([...this.groupSet.all()]);
     void this.placer.step();
-    void this.led.step();
+    void this.ledGroups.step();
     const members = new Map<NodeId, Server>();
-    for (const { id, machine, replica, rulesUpgrade } of this.set.all()) {
+    for (const { id, machine, replica, rulesUpgrade } of this.groupSet.all()) {
       // Group 0 activates new rules first. Until group 0 has done so, polling the members of each group would only keep
       // quiescent groups awake.
       const { rulesVersion } = this.options.first.machine;
@@ -347,9 +347,9 @@ export class NodeGroups {
   private async open(group: number): Promise<GroupRuntime> {
     const options = this.options.optionsOf(group);
     const { budgets } = this;
-    const opened = await GroupRuntime.open({
+    const openedGroup = await GroupRuntime.open({
       ...options,
-      livePeers: () => this.peersIn(group),
+      livePeers: () => this.peersInGroup(group),
       // Ignore these members' addresses. After a disk was replaced, the configuration may still list the old node id at
       // the address that the new node uses. See PeerAddresses.
       onMember: () => undefined,
@@ -366,9 +366,9 @@ export class NodeGroups {
       scheduler: this.timers,
       maintenance: this.maintenanceTimers,
     });
-    this.partitions.onOpen(opened);
-    this.options.onOpen(opened);
-    return opened;
+    this.partitions.onOpen(openedGroup);
+    this.options.onOpen(openedGroup);
+    return openedGroup;
   }
 }
 

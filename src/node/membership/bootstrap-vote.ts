@@ -48,7 +48,7 @@ export class BootstrapVote {
    * again after a crash.
    */
   newBallot(proposer: NodeId, afterRound: number): Promise<Ballot> {
-    return this.serialized(async () => {
+    return this.runInOrder(async () => {
       const { promised, accepted } = this.record;
       const ballot = { round: Math.max(afterRound, promised.round) + 1, proposer };
       await this.replace({ promised: ballot, accepted });
@@ -57,7 +57,7 @@ export class BootstrapVote {
   }
 
   promise(ballot: Ballot): Promise<PromiseAnswer> {
-    return this.serialized(async () => {
+    return this.runInOrder(async () => {
       const { promised, accepted } = this.record;
       if (compareBallots(ballot, promised) < 0) return { ok: false, promised };
       await this.replace({ promised: ballot, accepted });
@@ -66,7 +66,7 @@ export class BootstrapVote {
   }
 
   accept(ballot: Ballot, founding: BootstrapPlan): Promise<AcceptAnswer> {
-    return this.serialized(async () => {
+    return this.runInOrder(async () => {
       const { promised } = this.record;
       if (compareBallots(ballot, promised) < 0) return { ok: false, promised };
       await this.replace({ promised: ballot, accepted: { ballot, founding } });
@@ -80,7 +80,7 @@ export class BootstrapVote {
   }
 
   /** Handles requests one at a time, because each request depends on what the previous request has stored. */
-  private serialized<T>(work: () => Promise<T>): Promise<T> {
+  private runInOrder<T>(work: () => Promise<T>): Promise<T> {
     const result = this.queue.then(work);
     this.queue = result.catch(() => undefined);
     return result;
@@ -129,8 +129,8 @@ export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
   const grantedPromises = promises.filter(({ answer }) => answer.ok);
   if (grantedPromises.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
   const accepted = grantedPromises.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
-  const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
-  const founding = latest?.founding ?? newPlan(grantedPromises.map(({ voter }) => voter.server));
+  const latestProposal = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
+  const founding = latestProposal?.founding ?? newPlan(grantedPromises.map(({ voter }) => voter.server));
   const votes = await collectResponses(
     grantedPromises.map(({ voter }) => voter),
     (voter) => voter.accept(ballot, founding),

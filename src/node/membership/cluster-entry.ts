@@ -94,8 +94,8 @@ export class ClusterEntry {
    */
   async enter(): Promise<void> {
     const { joinService, stopSignal, events } = this.options;
-    const entered = new AbortController();
-    const signal = AbortSignal.any([stopSignal, entered.signal]);
+    const abortOnEntry = new AbortController();
+    const signal = AbortSignal.any([stopSignal, abortOnEntry.signal]);
     const adoption = joinService.waitForAdoption((clusterId) => this.joinRefusal(clusterId));
     const stopLogging = this.logWhileWaiting();
     // When the node is stopped, the wait below never ends. Clear the timer in that case, so that the timer does not
@@ -106,7 +106,7 @@ export class ClusterEntry {
       if (!this.hasBootstrapped) events.info({ cluster: clusterId }, 'the cluster has taken this node in');
     } finally {
       stopLogging();
-      entered.abort();
+      abortOnEntry.abort();
     }
   }
 
@@ -116,9 +116,9 @@ export class ClusterEntry {
     if (bootstrap && data.vote?.accepted) throw bootstrapAfterVoteError(config.dataDir);
     if (alone) return this.bootstrapAlone();
     if (bootstrap || bootstrapExpect !== undefined) {
-      const found = await this.searchForCluster(signal);
-      if (found.kind === 'former_cluster') this.logRejoin(found.clusterId);
-      else if (bootstrap && found.kind === 'cluster_at_address') throw this.clusterExistsError(found);
+      const searchResult = await this.searchForCluster(signal);
+      if (searchResult.kind === 'former_cluster') this.logRejoin(searchResult.clusterId);
+      else if (bootstrap && searchResult.kind === 'cluster_at_address') throw this.clusterExistsError(searchResult);
       else if (bootstrap) return this.bootstrapAlone();
     }
     events.info({ joinAddrs }, 'looking for the cluster');

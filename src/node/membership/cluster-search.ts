@@ -54,13 +54,15 @@ export async function searchForCluster(options: ClusterSearchOptions): Promise<S
     if (now() - lastRoundAt > MAX_PAUSE_MS) roundsLeft = Math.max(roundsLeft, ROUNDS_AFTER_PAUSE);
     lastRoundAt = now();
     onEachRound?.();
-    const found = decisiveResult(options);
-    if (found) return found;
+    const searchResult = decisiveResult(options);
+    if (searchResult) return searchResult;
     if (extraRounds > 0 && isAwaitingResponses(options)) extraRounds -= 1;
     else roundsLeft -= 1;
   }
-  const unconfirmed = unconfirmedClusters(options)[0];
-  return unconfirmed === undefined ? { kind: 'no_cluster' } : resultForUnconfirmed(options, unconfirmed);
+  const unconfirmedClusterId = unconfirmedClusters(options)[0];
+  return unconfirmedClusterId === undefined
+    ? { kind: 'no_cluster' }
+    : resultForUnconfirmed(options, unconfirmedClusterId);
 }
 
 /**

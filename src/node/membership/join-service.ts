@@ -56,7 +56,7 @@ export interface JoinServiceOptions {
  */
 export class JoinService {
   private waiting: PendingJoin | undefined;
-  private entered = false;
+  private hasEnteredCluster = false;
 
   constructor(private readonly options: JoinServiceOptions) {}
 
@@ -86,8 +86,8 @@ export class JoinService {
    */
   async enter(adoption: Adoption, save: () => Promise<void>): Promise<boolean> {
     const { waiting } = this;
-    if (!waiting || this.entered) return false;
-    this.entered = true;
+    if (!waiting || this.hasEnteredCluster) return false;
+    this.hasEnteredCluster = true;
     try {
       await save();
     } catch (error) {
@@ -120,7 +120,7 @@ export class JoinService {
   async refuse(call: IncomingCall): Promise<Buffer> {
     const { nodeId, reason, requiredRules: required } = decodeBody(REFUSAL_SCHEMA, call.body);
     this.checkAddressee(nodeId);
-    if (!this.waiting || this.entered) return encodeJson({});
+    if (!this.waiting || this.hasEnteredCluster) return encodeJson({});
     await this.checkClusterAllowed(call.peer.clusterId);
     const cause =
       required === undefined

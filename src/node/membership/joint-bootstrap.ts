@@ -108,10 +108,10 @@ export class JointBootstrap {
   /** Returns the other nodes at the join addresses that expect the same number of nodes. */
   private peers(): Server[] {
     const { gossip, neighbours, expected, rulesVersion } = this.options;
-    const responding = new Set(gossip.joinAddresses().map(({ gossipAddr }) => gossipAddr));
+    const respondingAddresses = new Set(gossip.joinAddresses().map(({ gossipAddr }) => gossipAddr));
     return neighbours.all().flatMap(({ member: { gossipAddr, tags }, introduction }) => {
       const isCompatible = introduction?.begins === expected && introduction.rulesVersion === rulesVersion;
-      return isCompatible && responding.has(gossipAddr)
+      return isCompatible && respondingAddresses.has(gossipAddr)
         ? [{ id: tags.nodeId, name: tags.name, rpcAddr: tags.rpcAddr }]
         : [];
     });
@@ -209,22 +209,22 @@ export class JointBootstrap {
   private report(peers: readonly Server[]): void {
     const { self, expected, events, gossip, neighbours } = this.options;
     const visibleNames = [self, ...peers].map(({ name }) => name).sort();
-    const mismatched = neighbours
+    const mismatchedNeighbours = neighbours
       .all()
       .find(({ introduction }) => introduction?.begins !== undefined && introduction.begins !== expected);
-    const report = `${visibleNames.join()} ${mismatched?.member.tags.name ?? ''}`;
+    const report = `${visibleNames.join()} ${mismatchedNeighbours?.member.tags.name ?? ''}`;
     if (report === this.lastReport) return;
     this.lastReport = report;
     events.info(
       { here: visibleNames, expected, answering: gossip.joinAddresses().map(({ address }) => address) },
       `${visibleNames.length} of ${expected} nodes are ready to begin a cluster`,
     );
-    if (mismatched) {
-      const { name } = mismatched.member.tags;
+    if (mismatchedNeighbours) {
+      const { name } = mismatchedNeighbours.member.tags;
       const begins =
-        mismatched.introduction?.begins === 'alone'
+        mismatchedNeighbours.introduction?.begins === 'alone'
           ? '--bootstrap'
-          : `--bootstrap-expect ${mismatched.introduction?.begins}`;
+          : `--bootstrap-expect ${mismatchedNeighbours.introduction?.begins}`;
       events.warn(
         { node: name },
         `"${name}" was started with ${begins}, this node with --bootstrap-expect ${expected}: use the same flags on all nodes`,

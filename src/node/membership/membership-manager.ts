@@ -36,7 +36,7 @@ const MAX_TRACKED_NODES = 1_024;
  */
 export class MembershipManager {
   private isWorking = false;
-  private readonly refused = new Set<string>();
+  private readonly refusedNodeIds = new Set<string>();
   private readonly retryAt = new Map<string, number>();
   /** The last error for each node, so that a repeated error is logged only once. */
   private readonly lastErrors = new Map<string, string>();
@@ -101,7 +101,7 @@ export class MembershipManager {
       case 'refuse':
         return this.refuseDuplicateName(action.candidate, action.nameOwner, action.reason);
       case 'tell_removed':
-        return this.tellRemoved(action.candidate);
+        return this.notifyRemovedNode(action.candidate);
       case 'promote':
         return this.promote(action.id);
       case 'update_address': {
@@ -116,7 +116,7 @@ export class MembershipManager {
     }
   }
 
-  private async tellRemoved({ nodeId, name, rpcAddr }: Candidate): Promise<void> {
+  private async notifyRemovedNode({ nodeId, name, rpcAddr }: Candidate): Promise<void> {
     this.postpone(nodeId);
     await this.options.callAddress(rpcAddr, PEER_CALLS.removed, encodeJson({ nodeId }));
     this.options.events.info({ node: name, id: nodeId }, 'told a node that it was removed from the cluster');
@@ -133,12 +133,12 @@ export class MembershipManager {
     if (belongsTo !== '' && belongsTo !== clusterId) {
       throw new Error(`Node "${name}" at ${candidate.rpcAddr} belongs to cluster ${belongsTo}.`);
     }
-    const required = requiredRules();
-    if (rulesVersion < required) {
+    const requiredRulesVersion = requiredRules();
+    if (rulesVersion < requiredRulesVersion) {
       // A node that already has this cluster's id keeps running after the refusal, so postpone that node to keep it
       // from blocking other nodes.
       this.postpone(candidate.nodeId);
-      return this.refuse(candidate, unsupportedRulesMessage(required, rulesVersion), required);
+      return this.refuse(candidate, unsupportedRulesMessage(requiredRulesVersion, rulesVersion), requiredRulesVersion);
     }
     if (belongsTo === '') {
       await callAddress(candidate.rpcAddr, PEER_CALLS.adopt, encodeJson({ clusterId, partitions, nodeId }));
@@ -163,9 +163,9 @@ export class MembershipManager {
     if (!server) return;
     const { nodeId, rulesVersion } = await this.identify(server.rpcAddr);
     if (nodeId !== id) throw new Error(`Node "${server.name}" (${id}) is not at ${server.rpcAddr} any more.`);
-    const required = this.options.requiredRules();
-    if (rulesVersion < required)
-      throw new Error(`"${server.name}" does not vote: ${unsupportedRulesMessage(required, rulesVersion)}`);
+    const requiredRulesVersion = this.options.requiredRules();
+    if (rulesVersion < requiredRulesVersion)
+      throw new Error(`"${server.name}" does not vote: ${unsupportedRulesMessage(requiredRulesVersion, rulesVersion)}`);
     this.change({ type: 'promote', id }, { node: id });
   }
 
@@ -194,9 +194,9 @@ export class MembershipManager {
    *   only the reason.
    */
   private async refuse(candidate: Candidate, reason: string, requiredRules?: number): Promise<void> {
-    if (!this.refused.has(candidate.nodeId)) {
-      if (this.refused.size >= MAX_TRACKED_NODES) this.refused.clear();
-      this.refused.add(candidate.nodeId);
+    if (!this.refusedNodeIds.has(candidate.nodeId)) {
+      if (this.refusedNodeIds.size >= MAX_TRACKED_NODES) this.refusedNodeIds.clear();
+      this.refusedNodeIds.add(candidate.nodeId);
       this.options.events.warn(
         { node: candidate.name, id: candidate.nodeId, rpcAddr: candidate.rpcAddr },
         `refused: ${reason}`,
@@ -221,9 +221,9 @@ export class MembershipManager {
   }
 }
 
-function unsupportedRulesMessage(required: number, known: number): string {
+function unsupportedRulesMessage(requiredRulesVersion: number, known: number): string {
   return (
-    `this cluster stands under version ${required} of the rules of money, and this node's program knows them up to version ${known}: ` +
+    `this cluster stands under version ${requiredRulesVersion} of the rules of money, and this node's program knows them up to version ${known}: ` +
     'start a newer program'
   );
 }

@@ -31,7 +31,7 @@ export type MembershipStatus = 'knows' | 'stranger' | undefined;
  */
 export class Neighbours {
   private readonly introductions = new Map<NodeId, Introduction>();
-  private readonly inFlight = new Set<NodeId>();
+  private readonly nodesBeingAsked = new Set<NodeId>();
 
   constructor(private readonly options: NeighboursOptions) {}
 
@@ -78,8 +78,8 @@ export class Neighbours {
   }
 
   private async requestIntroduction({ tags }: GossipMember): Promise<void> {
-    if (this.inFlight.has(tags.nodeId)) return;
-    this.inFlight.add(tags.nodeId);
+    if (this.nodesBeingAsked.has(tags.nodeId)) return;
+    this.nodesBeingAsked.add(tags.nodeId);
     try {
       const { self, callAddress } = this.options;
       const response = decodeBody(
@@ -91,7 +91,7 @@ export class Neighbours {
       // The node is paused, busy or gone. The next call of `requestIntroductions` retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a neighbour did not introduce itself');
     } finally {
-      this.inFlight.delete(tags.nodeId);
+      this.nodesBeingAsked.delete(tags.nodeId);
     }
   }
 }

@@ -26,7 +26,7 @@ interface KnownUrl {
  */
 export class PageUrls {
   private readonly urlsByNode = new Map<NodeId, KnownUrl>();
-  private readonly inFlight = new Set<NodeId>();
+  private readonly nodesBeingAsked = new Set<NodeId>();
 
   constructor(private readonly options: PageUrlsOptions) {}
 
@@ -41,16 +41,18 @@ export class PageUrls {
   /** Requests the URL of every node that is new or has restarted. */
   step(): void {
     const { self, clusterId, members } = this.options;
-    const present = newestMembers(members()).filter(({ tags }) => tags.clusterId === clusterId && tags.nodeId !== self);
-    for (const member of present) {
+    const clusterPeers = newestMembers(members()).filter(
+      ({ tags }) => tags.clusterId === clusterId && tags.nodeId !== self,
+    );
+    for (const member of clusterPeers) {
       const { incarnation } = this.urlsByNode.get(member.tags.nodeId) ?? {};
       if (isLive(member.state) && member.incarnation !== incarnation) void this.requestUrl(member);
     }
   }
 
   private async requestUrl({ tags, incarnation }: GossipMember): Promise<void> {
-    if (this.inFlight.has(tags.nodeId)) return;
-    this.inFlight.add(tags.nodeId);
+    if (this.nodesBeingAsked.has(tags.nodeId)) return;
+    this.nodesBeingAsked.add(tags.nodeId);
     try {
       const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
       if (response['nodeId'] === tags.nodeId)
@@ -59,7 +61,7 @@ export class PageUrls {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a node did not report the URL of its console');
     } finally {
-      this.inFlight.delete(tags.nodeId);
+      this.nodesBeingAsked.delete(tags.nodeId);
     }
   }
 }

@@ -32,19 +32,21 @@ export class PeerAddresses {
 
   /** Updates all addresses from the members in the log and from this cluster's gossip. */
   refresh(members: readonly Server[], gossip: readonly GossipMember[], clusterId: string): void {
-    const alive = newestMembers(gossip).filter(({ state, tags }) => state === 'alive' && tags.clusterId === clusterId);
-    const ownersByAddress = new Map(alive.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
-    const current = new Map<NodeId, string>();
+    const aliveMembers = newestMembers(gossip).filter(
+      ({ state, tags }) => state === 'alive' && tags.clusterId === clusterId,
+    );
+    const ownersByAddress = new Map(aliveMembers.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
+    const currentAddresses = new Map<NodeId, string>();
     for (const { id, rpcAddr } of members) {
       // Skip a member whose address now belongs to another node.
-      if ((ownersByAddress.get(rpcAddr) ?? id) === id) current.set(id, rpcAddr);
+      if ((ownersByAddress.get(rpcAddr) ?? id) === id) currentAddresses.set(id, rpcAddr);
     }
-    for (const { tags } of alive) current.set(tags.nodeId, tags.rpcAddr);
+    for (const { tags } of aliveMembers) currentAddresses.set(tags.nodeId, tags.rpcAddr);
     for (const id of this.addressesByNode.keys()) {
-      if (current.has(id)) continue;
+      if (currentAddresses.has(id)) continue;
       this.transport.removePeer(id);
       this.addressesByNode.delete(id);
     }
-    for (const [id, address] of current) this.set(id, address);
+    for (const [id, address] of currentAddresses) this.set(id, address);
   }
 }

@@ -5,12 +5,12 @@ import { detectResources, envDetector, type Resource, resourceFromAttributes } f
 import { BatchSpanProcessor, type ReadableSpan, type SpanExporter } from '@opentelemetry/sdk-trace-base';
 import { errorText } from '../../platform/error-text';
 import type { OtlpSettings } from './otlp-settings';
-import type { ExportThreadData, FromExportThread, Span, ToExportThread } from './span-messages';
+import type { ExportThreadData, MessageFromExportThread, Span, MessageToExportThread } from './span-messages';
 
 const SCOPE = { name: 'ledger-node' };
 const port = parentPort!;
 
-function post(message: FromExportThread): void {
+function post(message: MessageFromExportThread): void {
   port.postMessage(message);
 }
 
@@ -85,7 +85,7 @@ async function main({ settings, resource: defaults }: ExportThreadData): Promise
   diag.setLogger({ error: skip, warn, info: skip, debug: skip, verbose: skip }, DiagLogLevel.WARN);
   const resource = resourceFromAttributes(defaults).merge(detectResources({ detectors: [envDetector] }));
   const processor = new BatchSpanProcessor(withFailureWarnings(await loadExporter(settings)), settings.batching);
-  port.on('message', ({ spans, isLast }: ToExportThread) => {
+  port.on('message', ({ spans, isLast }: MessageToExportThread) => {
     for (const span of spans) processor.onEnd(readableSpan(span, resource));
     if (!isLast) return post({ kind: 'ready' });
     void processor

@@ -24,10 +24,10 @@ export class NodeTracer implements CallTracer {
   ) {}
 
   begin(name: string, parents: readonly string[]): CallTrace | undefined {
-    const sampled = parseSampledParents(parents);
-    if (sampled.length === 0) return undefined;
+    const sampledParents = parseSampledParents(parents);
+    if (sampledParents.length === 0) return undefined;
     const start = this.now();
-    const calls = sampled.map((parent) => ({ parent, place: { traceId: parent.traceId, spanId: newSpanId() } }));
+    const calls = sampledParents.map((parent) => ({ parent, place: { traceId: parent.traceId, spanId: newSpanId() } }));
     const end = (error?: string): void => {
       const span = { name, isServer: true, start, end: this.now(), attributes: {}, error };
       for (const { parent, place: ref } of calls) this.add({ ...ref, parentSpanId: parent.spanId, ...span });

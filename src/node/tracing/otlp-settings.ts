@@ -52,8 +52,8 @@ export function otlpSettings(
     warn(`${endpointName} is not the URL of a collector, such as http://localhost:4318; no traces are sent`);
     return undefined;
   }
-  const withoutEndpoints = Object.entries(variables).filter(([name]) => !name.endsWith('_ENDPOINT'));
-  return { protocol, url, batching: batchingOf(variables, warn), variables: Object.fromEntries(withoutEndpoints) };
+  const nonEndpointVariables = Object.entries(variables).filter(([name]) => !name.endsWith('_ENDPOINT'));
+  return { protocol, url, batching: batchingOf(variables, warn), variables: Object.fromEntries(nonEndpointVariables) };
 }
 
 /**

@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { type EventLog, systemClock } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
 import { type Environment, otlpSettings } from './otlp-settings';
-import type { ExportThreadData, FromExportThread, Span, ToExportThread } from './span-messages';
+import type { ExportThreadData, MessageFromExportThread, Span, MessageToExportThread } from './span-messages';
 
 export interface SpanExporterOptions {
   /** The option `--otlp-endpoint`: the base URL of a collector, such as `http://localhost:4318`. */
@@ -28,8 +28,8 @@ export class SpanExporter {
   private readonly worker: Worker;
   private readonly exited: Promise<void>;
   private readonly warnings: LogRateLimiter;
-  private waiting: Span[] = [];
-  private dropped = 0;
+  private waitingSpans: Span[] = [];
+  private droppedSpanCount = 0;
   /** True while the thread is starting or has not yet acknowledged the last spans. */
   private isBusy = true;
   private hasExited = false;
@@ -51,12 +51,12 @@ export class SpanExporter {
       resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB },
       name: 'trace export',
     });
-    this.worker.on('message', (message: FromExportThread) => this.receive(message));
+    this.worker.on('message', (message: MessageFromExportThread) => this.receive(message));
     this.worker.on('error', (error) => events.warn({ err: error }, 'the export of traces failed and is turned off'));
     this.exited = new Promise((resolve) => {
       this.worker.once('exit', () => {
         this.hasExited = true;
-        this.waiting = [];
+        this.waitingSpans = [];
         resolve();
       });
     });
@@ -65,8 +65,8 @@ export class SpanExporter {
 
   add(span: Span): void {
     if (this.hasExited) return;
-    if (this.waiting.length < MAX_WAITING_SPANS) this.waiting.push(span);
-    else this.dropped += 1;
+    if (this.waitingSpans.length < MAX_WAITING_SPANS) this.waitingSpans.push(span);
+    else this.droppedSpanCount += 1;
     if (!this.isBusy) this.post(false);
   }
 
@@ -79,17 +79,18 @@ export class SpanExporter {
     clearTimeout(timer);
   }
 
-  private receive(message: FromExportThread): void {
+  private receive(message: MessageFromExportThread): void {
     if (message.kind === 'warning') return this.warnings.warn({}, message.text);
     this.isBusy = false;
-    if (this.dropped > 0) this.warnings.warn({ dropped: this.dropped }, 'there were more spans than can be exported');
-    this.dropped = 0;
-    if (this.waiting.length > 0) this.post(false);
+    if (this.droppedSpanCount > 0)
+      this.warnings.warn({ dropped: this.droppedSpanCount }, 'there were more spans than can be exported');
+    this.droppedSpanCount = 0;
+    if (this.waitingSpans.length > 0) this.post(false);
   }
 
   private post(isLast: boolean): void {
-    this.worker.postMessage({ spans: this.waiting, isLast } satisfies ToExportThread);
-    this.waiting = [];
+    this.worker.postMessage({ spans: this.waitingSpans, isLast } satisfies MessageToExportThread);
+    this.waitingSpans = [];
     this.isBusy = true;
   }
 }

@@ -21,10 +21,10 @@ export interface ExportThreadData {
   readonly resource: Readonly<Record<string, string>>;
 }
 
-export interface ToExportThread {
+export interface MessageToExportThread {
   readonly spans: readonly Span[];
   /** If true, the thread flushes all its spans and exits. */
   readonly isLast: boolean;
 }
 
-export type FromExportThread = { readonly kind: 'ready' } | { readonly kind: 'warning'; readonly text: string };
+export type MessageFromExportThread = { readonly kind: 'ready' } | { readonly kind: 'warning'; readonly text: string };

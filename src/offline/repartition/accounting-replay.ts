@@ -5,7 +5,7 @@ import { add, type NewLedger } from './new-ledger';
 /** Replays the charts, closed periods and seals of the old partition 0 into the new partitions. */
 export class AccountingReplay {
   private revision = 0;
-  private waitingCloses: { readonly command: ClosePeriodCommand; readonly subject: string }[] = [];
+  private pendingPeriodCloses: { readonly command: ClosePeriodCommand; readonly subject: string }[] = [];
 
   /**
    * @param wasPartitioned whether the old ledger had several partitions. If so, each of the other partitions kept
@@ -24,7 +24,7 @@ export class AccountingReplay {
       this.revision = Math.max(command.revision || ledger.time, this.revision + 1);
       for (const partition of ledger.partitions) add(partition, { ...command, revision: this.revision }, subject);
     } else if (command.kind === 'close_period') {
-      this.waitingCloses.push({ command, subject });
+      this.pendingPeriodCloses.push({ command, subject });
       if (!this.wasPartitioned) this.close(() => true);
     } else {
       this.close((close) => close.ledger === command.ledger && close.before <= command.before);
@@ -40,9 +40,9 @@ export class AccountingReplay {
   }
 
   private close(isDue: (command: ClosePeriodCommand) => boolean): void {
-    for (const { command, subject } of this.waitingCloses) {
+    for (const { command, subject } of this.pendingPeriodCloses) {
       if (isDue(command)) for (const partition of this.ledger.partitions) add(partition, command, subject);
     }
-    this.waitingCloses = this.waitingCloses.filter(({ command }) => !isDue(command));
+    this.pendingPeriodCloses = this.pendingPeriodCloses.filter(({ command }) => !isDue(command));
   }
 }

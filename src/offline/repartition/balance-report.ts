@@ -26,10 +26,10 @@ export function compareAccounts(before: LedgerReader, after: LedgerReader): read
     const oldBalance = before.balance(account.handle);
     const balance = newAccount && after.balance(newAccount.handle);
     invariant(oldBalance !== undefined, 'Every account has a balance.');
-    const expected = fingerprint(account, oldBalance);
-    const found = newAccount && balance ? fingerprint(newAccount, balance) : 'missing';
-    if (found !== expected) {
-      const description = `the account "${account.name}" would be ${found} in the new partitions, but is ${expected} in the backup`;
+    const expectedFingerprint = fingerprint(account, oldBalance);
+    const actualFingerprint = newAccount && balance ? fingerprint(newAccount, balance) : 'missing';
+    if (actualFingerprint !== expectedFingerprint) {
+      const description = `the account "${account.name}" would be ${actualFingerprint} in the new partitions, but is ${expectedFingerprint} in the backup`;
       throw new StartupError(`${description}. Stop all writes, and make a new backup`, 1);
     }
     const sum = sums.get(account.ledger.code);

@@ -9,7 +9,7 @@ import { PartitionedReader } from '../../partitions/ledger-reader';
 import { StartupError } from '../../platform/startup-error';
 import { AccountingReplay } from './accounting-replay';
 import { add, type NewLedger } from './new-ledger';
-import { isStep, OldCrossTransfers } from './old-cross-transfers';
+import { isCrossTransferStep, OldCrossTransfers } from './old-cross-transfers';
 import { type OldPartition, type OldRecord } from './old-partition';
 import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
 
@@ -37,7 +37,7 @@ export class LedgerReplay {
   private readonly offsetMappings: { readonly from: number; readonly to: number }[] = [];
   private readonly ledgerCodes = new Set<string>();
   /** Transfers collected so far for a transaction that is not yet complete. */
-  private openTransaction: DecidedTransfer[] = [];
+  private currentTransactionMembers: DecidedTransfer[] = [];
 
   constructor(
     private readonly old: readonly OldPartition[],
@@ -85,7 +85,8 @@ export class LedgerReplay {
   private readyRecord({ number, next }: OldPartition): OldRecord | undefined {
     const command = next?.command;
     if (!next || !command) return next;
-    if (isStep(command)) return this.crossTransfers.isReady(number, command, next.outcome) ? next : undefined;
+    if (isCrossTransferStep(command))
+      return this.crossTransfers.isReady(number, command, next.outcome) ? next : undefined;
     const isEarlyCopy = command.kind === 'create_ledger' && number > 0 && !this.ledgerCodes.has(command.code);
     return isEarlyCopy ? undefined : next;
   }
@@ -102,7 +103,7 @@ export class LedgerReplay {
       if (type !== RecordType.Ledger) ledger.at(0).add(type, Buffer.from(bytes), subject);
       else if (command) this.replayCommand(partition.number, command, record);
       partition.take();
-      if (this.openTransaction.length === 0) ledger.flushIfFull();
+      if (this.currentTransactionMembers.length === 0) ledger.flushIfFull();
     }
     ledger.flush();
     if (hasProducedRecords)
@@ -112,9 +113,9 @@ export class LedgerReplay {
   private replayCommand(partition: number, command: Command, record: OldRecord): void {
     const { subject } = record;
     const outcome = withGlobalHandles(partition, record.outcome);
-    if (isStep(command)) {
+    if (isCrossTransferStep(command)) {
       const { opened, transfer } = this.crossTransfers.take(partition, command, record);
-      if (opened !== undefined) this.openAutomatically(opened);
+      if (opened !== undefined) this.autoOpenAccount(opened);
       if (transfer) this.addTransfer(transfer);
     } else if (command.kind === 'transfer' || command.kind === 'refer') {
       this.addTransfer({ command, outcome, subject, send: record.send });
@@ -129,12 +130,12 @@ export class LedgerReplay {
   }
 
   private addTransfer(transfer: DecidedTransfer): void {
-    if (this.openTransaction.push(transfer) < (transfer.command.group?.size ?? 1)) return;
-    this.transfers.place(this.openTransaction);
-    this.openTransaction = [];
+    if (this.currentTransactionMembers.push(transfer) < (transfer.command.group?.size ?? 1)) return;
+    this.transfers.place(this.currentTransactionMembers);
+    this.currentTransactionMembers = [];
   }
 
-  private openAutomatically(name: string): void {
+  private autoOpenAccount(name: string): void {
     const ledger = this.oldReader.account(name)?.ledger.code ?? '';
     add(this.ledger.partitionOf(name), { kind: 'open_account', name, ledger, ...DEFAULT_SETTINGS }, '');
   }
@@ -186,8 +187,8 @@ export class LedgerReplay {
         this.accounting.replay(command, subject);
         break;
       case 'commit_positions': {
-        const translated = this.translatePositions(command);
-        if (translated.positions.length > 0) add(first, translated, subject);
+        const translatedCommand = this.translatePositions(command);
+        if (translatedCommand.positions.length > 0) add(first, translatedCommand, subject);
         break;
       }
       case 'claim_id':

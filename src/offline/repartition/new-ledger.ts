@@ -116,12 +116,12 @@ export class NewLedger {
     this.writeNow(this.at(number), { kind: 'label_transfer', id, change, offset: transfer.offset }, this.time, subject);
     if (!transfer.crossTransfer) return;
     const { partition, start } = transfer.crossTransfer;
-    const arrived = this.at(partition).reader.incomingTransfer(number, start, transfer.id);
-    if (!arrived) return;
+    const incomingView = this.at(partition).reader.incomingTransfer(number, start, transfer.id);
+    if (!incomingView) return;
     const origin = { partition: number, start };
     this.writeNow(
       this.at(partition),
-      { kind: 'label_transfer', id, change, offset: arrived.offset, origin },
+      { kind: 'label_transfer', id, change, offset: incomingView.offset, origin },
       this.time,
       subject,
     );

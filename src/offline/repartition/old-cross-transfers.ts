@@ -37,7 +37,7 @@ export interface StepEffects {
   readonly transfer?: DecidedTransfer | undefined;
 }
 
-export function isStep(command: Command): command is CrossTransferCommand {
+export function isCrossTransferStep(command: Command): command is CrossTransferCommand {
   return command.kind.endsWith('_crossing') || command.kind === 'finish_crossings';
 }
 

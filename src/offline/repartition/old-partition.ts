@@ -25,7 +25,7 @@ export class OldPartition {
   /** The header of the batch that `next` belongs to; undefined at the end of the log. */
   header: BatchHeader | undefined;
   private records: readonly OldRecord[] = [];
-  private taken = 0;
+  private takenRecordCount = 0;
 
   constructor(
     readonly number: number,
@@ -35,18 +35,18 @@ export class OldPartition {
 
   /** The next record of the current batch, or undefined if all have been taken. */
   get next(): OldRecord | undefined {
-    return this.records[this.taken];
+    return this.records[this.takenRecordCount];
   }
 
   /** The offset of the first record that has not been taken. */
   get nextOffset(): number {
     const { header } = this;
     if (!header) return this.machine.nextOffset;
-    return header.baseOffset + (header.kind === BatchKind.Records ? this.taken : 0);
+    return header.baseOffset + (header.kind === BatchKind.Records ? this.takenRecordCount : 0);
   }
 
   take(): void {
-    this.taken++;
+    this.takenRecordCount++;
   }
 
   /** Moves on to the next batch that has records, if the current batch has no records left. */
@@ -59,7 +59,7 @@ export class OldPartition {
       const outcomes = this.machine.apply(step.value, this.header);
       const hasRecords = this.header.kind === BatchKind.Records || this.header.kind === BatchKind.System;
       this.records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
-      this.taken = 0;
+      this.takenRecordCount = 0;
     }
   }
 }
@@ -74,13 +74,13 @@ function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
       const outcome = decodeOutcomeRow(outcomes, at);
       const isCommand = type === RecordType.Ledger && outcome.result !== ResultCode.MALFORMED_RECORD;
       const command = !isCommand ? undefined : width === PACKED_ROW_BYTES ? transferAt(bytes, 0) : decodeCommand(bytes);
-      records.push({ type, bytes, subject, command, outcome, send: outcome.leg && sendAt(chunk, i) });
+      records.push({ type, bytes, subject, command, outcome, send: outcome.leg && readSendCommands(chunk, i) });
     }
   }
   return records;
 }
 
-function sendAt(chunk: Chunk, at: number): readonly SplitCommand[] | undefined {
+function readSendCommands(chunk: Chunk, at: number): readonly SplitCommand[] | undefined {
   const first = decodeCommand(chunk.record(at));
   if (first?.kind !== 'split' || first.request?.order.action !== 'send') return undefined;
   return Array.from({ length: first.size }, (_, i) => decodeCommand(chunk.record(at + i)) as SplitCommand);

@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { StartupError } from '../../platform/startup-error';
 import type { BackupHeader, BackupSource } from '../../raft/backup';
-import { restore, type Restored, type RestoreOptions } from '../restore';
+import { restore, type RestoreResult, type RestoreOptions } from '../restore';
 import { scratchMachine } from '../scratch-machine';
 import { compareAccounts, type LedgerReport } from './balance-report';
 import { LedgerReplay } from './ledger-replay';
@@ -22,7 +22,7 @@ interface RepartitionOptions extends RestoreOptions {
   readonly placementKeys?: boolean;
 }
 
-export interface Repartitioned extends Restored {
+export interface RepartitionResult extends RestoreResult {
   readonly ledgers: readonly LedgerReport[];
   /** Number of refused transfers for which a retry now returns a different reason. */
   readonly changedRefusals: number;
@@ -35,7 +35,7 @@ const TEMPORARY_SUFFIX = '.repartitioning';
  * into the new partitions, so that every record keeps its timestamp and its order in the history.
  * @throws StartupError, BackupError
  */
-export async function repartition(options: RepartitionOptions): Promise<Repartitioned> {
+export async function repartition(options: RepartitionOptions): Promise<RepartitionResult> {
   const { source, dataDir, files, partitions: count } = options;
   const folder = resolve(dataDir) + TEMPORARY_SUFFIX;
   await rm(folder, { recursive: true, force: true });
@@ -49,7 +49,7 @@ export async function repartition(options: RepartitionOptions): Promise<Repartit
     const restored = await restore({ ...options, source: await chainSources(partitions, source.header, last) });
     return { ...restored, ledgers, changedRefusals };
   } finally {
-    for (const open of [...partitions, ...spools]) await open.close();
+    for (const openResource of [...partitions, ...spools]) await openResource.close();
     await rm(folder, { recursive: true, force: true });
   }
 }
@@ -101,21 +101,21 @@ async function replay(
   folder: string,
   logs: readonly BackupSource[],
   ledger: NewLedger,
-): Promise<Pick<Repartitioned, 'ledgers' | 'changedRefusals'>> {
+): Promise<Pick<RepartitionResult, 'ledgers' | 'changedRefusals'>> {
   let doneBytes = 0;
   const onBytes = (bytes: number): void => onProgress((doneBytes += bytes), expectedBytes, 'replaying');
   const snapshots = join(folder, 'none', 'snapshots');
-  const old = logs.map(
+  const oldPartitions = logs.map(
     (log, number) => new OldPartition(number, scratchMachine(files, snapshots, number), batchesOf(log, onBytes)),
   );
   try {
     if (placementKeys) ledger.usePlacementKeys();
-    const replayed = new LedgerReplay(old, ledger);
-    await replayed.run();
-    const ledgers = withDecisionsSettled(old, () => compareAccounts(replayed.oldReader, ledger.reader));
-    return { ledgers, changedRefusals: replayed.transfers.changedRefusals };
+    const ledgerReplay = new LedgerReplay(oldPartitions, ledger);
+    await ledgerReplay.run();
+    const ledgers = withDecisionsSettled(oldPartitions, () => compareAccounts(ledgerReplay.oldReader, ledger.reader));
+    return { ledgers, changedRefusals: ledgerReplay.transfers.changedRefusals };
   } finally {
-    for (const { machine } of old) await machine.close();
+    for (const { machine } of oldPartitions) await machine.close();
   }
 }
 

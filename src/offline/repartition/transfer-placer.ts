@@ -59,7 +59,7 @@ export class TransferPlacer {
     );
     const [partition] = partitions;
     const isLocal = partitions.size === 1 && !transfers.some((transfer) => this.refersToCrossTransfer(transfer));
-    if (partition && isLocal && hasPayers && this.hasSameResultsIn(partition, transfers)) {
+    if (partition && isLocal && hasPayers && this.hasSameResultsInPartition(partition, transfers)) {
       for (const transfer of transfers) this.placeInPartition(partition, transfer);
       return;
     }
@@ -69,13 +69,13 @@ export class TransferPlacer {
     // transfers already exist.
     for (const { command, ...rest } of transfers) {
       const transfer = { ...rest, command: { ...command, group: undefined } };
-      if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
-      else if (burnsId(transfer.outcome.result)) this.placeRefused(transfer, first.command.group !== undefined);
+      if (transfer.outcome.result === ResultCode.OK) this.placeSuccessfulTransfer(transfer);
+      else if (burnsId(transfer.outcome.result)) this.placeRefusedTransfer(transfer, first.command.group !== undefined);
     }
     // Use up the id of the first leg of a refused send. A retry may compute different legs than the refused send did,
     // but every send has a first leg.
     if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
-      this.spendId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
+      this.burnId(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
     }
   }
 
@@ -86,11 +86,11 @@ export class TransferPlacer {
   private placeSend([head, ...others]: readonly SplitCommand[], legs: readonly DecidedTransfer[]): boolean {
     if (!head?.request || legs.some(({ outcome }) => outcome.result !== ResultCode.OK)) return false;
     // The conditions held at the time, and a retry is not compared with them.
-    const routed = routeSplit({ ...head.request, conditions: [] }, this.ledger.reader);
-    if (!('partition' in routed)) return false;
-    const { request } = routed;
-    const [partition, records] = [this.ledger.at(routed.partition), [{ ...head, request }, ...others]];
-    if (this.isReordered && !this.hasSameLegsIn(partition, request, records, legs)) return false;
+    const routedSplit = routeSplit({ ...head.request, conditions: [] }, this.ledger.reader);
+    if (!('partition' in routedSplit)) return false;
+    const { request } = routedSplit;
+    const [partition, records] = [this.ledger.at(routedSplit.partition), [{ ...head, request }, ...others]];
+    if (this.isReordered && !this.hasSameLegsInPartition(partition, request, records, legs)) return false;
     const subject = legs[0]?.subject ?? '';
     const check = (outcome: Outcome, i: number): void => {
       const leg = legs[i];
@@ -107,7 +107,7 @@ export class TransferPlacer {
   }
 
   /** The legs of a send depend on the balances of its sources, and so on the order of the transfers. */
-  private hasSameLegsIn(
+  private hasSameLegsInPartition(
     partition: NewPartition,
     request: SplitRequest,
     records: readonly SplitCommand[],
@@ -134,11 +134,11 @@ export class TransferPlacer {
   placeWithoutLegs({ id, request }: SplitCommand, { result, replayed }: OutcomeRow, subject: string): void {
     if (request?.order.action !== 'send' || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
     this.changedRefusals++;
-    this.spendId(id, request.order.sources[0]?.account ?? '', subject);
+    this.burnId(id, request.order.sources[0]?.account ?? '', subject);
   }
 
   /** Uses up an id by writing a transfer that the ledger refuses. */
-  private spendId(id: TransferId, payer: string, subject: string): void {
+  private burnId(id: TransferId, payer: string, subject: string): void {
     const parties = { debit: { name: payer }, credit: { handle: UNUSED_HANDLE } };
     const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
     const record = encodeCommand({ kind: 'transfer', id, amount: { minor: 1n }, ...parties, ...rest });
@@ -150,7 +150,7 @@ export class TransferPlacer {
    * result if the order has changed, or if the refusal concerns a transfer that is now in another partition. Such cases
    * are checked with a dry run.
    */
-  private hasSameResultsIn(partition: NewPartition, transfers: readonly DecidedTransfer[]): boolean {
+  private hasSameResultsInPartition(partition: NewPartition, transfers: readonly DecidedTransfer[]): boolean {
     if (transfers.every(({ outcome }) => outcome.result === ResultCode.OK)) return true;
     if (!this.isReordered && transfers.every(({ command }) => command.kind === 'transfer')) return true;
     const outcomes = this.ledger.dryRunIn(
@@ -160,7 +160,7 @@ export class TransferPlacer {
     return transfers.every(({ outcome }, i) => outcomes[i]?.result === outcome.result);
   }
 
-  private placeSuccessful(transfer: DecidedTransfer): void {
+  private placeSuccessfulTransfer(transfer: DecidedTransfer): void {
     const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
     if (payer === payee && !this.refersToCrossTransfer(transfer)) return this.placeInPartition(payer, transfer);
     const { command, outcome, subject } = transfer;
@@ -242,7 +242,7 @@ export class TransferPlacer {
   }
 
   /** Places a refused transfer so that its id stays spent: a retry must never turn into a payment. */
-  private placeRefused(transfer: DecidedTransfer, wasInTransaction: boolean): void {
+  private placeRefusedTransfer(transfer: DecidedTransfer, wasInTransaction: boolean): void {
     const { command, outcome, subject } = transfer;
     const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
     // If the payer was an unknown handle, that account may have been opened since, and could be in any partition.
@@ -251,7 +251,7 @@ export class TransferPlacer {
     // original result.
     const isPayeeUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const isLocal = hasPayer && !wasInTransaction && (isPayeeUnknown || payer === payee);
-    if (isLocal && this.hasSameResultsIn(payer, [transfer])) return this.placeInPartition(payer, transfer);
+    if (isLocal && this.hasSameResultsInPartition(payer, [transfer])) return this.placeInPartition(payer, transfer);
     if (hasPayer && isPayeeUnknown && !this.isReordered) return this.placeRefusedTransactionMember(payer, transfer);
     const isPlain = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) === 0;
     if (isPlain && payer !== payee && outcome.debitHandle !== 0) {
@@ -268,9 +268,9 @@ export class TransferPlacer {
       return;
     }
     this.changedRefusals++;
-    const refused = { ...this.commandOf(transfer), credit: { handle: UNUSED_HANDLE } } as AnyTransfer;
+    const refusedCommand = { ...this.commandOf(transfer), credit: { handle: UNUSED_HANDLE } } as AnyTransfer;
     for (const partition of hasPayer ? [payer] : this.ledger.partitions) {
-      partition.add(RecordType.Ledger, encodeCommand(refused), subject, (newOutcome) => {
+      partition.add(RecordType.Ledger, encodeCommand(refusedCommand), subject, (newOutcome) => {
         if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
       });
     }

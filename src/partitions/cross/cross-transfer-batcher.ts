@@ -98,8 +98,8 @@ export class CrossTransferBatcher {
       const { outcomes, index, baseOffset } = await this.partition().submit(sent, DEADLINE_MS, trace);
       this.partitions?.recordSeen({ partition: this.number, nextOffset: baseOffset + sent.length });
       let at = 0;
-      const next = (): Buffer => outcomes.subarray(at, (at += OUTCOME_ROW_BYTES));
-      for (const { records, resolve } of chunk) resolve(records.map(() => ({ outcome: next(), index })));
+      const takeNextOutcome = (): Buffer => outcomes.subarray(at, (at += OUTCOME_ROW_BYTES));
+      for (const { records, resolve } of chunk) resolve(records.map(() => ({ outcome: takeNextOutcome(), index })));
     } catch (error) {
       for (const { reject } of chunk) reject(error);
     } finally {

@@ -144,7 +144,7 @@ export class CrossTransferDriver implements SeenPartitions {
     const outcomes = Buffer.from(committed.outcomes);
     const others = new Map<number, number>();
     let { index } = committed;
-    const work = Array.from(this.runsOf(outcomes, trace), async ([run, rows]) => {
+    const runCompletions = Array.from(this.runsOf(outcomes, trace), async ([run, rows]) => {
       const results = await run;
       for (const { row, start, flags } of rows) {
         const result = results?.get(start);
@@ -154,7 +154,7 @@ export class CrossTransferDriver implements SeenPartitions {
         for (const other of result.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
       }
     });
-    if (work.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(work));
+    if (runCompletions.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(runCompletions));
     // Copy the rows, so that transfers that complete after the deadline don't modify the result.
     const finalOutcomes = Buffer.from(outcomes);
     for (const { first, size } of transactions) {
@@ -226,11 +226,11 @@ export class CrossTransferDriver implements SeenPartitions {
     // Transfers that start together usually have one caller, who waits for all of the transfers. So the decisions are
     // delayed until all responses have arrived, and then share one commit.
     const responses = Promise.allSettled(runs.map(({ reserved }) => reserved));
-    const othersReserved = runs.length > 1 && withTimeout(this.options.time, DECISION_DELAY_MS, responses);
+    const otherReservationsWait = runs.length > 1 && withTimeout(this.options.time, DECISION_DELAY_MS, responses);
     for (const { portion, reserved } of runs) {
       this.startRun(portion, async (reply) => {
         const response = await reserved;
-        await othersReserved;
+        await otherReservationsWait;
         return response !== undefined && this.decideStandalone(portion, response, reply);
       });
     }
@@ -299,8 +299,8 @@ export class CrossTransferDriver implements SeenPartitions {
       partition,
       oldest: (start) => this.referenceTo(start).oldest,
       ledgerCode: (number) => {
-        const found = ledger().ledgerByNumber(number);
-        if (found) return found.code;
+        const foundLedger = ledger().ledgerByNumber(number);
+        if (foundLedger) return foundLedger.code;
         throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
       },
     });
@@ -353,7 +353,7 @@ export class CrossTransferDriver implements SeenPartitions {
       })),
     );
     if (decided === undefined) return false;
-    const credited = [{ group: to, index: reserved[0]?.index ?? 0 }];
+    const creditPositions = [{ group: to, index: reserved[0]?.index ?? 0 }];
     const results = new Map<number, FinalResult>();
     crossTransfers.forEach((crossTransfer, i) => {
       const decision = decided[i] as AppliedRecord;
@@ -362,7 +362,7 @@ export class CrossTransferDriver implements SeenPartitions {
       results.set(crossTransfer.start, {
         outcome,
         index: decision.index,
-        others: resultAt(i) === ResultCode.OK ? credited : [],
+        others: resultAt(i) === ResultCode.OK ? creditPositions : [],
       });
     });
     reply(results);
@@ -483,8 +483,8 @@ export class CrossTransferDriver implements SeenPartitions {
 
   private batcherFor(partition: number): CrossTransferBatcher {
     const { partitionAt, time } = this.options;
-    const known = this.batchers.get(partition);
-    if (known) return known;
+    const existingBatcher = this.batchers.get(partition);
+    if (existingBatcher) return existingBatcher;
     const batcher = new CrossTransferBatcher(partition, () => partitionAt(partition), this, time);
     this.batchers.set(partition, batcher);
     return batcher;
@@ -538,8 +538,8 @@ export function linkOutcomes(rows: Buffer): void {
     results.push({ at, result: rows.readUInt8(at), isReplay });
   }
   const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
-  const isDone = results.every(({ result }) => result === (OK as number));
-  if (isDone || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
+  const allSucceeded = results.every(({ result }) => result === (OK as number));
+  if (allSucceeded || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
   // EXISTS_WITH_DIFFERENT_TRANSFERS applies to the whole transaction, not to one transfer.
   const isOtherTransaction = results.some(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number));
   const isRetry = results.every(({ isReplay }) => isReplay);
@@ -547,9 +547,9 @@ export function linkOutcomes(rows: Buffer): void {
     ({ result, isReplay }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isReplay),
   );
   for (const { at, result } of results) {
-    const own = result === (OK as number) ? EXISTS : result;
-    const linked = at === cause?.at ? own : LINKED_TRANSFER_FAILED;
-    rows.writeUInt8(isOtherTransaction ? EXISTS_WITH_DIFFERENT_TRANSFERS : linked, at);
+    const ownResult = result === (OK as number) ? EXISTS : result;
+    const linkedResult = at === cause?.at ? ownResult : LINKED_TRANSFER_FAILED;
+    rows.writeUInt8(isOtherTransaction ? EXISTS_WITH_DIFFERENT_TRANSFERS : linkedResult, at);
     if (!isRetry)
       rows.writeUInt16LE(rows.readUInt16LE(at + 2) & ~(OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE), at + 2);
     rows.fill(0, at + AMOUNT_AT, at + AMOUNT_AT + 16);

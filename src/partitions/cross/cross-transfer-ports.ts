@@ -37,10 +37,15 @@ export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver,
     const deadline = now() + deadlineMs;
     driver.assertCapacity(count);
     const committed = await write(request, deadlineMs);
-    const drivenHere = linked.filter(({ isDrivenHere }) => isDrivenHere);
-    return drivenHere.length === 0 && linked.length === count
+    const locallyDrivenRecords = linked.filter(({ isDrivenHere }) => isDrivenHere);
+    return locallyDrivenRecords.length === 0 && linked.length === count
       ? committed
-      : driver.complete(committed, deadline - now(), transactionRanges(drivenHere, committed.outcomes), request.trace);
+      : driver.complete(
+          committed,
+          deadline - now(),
+          transactionRanges(locallyDrivenRecords, committed.outcomes),
+          request.trace,
+        );
   };
 }
 
@@ -94,8 +99,8 @@ function findStartRecords(chunk: Buffer): { readonly count: number; readonly lin
 
 function transactionRanges(records: readonly LinkedRecord[], outcomes: Buffer): readonly TransactionRange[] {
   return records.flatMap(({ at, size }) => {
-    const row = at * OUTCOME_ROW_BYTES;
-    if (isLegRow(outcomes, row)) return [{ first: at, size: readLegMark(outcomes, row).size }];
+    const rowStart = at * OUTCOME_ROW_BYTES;
+    if (isLegRow(outcomes, rowStart)) return [{ first: at, size: readLegMark(outcomes, rowStart).size }];
     return size > 0 ? [{ first: at, size }] : [];
   });
 }

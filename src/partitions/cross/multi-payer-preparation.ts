@@ -82,13 +82,15 @@ export class MultiPayerPreparation {
     for (let first = 0; first < proposals.length;) {
       const end = this.isOrdered ? this.endOfRound(first) : proposals.length;
       const haveResponded = yield* this.start(this.roundOf(first, end), true);
-      let next = first;
-      while (next < end && isOpen(begun[next])) next++;
-      if (!haveResponded || (!this.isOrdered && next < end)) return undefined;
-      const reserved = proposals.slice(first, next).flatMap((_, i) => this.reservationAt(first + i) ?? []);
-      const failure = yield* this.reservations.reserve(reserved);
-      if (failure || (next < end && (next === first || begun[next]))) return failure;
-      first = next;
+      let firstNotOpenAt = first;
+      while (firstNotOpenAt < end && isOpen(begun[firstNotOpenAt])) firstNotOpenAt++;
+      if (!haveResponded || (!this.isOrdered && firstNotOpenAt < end)) return undefined;
+      const roundReservations = proposals
+        .slice(first, firstNotOpenAt)
+        .flatMap((_, i) => this.reservationAt(first + i) ?? []);
+      const failure = yield* this.reservations.reserve(roundReservations);
+      if (failure || (firstNotOpenAt < end && (firstNotOpenAt === first || begun[firstNotOpenAt]))) return failure;
+      first = firstNotOpenAt;
     }
     return yield* this.reservations.openPayees();
   }
@@ -98,22 +100,22 @@ export class MultiPayerPreparation {
    * record cannot start them later. Returns false if a partition has not responded.
    */
   *cancelOthers(mayTimeOut: boolean): StepSequence<boolean> {
-    const missing = [...this.begun.keys()].filter((at) => this.begun[at] === undefined);
-    return yield* this.start(new Map(missing.map((at) => [at, { isCancelled: this.isOrdered }])), mayTimeOut);
+    const unstartedIndexes = [...this.begun.keys()].filter((at) => this.begun[at] === undefined);
+    return yield* this.start(new Map(unstartedIndexes.map((at) => [at, { isCancelled: this.isOrdered }])), mayTimeOut);
   }
 
   private endOfRound(first: number): number {
     const [payees, ids] = [new Set<string>(), new Set<string>()];
     for (let at = first; at < this.proposals.length; at++) {
       const { transfer } = this.proposals[at] as Proposal;
-      const referenced = transfer.kind === 'refer' ? mapKeyOf(transfer.to) : undefined;
-      if (payees.has(nameOf(transfer.debit)) || (referenced !== undefined && ids.has(referenced))) return at;
+      const referencedIdKey = transfer.kind === 'refer' ? mapKeyOf(transfer.to) : undefined;
+      if (payees.has(nameOf(transfer.debit)) || (referencedIdKey !== undefined && ids.has(referencedIdKey))) return at;
       payees.add(nameOf(transfer.credit));
       ids.add(mapKeyOf(transfer.id));
-      if (referenced === undefined || !changesHold(transfer)) continue;
+      if (referencedIdKey === undefined || !changesHold(transfer)) continue;
       // The released amount returns to the payer, so the payer also counts as receiving money.
       payees.add(nameOf(transfer.debit));
-      ids.add(referenced);
+      ids.add(referencedIdKey);
     }
     return this.proposals.length;
   }
@@ -122,17 +124,17 @@ export class MultiPayerPreparation {
   private roundOf(first: number, end: number): ReadonlyMap<number, Partial<Start>> {
     const round = new Map<number, Partial<Start>>();
     /** Maps each payer's partition to the most recent proposal for that partition. */
-    const previous = new Map<number, number>();
+    const previousStartByPartition = new Map<number, number>();
     for (let at = first; at < end; at++) {
       const { multiPayer, start, transfer, proposal } = this.proposals[at] as Proposal;
       const isRefused = proposal.isLocal === true && proposal.payeeRefusal !== undefined;
-      const order = {
+      const orderingFields = {
         ...(!isRefused && this.progress.startFieldsOf(transfer)),
         isTentative: at > first,
-        follows: previous.get(multiPayer.from),
+        follows: previousStartByPartition.get(multiPayer.from),
       };
-      if (this.begun[at] === undefined) round.set(at, this.isOrdered ? order : {});
-      previous.set(multiPayer.from, start);
+      if (this.begun[at] === undefined) round.set(at, this.isOrdered ? orderingFields : {});
+      previousStartByPartition.set(multiPayer.from, start);
     }
     return round;
   }
@@ -177,8 +179,8 @@ export class MultiPayerPreparation {
     this.progress.add(proposal.transfer, begun.outcome);
     if (changesHold(proposal.transfer)) return undefined;
     const { amount, ledgerNumber, scale } = decodeOutcomeRow(begun.outcome);
-    const started = { ...proposal, ledger: this.coordinator.ledgerCode(ledgerNumber), scale, amount };
-    const record = { allowance, ...reservationOf(started, referenceTo(proposal, begun)) };
+    const startedTransfer = { ...proposal, ledger: this.coordinator.ledgerCode(ledgerNumber), scale, amount };
+    const record = { allowance, ...reservationOf(startedTransfer, referenceTo(proposal, begun)) };
     return { at, partition: proposal.to, record: () => record };
   }
 }

@@ -40,8 +40,8 @@ export function resultsOf(
   const isCause = (result: ResultCode): boolean =>
     result !== OK && result !== LINKED_TRANSFER_FAILED && !(hasUnreachablePartition && result === EXISTS);
   // A retried transaction fails for the same reason as the first time.
-  const refusedBefore = isOrdered ? -1 : begun.findIndex(isRefusedBefore);
-  const at = refusedBefore >= 0 ? refusedBefore : results.findIndex(isCause);
+  const earlierRefusalIndex = isOrdered ? -1 : begun.findIndex(isRefusedBefore);
+  const at = earlierRefusalIndex >= 0 ? earlierRefusalIndex : results.findIndex(isCause);
   // If no transfer caused the failure, another leader has cancelled the transfers.
   return resultsAfter({ at: Math.max(at, 0), result: results[at] ?? PARTITION_UNAVAILABLE }, results.length);
 }

@@ -29,7 +29,7 @@ const { OK, PENDING_TRANSFER_NOT_FOUND } = ResultCode;
  */
 export class MultiPayerTransaction {
   /** The index of each transfer, by its id. */
-  private readonly indexes: ReadonlyMap<string, number>;
+  private readonly indexByTransferId: ReadonlyMap<string, number>;
 
   /**
    * Creates the driver of one transaction.
@@ -39,7 +39,7 @@ export class MultiPayerTransaction {
     private readonly proposals: readonly Proposal[],
     private readonly coordinator: Coordinator,
   ) {
-    this.indexes = new Map(proposals.map(({ transfer }, at) => [mapKeyOf(transfer.id), at]));
+    this.indexByTransferId = new Map(proposals.map(({ transfer }, at) => [mapKeyOf(transfer.id), at]));
   }
 
   /**
@@ -115,16 +115,16 @@ export class MultiPayerTransaction {
     posts: boolean,
     reply: Reply,
   ): StepSequence<boolean> {
-    const open = this.proposals.flatMap((proposal, at) => {
+    const openProposals = this.proposals.flatMap((proposal, at) => {
       const record = begun[at] as AppliedRecord;
       if (!isOpen(record)) return [];
       return [
         { at, record, reference: referenceTo(proposal, record), settlement: this.settlementAt(at, begun, posts) },
       ];
     });
-    const steps = open.flatMap(({ at, reference, settlement }): Step[] => {
+    const steps = openProposals.flatMap(({ at, reference, settlement }): Step[] => {
       const result = decodeOutcomeRow((decided[at] as AppliedRecord).outcome).result;
-      const hasNewRules = this.proposals[at]?.proposal.isOrdered;
+      const usesOrderedRules = this.proposals[at]?.proposal.isOrdered;
       return [
         {
           partition: reference.from,
@@ -132,8 +132,8 @@ export class MultiPayerTransaction {
             kind: 'decide_crossing',
             start: reference.start,
             result,
-            namesTransaction: hasNewRules,
-            countsOnce: hasNewRules,
+            namesTransaction: usesOrderedRules,
+            countsOnce: usesOrderedRules,
           }),
         },
         ...(settlement ? [settlement] : []),
@@ -141,19 +141,19 @@ export class MultiPayerTransaction {
     });
     const responses = yield* submitSteps(steps, false);
     if (!responses.every(hasResponded)) return false;
-    let next = 0;
-    const finalResults = open.map(({ at, record, reference, settlement }) => {
-      const payer = responses[next++] as AppliedRecord;
+    let nextResponseIndex = 0;
+    const finalResults = openProposals.map(({ at, record, reference, settlement }) => {
+      const payerRecord = responses[nextResponseIndex++] as AppliedRecord;
       const flags = record.outcome.readUInt16LE(2) & OutcomeFlag.OPENED_DEBIT;
-      const finalResult = this.payerResultOf(at, record, payer, decided[at]?.index ?? 0, flags);
+      const finalResult = this.payerResultOf(at, record, payerRecord, decided[at]?.index ?? 0, flags);
       if (settlement === undefined) return finalResult;
-      const [to, payee] = [settlement.partition, responses[next++] as AppliedRecord];
+      const [to, payee] = [settlement.partition, responses[nextResponseIndex++] as AppliedRecord];
       assertSettled(payee, { ...reference, to, posts });
       return { ...finalResult, others: [...finalResult.others, { group: to, index: payee.index }] };
     });
     // If another node has already finished some transfers, their outcomes are gone. The caller then gets the result by
     // retrying.
-    if (posts && open.length === begun.length && !responses.some(isAlreadyFinished)) reply(finalResults);
+    if (posts && openProposals.length === begun.length && !responses.some(isAlreadyFinished)) reply(finalResults);
     return true;
   }
 
@@ -166,8 +166,8 @@ export class MultiPayerTransaction {
     const { transfer, to } = proposal;
     if (proposal.proposal.isLocal === true) return undefined;
     const holdId = transfer.kind === 'refer' && changesHold(transfer) ? mapKeyOf(transfer.to) : undefined;
-    const own = holdId === undefined ? undefined : begun[this.indexes.get(holdId) ?? -1];
-    const holdStart = own ? decodeOutcomeRow(own.outcome).offset : proposal.holdStart;
+    const ownHoldRecord = holdId === undefined ? undefined : begun[this.indexByTransferId.get(holdId) ?? -1];
+    const holdStart = ownHoldRecord ? decodeOutcomeRow(ownHoldRecord.outcome).offset : proposal.holdStart;
     const amount = startedAmountOf(transfer, started.outcome);
     const record = settlementOf(
       { ...proposal, kind: kindOf(transfer), holdStart, amount },
@@ -183,17 +183,17 @@ export class MultiPayerTransaction {
    * order, a crash could leave transfers open in a payer's partition with no driver to find them.
    */
   private *finish(begun: readonly AppliedRecord[]): StepSequence<boolean> {
-    const finishIn = (partition: number, starts: readonly number[]): Step => ({
+    const finishStepFor = (partition: number, starts: readonly number[]): Step => ({
       partition,
       record: () => ({ kind: 'finish_crossings', starts }),
     });
     const payerSteps = this.proposals.flatMap((proposal, at) => {
       const record = begun[at] as AppliedRecord;
-      return isOpen(record) ? finishIn(proposal.multiPayer.from, [referenceTo(proposal, record).start]) : [];
+      return isOpen(record) ? finishStepFor(proposal.multiPayer.from, [referenceTo(proposal, record).start]) : [];
     });
     if ((yield* submitSteps(payerSteps, false)).includes(undefined)) return false;
     const starts = this.proposals.map(({ start }) => start);
-    return !(yield* submitSteps([finishIn(this.coordinator.partition, starts)], false)).includes(undefined);
+    return !(yield* submitSteps([finishStepFor(this.coordinator.partition, starts)], false)).includes(undefined);
   }
 
   /**

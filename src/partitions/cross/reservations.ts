@@ -27,7 +27,7 @@ export interface Failure {
  * checked. The account is opened once everything else has succeeded, so that a refused transaction creates no account.
  */
 export class Reservations {
-  private readonly deferred: Reservation[] = [];
+  private readonly deferredReservations: Reservation[] = [];
   /** Maps each account name to the index of the last transfer that uses the account. */
   private readonly lastUses = new Map<string, number>();
 
@@ -47,7 +47,7 @@ export class Reservations {
   /** Makes the reservations, and returns the first transfer that a payee refuses. */
   *reserve(reservations: readonly Reservation[]): StepSequence<Failure | undefined> {
     const results = yield* resultsOf(reservations.map((reservation) => this.firstAttemptOf(reservation)));
-    this.deferred.push(...reservations.filter((_, i) => results[i] === ResultCode.RECORD_UNUSED));
+    this.deferredReservations.push(...reservations.filter((_, i) => results[i] === ResultCode.RECORD_UNUSED));
     return firstFailureOf(reservations, results);
   }
 
@@ -56,7 +56,7 @@ export class Reservations {
    * meantime.
    */
   *openPayees(): StepSequence<Failure | undefined> {
-    return firstFailureOf(this.deferred, yield* resultsOf(this.deferred));
+    return firstFailureOf(this.deferredReservations, yield* resultsOf(this.deferredReservations));
   }
 
   /**
@@ -84,11 +84,11 @@ export function* resultsToDecide(
   mayDefer: boolean,
 ): StepSequence<readonly ResultCode[]> {
   const [first] = started;
-  const failed = ResultCode.LINKED_TRANSFER_FAILED;
+  const linkedFailureResult = ResultCode.LINKED_TRANSFER_FAILED;
   if (first === undefined) return [];
-  if (first.decision !== undefined) return started.map(({ decision }) => decision?.result ?? failed);
+  if (first.decision !== undefined) return started.map(({ decision }) => decision?.result ?? linkedFailureResult);
   // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
-  if (first.group !== undefined && first.group.size > started.length) return started.map(() => failed);
+  if (first.group !== undefined && first.group.size > started.length) return started.map(() => linkedFailureResult);
   // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
   if (endsHold(first)) return started.map(() => ResultCode.OK);
   const reservations = new Reservations(

@@ -37,8 +37,8 @@ export function* submitSteps(
     mayTimeOut,
     records: () => steps.filter((step) => step.partition === partition).map(({ record }) => record()),
   }));
-  const unread = new Map(partitions.map((partition, i) => [partition, responses[i]?.values()]));
-  return steps.map(({ partition }) => unread.get(partition)?.next().value);
+  const unreadResponses = new Map(partitions.map((partition, i) => [partition, responses[i]?.values()]));
+  return steps.map(({ partition }) => unreadResponses.get(partition)?.next().value);
 }
 
 export async function runSequence<T>(

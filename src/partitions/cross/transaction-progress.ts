@@ -31,19 +31,19 @@ type StartFields = Pick<StartCrossTransferCommand, 'allowance' | 'available' | '
  */
 export class TransactionProgress {
   /** How much more each account can pay and can receive because of the transfers so far, keyed by account name. */
-  private readonly canPay = new Map<string, bigint>();
-  private readonly canReceive = new Map<string, bigint>();
+  private readonly payerAllowances = new Map<string, bigint>();
+  private readonly payeeAllowances = new Map<string, bigint>();
   /** What is left of each referenced transfer, keyed by that transfer's id. */
   private readonly remainders = new Map<string, Remainder>();
 
   /** Returns the fields of the `start` record that depend on the transfers added so far. */
   startFieldsOf(transfer: CrossTransferRequest): StartFields {
-    const allowance = this.canPay.get(nameOf(transfer.debit));
+    const allowance = this.payerAllowances.get(nameOf(transfer.debit));
     const remainder = transfer.kind === 'refer' ? this.remainders.get(mapKeyOf(transfer.to)) : undefined;
     if (remainder === undefined) return { allowance };
     // A reversal without an amount asks for everything that the transfer moved.
-    const exceeds = remainder.isReduced === true && transfer.amount === undefined;
-    const payeeRefusal = exceeds ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED : remainder.ended;
+    const exceedsRemainder = remainder.isReduced === true && transfer.amount === undefined;
+    const payeeRefusal = exceedsRemainder ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED : remainder.ended;
     return {
       allowance,
       available: remainder.available,
@@ -54,7 +54,7 @@ export class TransactionProgress {
 
   /** Returns the extra amount that the payee can receive because of the transfers added so far. */
   payeeAllowanceOf({ credit }: CrossTransferRequest): bigint | undefined {
-    return this.canReceive.get(nameOf(credit));
+    return this.payeeAllowances.get(nameOf(credit));
   }
 
   /**
@@ -66,25 +66,30 @@ export class TransactionProgress {
     const { offset: start } = decodeOutcomeRow(outcome);
     const moved = kind === 'pending' || kind === 'void' ? 0n : amount;
     const [payer, payee] = [nameOf(transfer.debit), nameOf(transfer.credit)];
-    increase(this.canPay, payee, moved);
-    increase(this.canReceive, payer, moved);
+    increase(this.payerAllowances, payee, moved);
+    increase(this.payeeAllowances, payer, moved);
     this.remainders.set(mapKeyOf(transfer.id), { start, available: amount });
     if (transfer.kind === 'transfer') return;
     const key = mapKeyOf(transfer.to);
-    const before = this.remainders.get(key);
+    const previousRemainder = this.remainders.get(key);
     if (kind === 'reversal') {
-      if (before) this.remainders.set(key, { ...before, available: before.available - amount, isReduced: true });
+      if (previousRemainder)
+        this.remainders.set(key, {
+          ...previousRemainder,
+          available: previousRemainder.available - amount,
+          isReduced: true,
+        });
       return;
     }
-    const held = before?.available ?? u128FromBytes(outcome, AMOUNT_AT);
+    const held = previousRemainder?.available ?? u128FromBytes(outcome, AMOUNT_AT);
     const staysOpen = transfer.keepRest === true && amount < held;
-    const returned = (staysOpen ? amount : held) - moved;
-    increase(this.canPay, payer, returned);
-    increase(this.canReceive, payee, returned);
+    const returnedAmount = (staysOpen ? amount : held) - moved;
+    increase(this.payerAllowances, payer, returnedAmount);
+    increase(this.payeeAllowances, payee, returnedAmount);
     const ended =
       kind === 'post' ? ResultCode.PENDING_TRANSFER_ALREADY_POSTED : ResultCode.PENDING_TRANSFER_ALREADY_VOIDED;
-    const rest = staysOpen ? { available: held - amount } : { available: held, ended };
-    this.remainders.set(key, { start: before?.start ?? start, ...rest });
+    const remainderFields = staysOpen ? { available: held - amount } : { available: held, ended };
+    this.remainders.set(key, { start: previousRemainder?.start ?? start, ...remainderFields });
   }
 }
 
@@ -93,9 +98,12 @@ export class TransactionProgress {
  * amount cannot be read from the outcome, which has the hold's amount instead.
  */
 export function startedAmountOf(transfer: CrossTransferRequest, outcome: Buffer): bigint {
-  const given = changesHold(transfer) ? transfer.amount : undefined;
-  if (given === undefined) return u128FromBytes(outcome, AMOUNT_AT);
-  const parsed = 'minor' in given ? given : minorFromText(given.text, decodeOutcomeRow(outcome).scale, 'half_up');
+  const requestedAmount = changesHold(transfer) ? transfer.amount : undefined;
+  if (requestedAmount === undefined) return u128FromBytes(outcome, AMOUNT_AT);
+  const parsed =
+    'minor' in requestedAmount
+      ? requestedAmount
+      : minorFromText(requestedAmount.text, decodeOutcomeRow(outcome).scale, 'half_up');
   if ('minor' in parsed) return parsed.minor;
   throw new Error('A partition has started a transfer whose amount is invalid.');
 }

@@ -59,17 +59,17 @@ export function refusalsOf(
   if (first === undefined || (first.group === undefined && first.crossTransfer && record === undefined)) return [];
   const command = record && commandOfRecordValue(record);
   const start = command?.kind === 'start_crossing' ? command : undefined;
-  const original = start?.transfer.group;
+  const originalTransaction = start?.transfer.group;
   const id = transfers[0]?.group?.id;
-  if (id === undefined || (first.group ?? (original && formatId(original.id))) !== formatId(id))
+  if (id === undefined || (first.group ?? (originalTransaction && formatId(originalTransaction.id))) !== formatId(id))
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
   // In these cases, the payers' partitions have stored the transaction and have already compared the retry with the
   // original.
-  if (original === undefined || start?.multiPayer) return [];
+  if (originalTransaction === undefined || start?.multiPayer) return [];
   // The records of any other transaction have consecutive offsets.
   const isSame =
-    original.index === 0 &&
-    original.size === transfers.length &&
+    originalTransaction.index === 0 &&
+    originalTransaction.size === transfers.length &&
     stored.every((one, i) => one?.crossTransfer?.start === (first.crossTransfer?.start ?? 0) + i);
   return isSame ? [] : transfers.map(() => ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
 }

@@ -53,9 +53,9 @@ export class AccountsPort implements WatchPort {
       if (lagging.length === 0) {
         const result = this.tryRead(involved, read);
         if (result) return result;
-        if (remainingMs() <= pauseMs) throw stillInFlight();
+        if (remainingMs() <= pauseMs) throw stillInFlightError();
         await pause(set.time, pauseMs);
-      } else if (set.time.now() >= deadline) throw stillLagging();
+      } else if (set.time.now() >= deadline) throw stillLaggingError();
       else await this.catchUp(lagging, awaited, consistency, remainingMs());
     }
   }
@@ -75,7 +75,7 @@ export class AccountsPort implements WatchPort {
         const token = set.tokenOf(remote.positions(partitions));
         return { value: result.value, position: { ...(positions[0] as NodePosition), token } };
       }
-      if (remainingMs() <= pauseMs + MAX_LOOKUP_PAUSE_MS) throw stillInFlight();
+      if (remainingMs() <= pauseMs + MAX_LOOKUP_PAUSE_MS) throw stillInFlightError();
       await pause(set.time, pauseMs);
     }
   }
@@ -175,11 +175,11 @@ export class AccountsPort implements WatchPort {
     const isStale = level === 'STALE';
     const controller = new AbortController();
     try {
-      const applied = lagging.map(async (partition) =>
+      const applyWaits = lagging.map(async (partition) =>
         set.port(partition).waitForOffset((needed.get(partition) ?? 0) - 1, controller.signal),
       );
       const timeoutMs = isStale ? Math.min(STALE_WAIT_MS, deadlineMs / 2) : deadlineMs;
-      await Promise.race([Promise.all(applied), set.barrier(lagging, { level: 'LINEARIZABLE' }, timeoutMs)]);
+      await Promise.race([Promise.all(applyWaits), set.barrier(lagging, { level: 'LINEARIZABLE' }, timeoutMs)]);
     } catch (error) {
       // A stale read is answered even if this node cannot reach a leader.
       if (!isStale || !(error instanceof NodeError)) throw error;
@@ -189,12 +189,12 @@ export class AccountsPort implements WatchPort {
   }
 }
 
-function stillInFlight(): NodeError {
+function stillInFlightError(): NodeError {
   const message = 'The transfer is in flight between two partitions and may still succeed. Look it up again.';
   return new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200 });
 }
 
-function stillLagging(): NodeError {
+function stillLaggingError(): NodeError {
   const message = 'One partition of the ledger lags behind the others on this node. Try again, or ask another node.';
   return new NodeError('STALE_READ', message, { retryAfterMs: 200 });
 }

@@ -91,7 +91,7 @@ export class CommittedView extends PartitionedReader {
   private findChangedHolds(): ReadonlyMap<number, readonly Correction[]> {
     const corrections = new Map<number, Correction[]>();
     /** The state of each hold after the changes found so far. */
-    const changed = new Map<string, HeldAmount>();
+    const heldAmountsByHold = new Map<string, HeldAmount>();
     for (const from of this.partitions()) {
       for (const transfer of this.inFlightIn(from).open()) {
         const changesHold = usesExistingHold(transfer.kind) || transfer.kind === 'increase';
@@ -99,14 +99,14 @@ export class CommittedView extends PartitionedReader {
         const key = `${from} ${transfer.holdStart}`;
         const payee = this.inFlightIn(transfer.to);
         const hold =
-          changed.get(key) ??
+          heldAmountsByHold.get(key) ??
           payee.incomingHold(from, transfer.holdStart) ??
           reservedHold(payee.incomingAt(from, transfer.holdStart));
         if (!hold || payee.hasSettled(from, transfer.start)) continue;
         // An increase needs no correction here. The payee's partition has reserved the additional amount, so the
         // increase is handled as an incoming transfer.
         const correction = transfer.kind === 'increase' ? undefined : holdChange(hold, transfer);
-        changed.set(key, { ...hold, amount: hold.amount + (correction?.pending ?? transfer.moved) });
+        heldAmountsByHold.set(key, { ...hold, amount: hold.amount + (correction?.pending ?? transfer.moved) });
         if (!correction) continue;
         for (const local of [hold.debit, hold.credit]) {
           const handle = globalHandle(transfer.to, local);

@@ -36,12 +36,14 @@ export function earliestCut(versions: ReadonlyMap<number, readonly StateVersion[
   const cut = new Map([...versions.keys()].map((partition) => [partition, 0]));
   for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
-    const chosen = [...cut].flatMap(([partition, at]) => versions.get(partition)?.[at] ?? []);
+    const chosenVersions = [...cut].flatMap(([partition, at]) => versions.get(partition)?.[at] ?? []);
     for (const [partition, own] of versions) {
-      const last = own.at(-1)?.nextOffset ?? 0;
-      const existing = chosen.filter(({ dependencies }) => (dependencies.get(partition) ?? 0) <= last);
-      const needed = requiredOffsetIn(partition, existing);
-      const at = own.findIndex(({ nextOffset }) => nextOffset >= needed);
+      const lastOffset = own.at(-1)?.nextOffset ?? 0;
+      const reachableVersions = chosenVersions.filter(
+        ({ dependencies }) => (dependencies.get(partition) ?? 0) <= lastOffset,
+      );
+      const requiredOffset = requiredOffsetIn(partition, reachableVersions);
+      const at = own.findIndex(({ nextOffset }) => nextOffset >= requiredOffset);
       if (at <= (cut.get(partition) ?? 0)) continue;
       cut.set(partition, at);
       hasChanged = true;
@@ -80,12 +82,12 @@ export async function fetchCut(partitions: readonly QueriedPartition[], remainin
     recordings.forEach(({ queried }, i) => (queried.known = answers[i]));
   } catch (error) {
     // Failures can be ignored: a recording that is not dropped here ends after its idle timeout.
-    void Promise.allSettled(starts.map(drop));
+    void Promise.allSettled(starts.map(discardRecording));
     throw error;
   }
 }
 
-async function drop(start: Promise<Recording>): Promise<void> {
+async function discardRecording(start: Promise<Recording>): Promise<void> {
   const { call, number } = await start;
   await call('dropRecording', [number], STEP_TIMEOUT_MS);
 }

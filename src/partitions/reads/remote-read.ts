@@ -69,21 +69,23 @@ export class RemoteRead {
         isConsistent(this.versions())
       )
         return { value: resultOf(attempt) };
-      else hasConsistentCut = await this.cut();
+      else hasConsistentCut = await this.fetchConsistentCut();
     }
   }
 
   private async fetchMissing(): Promise<void> {
     const { set, consistency, remainingMs } = this.options;
     const { incomplete } = this.attempts;
-    const added = incomplete.map(({ partition }) => partition).filter((partition) => !this.awaited.has(partition));
-    if (added.length > 0) await set.barrier(added, consistency, remainingMs());
-    for (const partition of added) this.awaited.add(partition);
+    const addedPartitions = incomplete
+      .map(({ partition }) => partition)
+      .filter((partition) => !this.awaited.has(partition));
+    if (addedPartitions.length > 0) await set.barrier(addedPartitions, consistency, remainingMs());
+    for (const partition of addedPartitions) this.awaited.add(partition);
     await this.attempts.fetch(incomplete, remainingMs());
   }
 
   /** Fetches answers that form a consistent cut. Resolves to false if the caller has to try again. */
-  private async cut(): Promise<boolean> {
+  private async fetchConsistentCut(): Promise<boolean> {
     const { set, consistency, remainingMs } = this.options;
     const isStale = consistency.level === 'STALE';
     const staleMs = (): number => Math.min(STALE_WAIT_MS, remainingMs() / 2);

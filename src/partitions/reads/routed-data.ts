@@ -6,7 +6,7 @@ import { type PartitionedReader } from '../ledger-reader';
  * first command whose accounts have not been fetched. Without prefetching, the router would need one round trip per
  * command.
  */
-export function touchRouted(command: Command, reader: PartitionedReader): void {
+export function touchRoutingData(command: Command, reader: PartitionedReader): void {
   if (command.kind === 'transfer') {
     const { debit, credit, ledger } = command;
     const hasNames = 'name' in debit && 'name' in credit;

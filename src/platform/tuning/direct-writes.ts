@@ -17,7 +17,7 @@ const BLOCK_BYTES = 4096;
  * long file is written.
  */
 const STAGING_BUFFER_BYTES = 4 * 1024 * 1024;
-const STAGING_BUFFERS = 2;
+const STAGING_BUFFER_COUNT = 2;
 const WASM_PAGE_BYTES = 65536;
 
 /** The part of the WebAssembly API that is used here. TypeScript declares it only in its browser libraries. */
@@ -45,7 +45,7 @@ export type WriteCall = (bytes: Buffer, position: number) => Promise<number>;
 export class DirectWrites {
   /** The staging buffers that are not in use. Undefined before the first write. */
   private freeBuffers: Buffer[] | undefined;
-  private waiting: ((staging: Buffer) => void)[] = [];
+  private bufferWaiters: ((staging: Buffer) => void)[] = [];
   private unsupported = fs.constants.O_DIRECT === undefined;
 
   /**
@@ -81,7 +81,7 @@ export class DirectWrites {
   async writeBlocks(parts: readonly Buffer[], position: number, write: WriteCall): Promise<number> {
     for (let written = 0; ;) {
       const count = await this.withStagingBuffer((staging) => {
-        const bytes = fill(staging, parts, written);
+        const bytes = fillStagingBuffer(staging, parts, written);
         return bytes === 0 ? 0 : write(staging.subarray(0, bytes), position + written);
       });
       written += count;
@@ -93,7 +93,8 @@ export class DirectWrites {
   private async withStagingBuffer(use: (staging: Buffer) => number | Promise<number>): Promise<number> {
     this.freeBuffers ??= this.allocateStagingBuffers();
     if (this.unsupported) return 0;
-    const staging = this.freeBuffers.pop() ?? (await new Promise<Buffer>((resolve) => this.waiting.push(resolve)));
+    const staging =
+      this.freeBuffers.pop() ?? (await new Promise<Buffer>((resolve) => this.bufferWaiters.push(resolve)));
     try {
       return await use(staging);
     } catch (error) {
@@ -102,8 +103,8 @@ export class DirectWrites {
       this.unsupported = true;
       return 0;
     } finally {
-      const next = this.waiting.shift();
-      if (next) next(staging);
+      const nextWaiter = this.bufferWaiters.shift();
+      if (nextWaiter) nextWaiter(staging);
       else this.freeBuffers.push(staging);
     }
   }
@@ -114,9 +115,9 @@ export class DirectWrites {
    */
   private allocateStagingBuffers(): Buffer[] {
     try {
-      const pages = (STAGING_BUFFERS * STAGING_BUFFER_BYTES) / WASM_PAGE_BYTES;
+      const pages = (STAGING_BUFFER_COUNT * STAGING_BUFFER_BYTES) / WASM_PAGE_BYTES;
       const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages });
-      return Array.from({ length: STAGING_BUFFERS }, (_, i) =>
+      return Array.from({ length: STAGING_BUFFER_COUNT }, (_, i) =>
         Buffer.from(buffer, i * STAGING_BUFFER_BYTES, STAGING_BUFFER_BYTES),
       );
     } catch {
@@ -131,13 +132,14 @@ export class DirectWrites {
  * Copies as much of `parts` as fits into the staging buffer, after skipping `skipped` bytes. Returns the number of
  * bytes copied.
  */
-function fill(staging: Buffer, parts: readonly Buffer[], skipped: number): number {
-  let filled = 0;
+function fillStagingBuffer(staging: Buffer, parts: readonly Buffer[], skipped: number): number {
+  let filledBytes = 0;
   let from = skipped;
   for (const part of parts) {
-    if (from < part.length) filled += copyInto(staging, filled, part.subarray(from, from + staging.length - filled));
+    if (from < part.length)
+      filledBytes += copyInto(staging, filledBytes, part.subarray(from, from + staging.length - filledBytes));
     from = Math.max(0, from - part.length);
-    if (filled === staging.length) break;
+    if (filledBytes === staging.length) break;
   }
-  return filled;
+  return filledBytes;
 }

@@ -18,7 +18,7 @@ const SHELL_SCRIPT =
 export class FilePreallocator {
   private shell: ChildProcessByStdio<Writable, Readable, null> | undefined;
   private unsupported = process.platform !== 'linux';
-  private readonly waiting: ((isReserved: boolean) => void)[] = [];
+  private readonly pendingResolvers: ((isReserved: boolean) => void)[] = [];
 
   /**
    * Allocates `bytes` of disk space for a file.
@@ -27,7 +27,7 @@ export class FilePreallocator {
   reserve(path: string, bytes: number): Promise<boolean> {
     if (this.unsupported || path.includes('\n')) return Promise.resolve(false);
     return new Promise((resolve) => {
-      this.waiting.push(resolve);
+      this.pendingResolvers.push(resolve);
       try {
         this.shell ??= this.start();
         this.keepAlive(true);
@@ -46,15 +46,15 @@ export class FilePreallocator {
     // Ignore write errors: the handlers above already detect that the shell has exited.
     shell.stdin.on('error', () => undefined);
     createInterface({ input: shell.stdout }).on('line', (status) => {
-      this.waiting.shift()?.(status === '0');
-      if (this.waiting.length === 0) this.keepAlive(false);
+      this.pendingResolvers.shift()?.(status === '0');
+      if (this.pendingResolvers.length === 0) this.keepAlive(false);
     });
     return shell;
   }
 
   private disable(): void {
     this.unsupported = true;
-    for (const resolve of this.waiting.splice(0)) resolve(false);
+    for (const resolve of this.pendingResolvers.splice(0)) resolve(false);
   }
 
   /** Lets the shell keep this Node.js process from exiting while the shell is busy, but not while the shell is idle. */

@@ -18,7 +18,7 @@ const SLOW_SYNC_MS = 20;
  * After a slow inline sync, later syncs go to the thread pool for a while. That period is this factor times the
  * duration of the slow sync.
  */
-const PAUSE_FACTOR = 200;
+const PAUSE_TO_SYNC_TIME_RATIO = 200;
 const MAX_PAUSE_MS = 60_000;
 
 /**
@@ -38,7 +38,7 @@ const MAX_PAUSE_MS = 60_000;
  */
 export class InlineSyncPolicy {
   private consecutiveFastSyncs = 0;
-  private inFlightInPool = 0;
+  private syncsInThreadPool = 0;
   private pausedUntil = 0;
   private burstMs = 0;
   private updatedAt = 0;
@@ -50,7 +50,7 @@ export class InlineSyncPolicy {
    * @param bytes number of bytes written to the file since its last sync
    */
   allows(bytes: number): boolean {
-    if (bytes > MAX_BYTES || this.inFlightInPool > 0 || this.consecutiveFastSyncs < MIN_CONSECUTIVE_FAST_SYNCS)
+    if (bytes > MAX_BYTES || this.syncsInThreadPool > 0 || this.consecutiveFastSyncs < MIN_CONSECUTIVE_FAST_SYNCS)
       return false;
     const now = this.nowMs();
     return now >= this.pausedUntil && this.burstMsAt(now) < MAX_BURST_MS;
@@ -67,7 +67,7 @@ export class InlineSyncPolicy {
       this.updatedAt = now;
       this.recordDuration(now - startedAt);
       if (now - startedAt > SLOW_SYNC_MS) {
-        this.pausedUntil = now + Math.min(PAUSE_FACTOR * (now - startedAt), MAX_PAUSE_MS);
+        this.pausedUntil = now + Math.min(PAUSE_TO_SYNC_TIME_RATIO * (now - startedAt), MAX_PAUSE_MS);
       }
     }
   }
@@ -79,11 +79,11 @@ export class InlineSyncPolicy {
    */
   async runInThreadPool(bytes: number, sync: () => Promise<void>): Promise<void> {
     const startedAt = this.nowMs();
-    this.inFlightInPool += 1;
+    this.syncsInThreadPool += 1;
     try {
       await sync();
     } finally {
-      this.inFlightInPool -= 1;
+      this.syncsInThreadPool -= 1;
       if (bytes <= MAX_BYTES) this.recordDuration(this.nowMs() - startedAt);
     }
   }

@@ -5,7 +5,7 @@
 const MIN_BYTES = 64 * 1024;
 
 /** One in this many large buffers is counted by the garbage collector. */
-const COUNT_ONE_IN = 3;
+const BUFFERS_PER_COUNTED_BUFFER = 3;
 
 let randomState = 1;
 
@@ -24,7 +24,9 @@ export function rarelyCountedMemory(bytes: number): ArrayBufferLike {
   // This is a linear congruential generator with the constants from Numerical Recipes. Only its upper bits are random
   // enough.
   randomState = (Math.imul(randomState, 1_664_525) + 1_013_904_223) >>> 0;
-  return (randomState >>> 16) % COUNT_ONE_IN === 0 ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes);
+  return (randomState >>> 16) % BUFFERS_PER_COUNTED_BUFFER === 0
+    ? new ArrayBuffer(bytes)
+    : new SharedArrayBuffer(bytes);
 }
 
 /** Like Buffer.allocUnsafe, but with {@link rarelyCountedMemory} for large sizes. */

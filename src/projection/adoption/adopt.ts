@@ -23,27 +23,29 @@ export async function adoptRows(
   { clusterId, group }: ProjectorIdentity,
   source: ProjectionSource,
 ): Promise<void> {
-  const stored = await readCheckpoint(database, group);
-  if (!stored || stored.clusterId === clusterId) return;
+  const storedCheckpoint = await readCheckpoint(database, group);
+  if (!storedCheckpoint || storedCheckpoint.clusterId === clusterId) return;
   const log = new LogSearch(source);
   const commitIndex = await log.commitIndex();
-  const lastShared = await findLastSharedEntry(database, log, stored, commitIndex).catch((cause: unknown) => {
-    const reason = messageOf(cause);
-    throw new Error(
-      `The database holds the rows of cluster ${stored.clusterId}, this node is of cluster ${clusterId}. ${reason} ` +
-        'The rows are left as they are. If they do not belong to this ledger, give the node another database.',
-      { cause },
-    );
-  });
+  const lastSharedEntry = await findLastSharedEntry(database, log, storedCheckpoint, commitIndex).catch(
+    (cause: unknown) => {
+      const reason = messageOf(cause);
+      throw new Error(
+        `The database holds the rows of cluster ${storedCheckpoint.clusterId}, this node is of cluster ${clusterId}. ${reason} ` +
+          'The rows are left as they are. If they do not belong to this ledger, give the node another database.',
+        { cause },
+      );
+    },
+  );
   await database.transaction(async (transaction) => {
     // Raising the epoch fences off a projector of the old cluster.
     const { affected } = await transaction.query(
       `UPDATE ledger.checkpoint SET cluster_id = $1, epoch = epoch + 1
         WHERE partition = $2::text::integer AND cluster_id = $3 AND raft_index = $4::text::bigint`,
-      [clusterId, String(group), stored.clusterId, String(stored.index)],
+      [clusterId, String(group), storedCheckpoint.clusterId, String(storedCheckpoint.index)],
     );
-    if (affected !== 1) throw new Error(`Cluster ${stored.clusterId} is still writing to this database.`);
-    if (lastShared) await rewind(transaction, log, lastShared, stored.clusterId);
+    if (affected !== 1) throw new Error(`Cluster ${storedCheckpoint.clusterId} is still writing to this database.`);
+    if (lastSharedEntry) await rewind(transaction, log, lastSharedEntry, storedCheckpoint.clusterId);
   });
 }
 
@@ -54,27 +56,30 @@ export async function adoptRows(
 async function findLastSharedEntry(
   database: Queries,
   log: LogSearch,
-  stored: StoredCheckpoint,
+  storedCheckpoint: StoredCheckpoint,
   commitIndex: number,
 ): Promise<BatchHeader | undefined> {
   // The hash chain proves that the two logs are equal up to the checkpoint.
-  if (stored.index < commitIndex && (await log.header(stored.index + 1)).previousHash.equals(stored.hash)) {
+  if (
+    storedCheckpoint.index < commitIndex &&
+    (await log.header(storedCheckpoint.index + 1)).previousHash.equals(storedCheckpoint.hash)
+  ) {
     return undefined;
   }
-  const restoredAt = await log.first(commitIndex, ({ time }) => time > stored.batchTime);
+  const restoreIndex = await log.first(commitIndex, ({ time }) => time > storedCheckpoint.batchTime);
   // If rows were written after the restore, they belong to a cluster that kept running, so they must not be adopted.
-  if (restoredAt === 1 || restoredAt > commitIndex || !(await isRestoreEntry(log, restoredAt))) {
+  if (restoreIndex === 1 || restoreIndex > commitIndex || !(await isRestoreEntry(log, restoreIndex))) {
     throw new Error('This cluster was not restored from that one after the last of these rows was written.');
   }
   // A partition without records has no batch to compare, but it also has no rows to lose. Project the partition again
   // from the start.
-  if (stored.offset < 0) return { ...(await log.header(restoredAt)), ...START_OF_LOG };
-  const firstUnshared = await log.first(restoredAt - 1, async (header) => {
-    const next = await nextWithRecords(log, header, restoredAt);
+  if (storedCheckpoint.offset < 0) return { ...(await log.header(restoreIndex)), ...START_OF_LOG };
+  const firstUnsharedIndex = await log.first(restoreIndex - 1, async (header) => {
+    const next = await nextHeaderWithRecords(log, header, restoreIndex);
     return next === undefined || !(await isProjected(database, next));
   });
-  const lastShared = firstUnshared > 1 ? await log.header(firstUnshared - 1) : undefined;
-  if (lastShared && (await isProjected(database, lastShared))) return lastShared;
+  const lastSharedEntry = firstUnsharedIndex > 1 ? await log.header(firstUnsharedIndex - 1) : undefined;
+  if (lastSharedEntry && (await isProjected(database, lastSharedEntry))) return lastSharedEntry;
   throw new Error('None of the rows was made from the log of this cluster.');
 }
 
@@ -88,7 +93,7 @@ async function isRestoreEntry(log: LogSearch, index: number): Promise<boolean> {
 }
 
 /** Returns the first entry that has records, starting at `from` and stopping before `end`. */
-async function nextWithRecords(log: LogSearch, from: BatchHeader, end: number): Promise<BatchHeader | undefined> {
+async function nextHeaderWithRecords(log: LogSearch, from: BatchHeader, end: number): Promise<BatchHeader | undefined> {
   let header = from;
   while (header.count === 0 && header.index + 1 < end) header = await log.header(header.index + 1);
   return header.count > 0 ? header : undefined;

@@ -23,7 +23,7 @@ export async function rewind(
   const offset = to.baseOffset + to.count - 1;
   const time = `(timestamptz 'epoch' + ${to.time} * interval '1 microsecond')`;
   const run = (sql: string): Promise<void> => transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
-  await run(keepTransfersSql(offset, oldClusterId));
+  await run(saveRewoundTransfersSql(offset, oldClusterId));
   // These statements must run first, because they read the rows that are deleted below.
   await run(balancesSql(offset));
   await run(datedTotalsSql(offset));
@@ -43,7 +43,7 @@ export async function rewind(
  * Returns SQL that saves a copy of the transfers to be removed. After a recovery, these rows may be the only record of
  * transfers that were acknowledged and then lost.
  */
-function keepTransfersSql(offset: number, oldClusterId: string): string {
+function saveRewoundTransfersSql(offset: number, oldClusterId: string): string {
   if (!/^[0-9a-f]{32}$/.test(oldClusterId)) throw new Error(`The checkpoint has "${oldClusterId}" as its cluster id.`);
   return `
     DO $keep$ BEGIN
@@ -190,12 +190,13 @@ async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to
       );
     }
   }
-  const unreopened = await transaction.query('SELECT id FROM ledger.crossings WHERE ended_offset > $1::text::bigint', [
-    offset,
-  ]);
-  if (unreopened.rows[0]) {
+  const crossingsNotReopened = await transaction.query(
+    'SELECT id FROM ledger.crossings WHERE ended_offset > $1::text::bigint',
+    [offset],
+  );
+  if (crossingsNotReopened.rows[0]) {
     throw new Error(
-      `The rows cannot be taken back, because the log no longer has transfer ${unreopened.rows[0]['id']}.`,
+      `The rows cannot be taken back, because the log no longer has transfer ${crossingsNotReopened.rows[0]['id']}.`,
     );
   }
 }

@@ -65,13 +65,13 @@ export class AccountChanges {
     const after = before && result === ResultCode.OK ? applyUpdate(before, command) : before;
     if (after) this.settings.set(handle, after);
     const { account: accountRef } = command;
-    const unknownAccount = handle !== 0 ? null : formatAccountRef(accountRef);
+    const unknownAccountText = handle !== 0 ? null : formatAccountRef(accountRef);
     const values = [
       String(context.group),
       context.time,
       resultName(result),
       numberOrNull(handle),
-      unknownAccount,
+      unknownAccountText,
       ...columnsOf(before),
       ...columnsOf(after),
     ];

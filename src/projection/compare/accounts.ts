@@ -14,7 +14,7 @@ type Columns = readonly (readonly [string, ExpectedValue])[];
  * Returns the offset of the last record that changed an account's balance. Returns -1 if no record changed the balance,
  * and undefined if the offset is unknown.
  */
-export type LastChangeOf = (handle: number) => number | undefined;
+export type LastChangeLookup = (handle: number) => number | undefined;
 
 export async function compareLedgers(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
   const columns = ledgerColumns(undefined).map(([column]) => column);
@@ -31,7 +31,7 @@ export async function compareAccounts(
   queries: Queries,
   reader: LedgerReader,
   differences: Differences,
-  lastChangeOf: LastChangeOf,
+  lastChangeOf: LastChangeLookup,
 ): Promise<void> {
   const { accounts } = reader.counts();
   for (let from = 1; from <= accounts; from += PAGE_SIZE) {
@@ -117,7 +117,7 @@ function tableAliasOf(column: string): string {
   return BALANCE_COLUMNS.has(column) ? 'b' : 'a';
 }
 
-function accountColumns(reader: LedgerReader, handle: number, lastChangeOf: LastChangeOf): Columns {
+function accountColumns(reader: LedgerReader, handle: number, lastChangeOf: LastChangeLookup): Columns {
   const account = reader.accountByHandle(handle);
   const balance = reader.balance(handle);
   if (account === undefined || balance === undefined) throw new Error(`The state has no account ${handle}.`);

@@ -34,11 +34,11 @@ export async function compareCurrentCharts(
   const { rows } = await queries.table(
     `SELECT DISTINCT ON (ledger) ledger, encode(command, 'hex') FROM ledger.charts ORDER BY ledger, log_offset DESC`,
   );
-  const found = new Map(
+  const storedCharts = new Map(
     rows.map(([ledger, command]) => [ledger, SET_CHART_CODEC.decode(Buffer.from(command ?? '', 'hex'))]),
   );
   for (const { code } of reader.ledgers()) {
-    if (definitionText(found.get(code)) === definitionText(reader.books(code).chart)) continue;
+    if (definitionText(storedCharts.get(code)) === definitionText(reader.books(code).chart)) continue;
     differences.add(`Ledger "${code}" has another chart in the rows than in the state.`);
   }
 }

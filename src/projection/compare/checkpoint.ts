@@ -25,10 +25,10 @@ export async function compareCheckpoint(
     [String(group)],
   );
   for (const [column, value] of Object.entries(expected)) {
-    const found = rows[0]?.[column] ?? null;
-    if (found === value) continue;
+    const storedValue = rows[0]?.[column] ?? null;
+    if (storedValue === value) continue;
     differences.add(
-      `The checkpoint at entry ${last.index} has ${column} ${found ?? 'null'} in the rows; the log has ${value}.`,
+      `The checkpoint at entry ${last.index} has ${column} ${storedValue ?? 'null'} in the rows; the log has ${value}.`,
     );
   }
 }

@@ -82,7 +82,7 @@ export class CrossTransferSteps {
   next(record: DecidedRecord, time: string): Step {
     const { command, offset, outcome } = record;
     const isOk = outcome.result === ResultCode.OK;
-    const end = (side: Side, status: string, role: StepRow['role']): Step => ({
+    const endingStep = (side: Side, status: string, role: StepRow['role']): Step => ({
       row: { transfer: side.transfer, role, remote: side.side === 'payer' ? 'credit' : 'debit' },
       caller: side,
       ended: endedRow(side, status, record, time),
@@ -101,25 +101,25 @@ export class CrossTransferSteps {
       }
       case 'decide_crossing':
         if (outcome.debitHandle === 0) return {};
-        return end(this.take('payer', this.group, command.start), isOk ? 'posted' : 'cancelled', 'own');
+        return endingStep(this.take('payer', this.group, command.start), isOk ? 'posted' : 'cancelled', 'own');
       case 'reserve_crossing': {
         const { from, start, subject, transfer } = command;
         const side = { side: 'payee', from, start, transfer, subject } as const;
         if (LATE_RESULTS.has(outcome.result)) return {};
         if (!isOk) return { ended: endedRow(side, 'refused', record, time) };
-        if (command.settles === true) return end(side, 'posted', 'arrival');
+        if (command.settles === true) return endingStep(side, 'posted', 'arrival');
         this.begin(side);
         return { row: { transfer, role: 'crossing', remote: 'debit' } };
       }
       case 'settle_crossing': {
         if (outcome.debitHandle === 0) return {};
         const side = this.take('payee', command.from, command.start);
-        return command.posts ? end(side, 'posted', 'arrival') : end(side, 'cancelled', 'crossing');
+        return command.posts ? endingStep(side, 'posted', 'arrival') : endingStep(side, 'cancelled', 'crossing');
       }
       case 'resolve_crossing': {
         const { from, start, subject, transfer } = command;
         if (!transfer) return { row: { transfer: 'expiry', role: 'arrival', remote: 'debit' } };
-        return end({ side: 'payee', from, start, transfer, subject }, 'posted', 'arrival');
+        return endingStep({ side: 'payee', from, start, transfer, subject }, 'posted', 'arrival');
       }
       default:
         return {};

@@ -1,5 +1,5 @@
 /** Maximum number of differences that are described. Further differences are only counted. */
-const MAX_DESCRIBED = 100;
+const MAX_DESCRIPTIONS = 100;
 
 /** The differences that a comparison has found, each as a sentence. */
 export class Differences {
@@ -12,12 +12,12 @@ export class Differences {
   }
 
   add(difference: string): void {
-    if (this.total++ < MAX_DESCRIBED) this.descriptions.push(difference);
+    if (this.total++ < MAX_DESCRIPTIONS) this.descriptions.push(difference);
   }
 
   /** Returns the descriptions. If some differences were omitted, a final line says how many. */
   list(): string[] {
-    const omitted = this.total - this.descriptions.length;
-    return omitted > 0 ? [...this.descriptions, `There are ${omitted} more differences.`] : this.descriptions;
+    const omittedCount = this.total - this.descriptions.length;
+    return omittedCount > 0 ? [...this.descriptions, `There are ${omittedCount} more differences.`] : this.descriptions;
   }
 }

@@ -30,10 +30,10 @@ async function comparePage(
       WHERE number >= $1::text::bigint AND number < $2::text::bigint`,
     [String(from), String(from + PAGE_SIZE)],
   );
-  const found = new Map(rows.map((row) => [Number(row[0]), row]));
+  const rowsByHoldNumber = new Map(rows.map((row) => [Number(row[0]), row]));
   for (let number = from; number < from + PAGE_SIZE; number++) {
     const hold = reader.hold(number);
-    const row = found.get(number);
+    const row = rowsByHoldNumber.get(number);
     if (hold !== undefined) compareHold(hold, row, reader, differences);
     else if (row !== undefined) reportUnexpectedHold(String(number), differences);
   }

@@ -53,7 +53,7 @@ export interface LastBatch {
 export class LogComparison {
   /** For each account handle, the offset of the last record that changed the account's balance. */
   private readonly lastChanges = new Map<number, number>();
-  private last: LastBatch | undefined;
+  private lastBatch: LastBatch | undefined;
 
   private constructor(
     private readonly group: number,
@@ -96,37 +96,40 @@ export class LogComparison {
   async after({ changes, header, records }: PendingBatch, outcomes: Buffer, reader: LedgerReader): Promise<void> {
     const { baseOffset, count, hash, index, time } = header;
     const lastOffset = baseOffset + count - 1;
-    this.last = { index, lastOffset, time, hash: Buffer.from(hash) };
+    this.lastBatch = { index, lastOffset, time, hash: Buffer.from(hash) };
     if (count === 0) return;
     const context = { group: this.group, time: timeText(time) };
     const events = decidedRecords(records, header, outcomes);
     const at = [String(this.group), context.time];
     const steps = events.map((event) => this.steps.next(event, context.time));
-    const expect = (table: ComparedTable, rows: ExpectedRow[]): Promise<void> => this.tables.get(table)!.expect(rows);
-    await expect(TRANSFER_TABLE, this.transferRows(events, steps, context, reader));
-    await expect(CHANGE_TABLE, changes.rows(events, reader, context));
-    await expect(BATCH_TABLE, [{ offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] }]);
+    const expectRows = (table: ComparedTable, rows: ExpectedRow[]): Promise<void> =>
+      this.tables.get(table)!.expect(rows);
+    await expectRows(TRANSFER_TABLE, this.transferRows(events, steps, context, reader));
+    await expectRows(CHANGE_TABLE, changes.rows(events, reader, context));
+    await expectRows(BATCH_TABLE, [
+      { offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] },
+    ]);
     const callers = [...this.callerRows(records, baseOffset), ...this.stepCallerRows(events, steps)];
-    await expect(
+    await expectRows(
       CALLER_TABLE,
       callers.sort((a, b) => a.offset - b.offset),
     );
-    await expect(
+    await expectRows(
       ENDED_SIDE_TABLE,
       steps.flatMap(({ ended }) => ended ?? []),
     );
-    await expect(CHART_TABLE, chartRows(events));
-    await expect(LABEL_CHANGE_TABLE, labelChangeRows(events));
-    const malformed = events
+    await expectRows(CHART_TABLE, chartRows(events));
+    await expectRows(LABEL_CHANGE_TABLE, labelChangeRows(events));
+    const malformedRows = events
       .filter(isMalformed)
       .map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] }));
-    await expect(MALFORMED_TABLE, malformed);
+    await expectRows(MALFORMED_TABLE, malformedRows);
   }
 
   /** Finishes the comparison and returns the last batch, or undefined if there was none. */
   async end(): Promise<LastBatch | undefined> {
     for (const table of this.tables.values()) await table.end();
-    return this.last;
+    return this.lastBatch;
   }
 
   /**
@@ -174,7 +177,7 @@ export class LogComparison {
   ): ExpectedRow[] {
     const totals = new BackwardTotals(reader);
     const rows: ExpectedRow[] = [];
-    const seen = new Set<number>();
+    const seenHandles = new Set<number>();
     for (let i = events.length - 1; i >= 0; i--) {
       const event = events[i]!;
       const step = steps[i]?.row;
@@ -187,8 +190,8 @@ export class LogComparison {
       if (!changesBalances(outcome, step !== undefined)) continue;
       totals.undo(outcome);
       for (const handle of [debitHandle, creditHandle]) {
-        if (!seen.has(handle)) this.lastChanges.set(handle, offset);
-        seen.add(handle);
+        if (!seenHandles.has(handle)) this.lastChanges.set(handle, offset);
+        seenHandles.add(handle);
       }
     }
     return rows.reverse();

@@ -74,12 +74,12 @@ async function compareTotals(
   computedSql: string,
   differences: Differences,
 ): Promise<void> {
-  const columns = (alias: string): string => TOTAL_COLUMNS.map((column) => `${alias}.${column}`).join(', ');
+  const columnsSql = (alias: string): string => TOTAL_COLUMNS.map((column) => `${alias}.${column}`).join(', ');
   const { rows } = await queries.table(
-    `SELECT span, hour, name_group, ${columns('k')}, ${columns('s')}
+    `SELECT span, hour, name_group, ${columnsSql('k')}, ${columnsSql('s')}
        FROM (SELECT * FROM ledger.group_totals WHERE ${stored}) k
        FULL JOIN (SELECT * FROM (${computedSql}) s WHERE name_group <> ${NO_GROUP}) s USING (span, hour, name_group, is_dated)
-      WHERE ROW(${columns('k')}) IS DISTINCT FROM ROW(${columns('s')}) ORDER BY 1, 2, 3 LIMIT 101`,
+      WHERE ROW(${columnsSql('k')}) IS DISTINCT FROM ROW(${columnsSql('s')}) ORDER BY 1, 2, 3 LIMIT 101`,
   );
   for (const [span, hour, group, ...values] of rows) {
     const formatTotals = (from: number): string =>

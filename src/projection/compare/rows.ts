@@ -4,7 +4,7 @@
  */
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { compareAccounts, compareLedgers, type LastChangeOf } from './accounts';
+import { compareAccounts, compareLedgers, type LastChangeLookup } from './accounts';
 import { compareCurrentCharts } from './charts';
 import { compareDatedTotals } from './dated-totals';
 import { compareHolds } from './holds';
@@ -72,7 +72,7 @@ export async function compareState(
   group: number,
   reader: LedgerReader,
   differences: Differences,
-  lastChangeOf: LastChangeOf,
+  lastChangeOf: LastChangeLookup,
   partitions = 1,
 ): Promise<void> {
   await compareCounts(queries, reader, differences, partitions);
@@ -90,8 +90,8 @@ export async function compareState(
  */
 export function expectedTransferRowCount(reader: LedgerReader): number {
   const { transfersByResult } = reader.counts();
-  const all = transfersByResult.reduce((sum, count) => sum + count, 0);
-  return all - (transfersByResult[ResultCode.MALFORMED_RECORD] ?? 0);
+  const allTransferCount = transfersByResult.reduce((sum, count) => sum + count, 0);
+  return allTransferCount - (transfersByResult[ResultCode.MALFORMED_RECORD] ?? 0);
 }
 
 async function compareCounts(

@@ -26,7 +26,7 @@ interface RunningTotalsOptions {
   /** The partition; 0 by default. */
   readonly group?: number;
   /** Called with the number of rows compared so far. */
-  readonly onRows: (done: number) => void;
+  readonly onRows: (checkedRowCount: number) => void;
   /** Skips rows at or after this offset. Used when the ledger state is older than the projection. */
   readonly before?: number;
 }
@@ -43,15 +43,15 @@ export async function compareRunningTotals(
 ): Promise<void> {
   const sums = new Map<number, Totals>();
   await queries.query(`DECLARE transfers_in_order NO SCROLL CURSOR FOR ${transfersBeforeSql(group, before)}`);
-  let isEnd = false;
-  for (let done = 0; !isEnd; onRows(done)) {
+  let isLastPage = false;
+  for (let checkedRowCount = 0; !isLastPage; onRows(checkedRowCount)) {
     const { rows } = await queries.query(`FETCH FORWARD ${PAGE_SIZE} FROM transfers_in_order`);
     for (const row of rows) {
       checkRunningTotals(row, 'payer', sums, reader, differences);
       checkRunningTotals(row, 'payee', sums, reader, differences);
     }
-    done += rows.length;
-    isEnd = rows.length < PAGE_SIZE;
+    checkedRowCount += rows.length;
+    isLastPage = rows.length < PAGE_SIZE;
   }
   await queries.query('CLOSE transfers_in_order');
   compareWithState(sums, reader, differences);

@@ -48,7 +48,7 @@ type FoundRow = readonly (string | null)[];
 
 export class TableComparison {
   private page: readonly FoundRow[] = [];
-  private next = 0;
+  private nextRowIndex = 0;
   private isLastPage = false;
 
   private constructor(
@@ -90,7 +90,7 @@ export class TableComparison {
         );
         continue;
       }
-      this.next++;
+      this.nextRowIndex++;
       this.compare(found, row);
     }
   }
@@ -114,19 +114,19 @@ export class TableComparison {
   }
 
   private reportUnexpectedRow(found: FoundRow): void {
-    this.next++;
+    this.nextRowIndex++;
     this.differences.add(`The rows have a ${this.table.rowNoun} at offset ${found[0]}; the log has none there.`);
   }
 
   private peek(): FoundRow | undefined {
-    return this.page[this.next];
+    return this.page[this.nextRowIndex];
   }
 
   private async fetch(): Promise<FoundRow | undefined> {
-    if (this.next < this.page.length || this.isLastPage) return this.peek();
+    if (this.nextRowIndex < this.page.length || this.isLastPage) return this.peek();
     const { rows } = await this.queries.table(`FETCH FORWARD ${PAGE_SIZE} FROM ${this.table.name}`);
     this.page = rows;
-    this.next = 0;
+    this.nextRowIndex = 0;
     this.isLastPage = rows.length < PAGE_SIZE;
     return this.peek();
   }

@@ -18,9 +18,12 @@ import { amountOrNull, bytesText, type ExpectedValue, labelsText, numberOrNull, 
 import { releasedAmount, type SideTotals } from './totals';
 
 const STORED_COLUMNS = COLUMNS.transfers.filter((column) => column !== 'log_offset' && column !== 'labels');
-const isTotal = (column: string): boolean => /^paye[re]_/.test(column);
+const isTotalColumn = (column: string): boolean => /^paye[re]_/.test(column);
 /** The columns in the order in which `transferColumns` returns them. The running totals come last. */
-const TRANSFER_COLUMNS = [...STORED_COLUMNS.filter((column) => !isTotal(column)), ...STORED_COLUMNS.filter(isTotal)];
+const TRANSFER_COLUMNS = [
+  ...STORED_COLUMNS.filter((column) => !isTotalColumn(column)),
+  ...STORED_COLUMNS.filter(isTotalColumn),
+];
 /** Columns of the hold that the transfer created or ended. */
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
@@ -62,7 +65,7 @@ export function transferColumns(
   totals: readonly [SideTotals | undefined, SideTotals | undefined],
   step?: StepRow,
 ): ExpectedValue[] {
-  const shown = step ? shownOutcome(step, outcome, reader) : outcome;
+  const visibleOutcome = step ? shownOutcome(step, outcome, reader) : outcome;
   const ledger = outcome.ledgerNumber === 0 ? undefined : reader.ledgerByNumber(outcome.ledgerNumber);
   const scale = ledger?.scale ?? 0;
   const [debit, credit] = [numberOrNull(outcome.debitHandle), numberOrNull(outcome.creditHandle)];
@@ -79,11 +82,11 @@ export function transferColumns(
     formatMinor(outcome.amountMoved, scale),
     ...detailColumns(transfer, { ...outcome, ...(step && { [`${step.remote}Handle`]: 0 }) }),
     typeof requested === 'bigint' ? String(requested) : null,
-    ...holdAmountColumns(shown, scale, reader, step),
+    ...holdAmountColumns(visibleOutcome, scale, reader, step),
     ...(transfer === 'expiry' ? NO_OPTIONAL_COLUMNS : optionalColumns(transfer)),
     ...totalsColumns(totals[0]),
     ...totalsColumns(totals[1]),
-    ...holdRowColumns(shown, String(offset), debit, credit),
+    ...holdRowColumns(visibleOutcome, String(offset), debit, credit),
     transfer === 'expiry' ? null : firstLabels(transfer, outcome),
   ];
 }

@@ -51,23 +51,25 @@ export function accountSumsSql(
   values: Parameters,
 ): string {
   const { depth, chart = [] } = query;
-  const isInTransit = isInTransitSql(query, values);
-  const cases = chart.map((pattern, i) => `WHEN ${values.nameMatches(pattern)} THEN ${i}`);
-  const segments = Array.from({ length: depth ?? 0 }, (_, i) => `split_part(name, '${SEPARATOR}', ${i + 1})`);
+  const inTransitCondition = isInTransitSql(query, values);
+  const chartCasesSql = chart.map((pattern, i) => `WHEN ${values.nameMatches(pattern)} THEN ${i}`);
+  const segmentsSql = Array.from({ length: depth ?? 0 }, (_, i) => `split_part(name, '${SEPARATOR}', ${i + 1})`);
   const prefix =
     depth === 0
       ? `''`
-      : `CASE WHEN ${SEPARATOR_COUNT_SQL} < ${depth} THEN name ELSE ${segments.join(` || ':' || `)} END`;
-  const totalsBefore = method === 'lookup' ? lookedUpTotals : scannedTotals;
-  const first = start ? totalsBefore(start, 's') : { debits: '0', credits: '0', join: '' };
-  const last = end ? totalsBefore(end, 'e') : { debits: 'a.debits_posted', credits: 'a.credits_posted', join: '' };
+      : `CASE WHEN ${SEPARATOR_COUNT_SQL} < ${depth} THEN name ELSE ${segmentsSql.join(` || ':' || `)} END`;
+  const totalsBeforeSql = method === 'lookup' ? totalsLookupSql : totalsScanSql;
+  const startTotals = start ? totalsBeforeSql(start, 's') : { debits: '0', credits: '0', join: '' };
+  const endTotals = end
+    ? totalsBeforeSql(end, 'e')
+    : { debits: 'a.debits_posted', credits: 'a.credits_posted', join: '' };
   return `
-    SELECT (CASE WHEN ${isInTransit} THEN name ELSE ${depth === undefined ? 'name' : prefix} END) COLLATE "C" AS node,
-           CASE WHEN ${isInTransit} THEN -1 ${cases.join(' ')} ELSE -1 END AS entry, 1 AS accounts,
-           ${first.credits} - ${first.debits} AS opening,
-           ${last.debits} - ${first.debits} AS debits, ${last.credits} - ${first.credits} AS credits
-      FROM selected a ${first.join} ${last.join}
-     ${query.withPostings ? `WHERE ${last.debits} + ${last.credits} > 0` : ''}`;
+    SELECT (CASE WHEN ${inTransitCondition} THEN name ELSE ${depth === undefined ? 'name' : prefix} END) COLLATE "C" AS node,
+           CASE WHEN ${inTransitCondition} THEN -1 ${chartCasesSql.join(' ')} ELSE -1 END AS entry, 1 AS accounts,
+           ${startTotals.credits} - ${startTotals.debits} AS opening,
+           ${endTotals.debits} - ${startTotals.debits} AS debits, ${endTotals.credits} - ${startTotals.credits} AS credits
+      FROM selected a ${startTotals.join} ${endTotals.join}
+     ${query.withPostings ? `WHERE ${endTotals.debits} + ${endTotals.credits} > 0` : ''}`;
 }
 
 function isInTransitSql({ inTransitPrefix }: SumsQuery, values: Parameters): string {
@@ -75,7 +77,7 @@ function isInTransitSql({ inTransitPrefix }: SumsQuery, values: Parameters): str
 }
 
 /** SQL for the totals of the account `a` before one end of the range, and for the joins that these totals need. */
-interface PastTotals {
+interface PastTotalsSql {
   readonly debits: string;
   readonly credits: string;
   readonly join: string;
@@ -86,7 +88,7 @@ interface PastTotals {
  * an explicit effective time need a correction. Those posted before the end are subtracted, and those effective before
  * the end are added.
  */
-function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
+function totalsLookupSql({ offset, effective }: RangeEnd, alias: string): PastTotalsSql {
   const totalSql = (side: string): string =>
     `(CASE WHEN a.as_of_offset <= ${offset} THEN a.${side}_posted ELSE coalesce(${alias}.${side}_posted, 0) END` +
     `${effective === undefined ? '' : ` + coalesce(${alias}_dated.${side}, 0)`})`;
@@ -106,7 +108,7 @@ function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTot
   };
 }
 
-function scannedTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
+function totalsScanSql({ offset, effective }: RangeEnd, alias: string): PastTotalsSql {
   const isLaterSql =
     effective === undefined
       ? `t.log_offset > ${offset}`

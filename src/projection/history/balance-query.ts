@@ -156,12 +156,12 @@ export async function balanceByEffectiveOrder(
   visibleOffset?: number,
 ): Promise<HistoricalBalance | undefined> {
   const [time, offset] = [String(position.time), String(position.offset)];
-  const upTo = visibleOffset === undefined ? null : String(visibleOffset);
+  const visibleOffsetText = visibleOffset === undefined ? null : String(visibleOffset);
   // If all transfers are included, posting order and effective order give the same balance, so use the cheaper query.
   const includesEverything = position.time >= INFINITE_TIME && position.offset === MAX_OFFSET;
   const [row] = includesEverything
-    ? await database.rows(BALANCE_BY_POSTING, [String(group), String(account), null, offset, upTo])
-    : await database.rows(BALANCE_BY_EFFECTIVE_TIME, [String(group), String(account), time, offset, upTo]);
+    ? await database.rows(BALANCE_BY_POSTING, [String(group), String(account), null, offset, visibleOffsetText])
+    : await database.rows(BALANCE_BY_EFFECTIVE_TIME, [String(group), String(account), time, offset, visibleOffsetText]);
   return row && balanceResult(row, false);
 }
 
@@ -194,24 +194,24 @@ export async function queryBalance(
 function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   const offset = parseSafeInteger(row['at_offset']);
-  const opened = row['opened_offset'] ?? null;
+  const openedOffset = row['opened_offset'] ?? null;
   const minorUnitsOf = (column: string): bigint => parseMinorUnits(row[column], scale);
   const posted = minorUnitsOf('credits_posted') - minorUnitsOf('debits_posted');
   const hasLimit = byPosting && (row['min_balance'] ?? null) !== null;
-  const text = (amount: bigint): string => formatMinor(amount, scale);
+  const formatAmount = (amount: bigint): string => formatMinor(amount, scale);
   return {
     asOf: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['reflected']) },
     offset,
     scale,
     posted,
-    isOpen: opened !== null && parseSafeInteger(opened) <= offset,
+    isOpen: openedOffset !== null && parseSafeInteger(openedOffset) <= offset,
     balance: {
-      debitsPosted: text(minorUnitsOf('debits_posted')),
-      creditsPosted: text(minorUnitsOf('credits_posted')),
-      debitsPending: byPosting ? text(minorUnitsOf('debits_pending')) : null,
-      creditsPending: byPosting ? text(minorUnitsOf('credits_pending')) : null,
-      posted: text(posted),
-      available: hasLimit ? text(posted - minorUnitsOf('debits_pending') - minorUnitsOf('min_balance')) : null,
+      debitsPosted: formatAmount(minorUnitsOf('debits_posted')),
+      creditsPosted: formatAmount(minorUnitsOf('credits_posted')),
+      debitsPending: byPosting ? formatAmount(minorUnitsOf('debits_pending')) : null,
+      creditsPending: byPosting ? formatAmount(minorUnitsOf('credits_pending')) : null,
+      posted: formatAmount(posted),
+      available: hasLimit ? formatAmount(posted - minorUnitsOf('debits_pending') - minorUnitsOf('min_balance')) : null,
     },
   };
 }

@@ -17,9 +17,9 @@ export function groupSumsSql(
   { start, end }: RangeEnds,
   values: Parameters,
 ): string {
-  const numbers = integersSql(groups.map(({ number }) => number));
-  const totalsBefore = (limit: RangeEnd | undefined): string => totalsBeforeSql(limit, numbers, partition);
-  const counts = countsSql(query, end, numbers);
+  const groupNumbersSql = integersSql(groups.map(({ number }) => number));
+  const totalsBefore = (limit: RangeEnd | undefined): string => totalsBeforeSql(limit, groupNumbersSql, partition);
+  const counts = countsSql(query, end, groupNumbersSql);
   const parts = [
     `SELECT name_group, ${counts === undefined ? 'first_postings' : '0'} AS accounts, 0 AS opening, debits, credits
        FROM (${totalsBefore(end)}) e`,
@@ -37,21 +37,21 @@ export function groupSumsSql(
  * Returns queries whose results add up to the number of accounts in each group. Returns undefined if the number of
  * accounts can be taken from the count of first postings instead.
  */
-function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string): string[] | undefined {
-  const balances = `FROM ledger.balances WHERE name_group = ANY (${numbers})`;
+function countsSql(query: SumsQuery, end: RangeEnd | undefined, groupNumbersSql: string): string[] | undefined {
+  const fromBalancesSql = `FROM ledger.balances WHERE name_group = ANY (${groupNumbersSql})`;
   if (query.withPostings) {
     // A back-dated transfer can precede an account's first posting, so the count has to come from the accounts' own
     // rows.
     if (end?.effective === undefined) return undefined;
-    return [`SELECT name_group, count(*) ${balances} AND first_effective < (SELECT ${end.effective})`];
+    return [`SELECT name_group, count(*) ${fromBalancesSql} AND first_effective < (SELECT ${end.effective})`];
   }
-  const opened = `SELECT name_group, sum(opened) FROM ledger.group_totals WHERE name_group = ANY (${numbers})`;
-  if (!query.onlyOpen || !end) return [opened];
-  const span = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
+  const openedCountsSql = `SELECT name_group, sum(opened) FROM ledger.group_totals WHERE name_group = ANY (${groupNumbersSql})`;
+  if (!query.onlyOpen || !end) return [openedCountsSql];
+  const spanSql = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
   return [
-    `${opened} AND span < ${span}`,
+    `${openedCountsSql} AND span < ${spanSql}`,
     `SELECT ${nameGroupSql('handle')}, count(*) FROM ledger.accounts
-      WHERE opened_offset BETWEEN ${span} * ${OFFSETS_PER_SPAN} AND ${end.offset}`,
+      WHERE opened_offset BETWEEN ${spanSql} * ${OFFSETS_PER_SPAN} AND ${end.offset}`,
   ];
 }
 
@@ -64,21 +64,21 @@ function nameGroupSql(account: string): string {
 }
 
 /** Returns SQL for the first postings, debits and credits of each group before one end of the range. */
-function totalsBeforeSql(end: RangeEnd | undefined, numbers: string, partition: number): string {
-  const sums = 'sum(first_postings) AS first_postings, sum(debits) AS debits, sum(credits) AS credits';
+function totalsBeforeSql(end: RangeEnd | undefined, groupNumbersSql: string, partition: number): string {
+  const sumColumnsSql = 'sum(first_postings) AS first_postings, sum(debits) AS debits, sum(credits) AS credits';
   const storedTotalsSql = (condition: string): string =>
-    `SELECT name_group, ${sums} FROM ledger.group_totals WHERE name_group = ANY (${numbers}) AND ${condition} GROUP BY 1`;
+    `SELECT name_group, ${sumColumnsSql} FROM ledger.group_totals WHERE name_group = ANY (${groupNumbersSql}) AND ${condition} GROUP BY 1`;
   if (!end) return storedTotalsSql('true');
   const postingTotalsSql = (condition: string): string =>
-    `SELECT ${nameGroupSql('p.account')}, ${sums} FROM (${postingsSql(condition)}) p GROUP BY account`;
-  const span = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
-  const spanCondition = `t.partition = ${partition} AND t.log_offset BETWEEN ${span} * ${OFFSETS_PER_SPAN} AND ${end.offset}`;
+    `SELECT ${nameGroupSql('p.account')}, ${sumColumnsSql} FROM (${postingsSql(condition)}) p GROUP BY account`;
+  const spanSql = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
+  const spanCondition = `t.partition = ${partition} AND t.log_offset BETWEEN ${spanSql} * ${OFFSETS_PER_SPAN} AND ${end.offset}`;
   if (end.effective === undefined)
-    return `${storedTotalsSql(`span < ${span}`)} UNION ALL ${postingTotalsSql(spanCondition)}`;
-  const hour = `(SELECT date_trunc('hour', ${end.effective}, 'UTC'))`;
+    return `${storedTotalsSql(`span < ${spanSql}`)} UNION ALL ${postingTotalsSql(spanCondition)}`;
+  const hourSql = `(SELECT date_trunc('hour', ${end.effective}, 'UTC'))`;
   return [
-    storedTotalsSql(`CASE WHEN is_dated THEN hour < ${hour} ELSE span < ${span} END`),
+    storedTotalsSql(`CASE WHEN is_dated THEN hour < ${hourSql} ELSE span < ${spanSql} END`),
     postingTotalsSql(`${spanCondition} AND t.effective_time IS NULL`),
-    postingTotalsSql(`t.effective_time >= ${hour} AND t.effective_time < (SELECT ${end.effective})`),
+    postingTotalsSql(`t.effective_time >= ${hourSql} AND t.effective_time < (SELECT ${end.effective})`),
   ].join(' UNION ALL ');
 }

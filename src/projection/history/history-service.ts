@@ -46,11 +46,11 @@ const PAUSE_GRACE_MS = 1_000;
 const LIST_TIMEOUT_FRACTION = 0.6;
 
 export class HistoryService {
-  private projected: AsOf = { index: 0, offset: -1 };
+  private projectedPosition: AsOf = { index: 0, offset: -1 };
   private pausedSince: number | undefined;
   private pauseReason = '';
   private readonly slots: SlotQueue;
-  private readonly progress = new ChangeSignal();
+  private readonly progressSignal = new ChangeSignal();
 
   /** @param monotonic a monotonic clock, in milliseconds */
   constructor(
@@ -70,10 +70,10 @@ export class HistoryService {
   /** Must be called for every status report from the projector. */
   onStatus({ state, why: pauseReason, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
     this.pauseReason = pauseReason;
-    if (state === 'running') this.projected = { index: checkpointIndex, offset: checkpointOffset };
+    if (state === 'running') this.projectedPosition = { index: checkpointIndex, offset: checkpointOffset };
     if (state === 'paused' && pauseReason !== STANDBY_REASON) this.pausedSince ??= this.monotonic();
     else this.pausedSince = undefined;
-    this.progress.notify();
+    this.progressSignal.notify();
   }
 
   /**
@@ -95,9 +95,9 @@ export class HistoryService {
       await this.waitFor(required, deadline);
       const queryResult = await this.slots.run(deadlineSignal, () => this.queryResult(query, isLate).catch(onFailure));
       if (queryResult) return queryResult as HistoryResultOf<Q>;
-      this.projected = { index: 0, offset: -1 };
+      this.projectedPosition = { index: 0, offset: -1 };
       if (this.monotonic() >= deadline) throw this.behindError(required);
-      await this.progress.next(POLL_INTERVAL_MS);
+      await this.progressSignal.next(POLL_INTERVAL_MS);
     }
   }
 
@@ -116,9 +116,9 @@ export class HistoryService {
   }
 
   private async waitFor(required: AsOf, deadline: number): Promise<void> {
-    while (!covers(this.projected, required)) {
+    while (!covers(this.projectedPosition, required)) {
       await this.readCheckpoint();
-      if (covers(this.projected, required)) return;
+      if (covers(this.projectedPosition, required)) return;
       const now = this.monotonic();
       if (this.pausedSince !== undefined && now - this.pausedSince >= PAUSE_GRACE_MS) {
         throw new HistoryRefusal(
@@ -127,15 +127,15 @@ export class HistoryService {
         );
       }
       if (now >= deadline) throw this.behindError(required);
-      await this.progress.next(Math.min(POLL_INTERVAL_MS, deadline - now));
+      await this.progressSignal.next(Math.min(POLL_INTERVAL_MS, deadline - now));
     }
   }
 
   /** Reads the checkpoint from the database, because the projection may be written by another node. */
   private async readCheckpoint(): Promise<void> {
     try {
-      const reached = await readProjectedPosition(this.database, this.owner.group, this.owner.clusterId);
-      if (reached) this.projected = reached;
+      const reachedPosition = await readProjectedPosition(this.database, this.owner.group, this.owner.clusterId);
+      if (reachedPosition) this.projectedPosition = reachedPosition;
     } catch (error) {
       // A missing schema is treated like a lagging projection: keep waiting.
       if (!(error instanceof HistoryNotReadyError)) throw queryFailedError(error);
@@ -147,12 +147,12 @@ export class HistoryService {
   }
 
   private describeLag(required: AsOf): string {
-    return `It is at Raft index ${this.projected.index}, but the query needs ${required.index}.`;
+    return `It is at Raft index ${this.projectedPosition.index}, but the query needs ${required.index}.`;
   }
 }
 
-function covers(projected: AsOf, required: AsOf): boolean {
-  return projected.index >= required.index && projected.offset >= required.offset;
+function covers(projectedPosition: AsOf, required: AsOf): boolean {
+  return projectedPosition.index >= required.index && projectedPosition.offset >= required.offset;
 }
 
 function queryFailedError(error: unknown): HistoryRefusal {

@@ -20,8 +20,8 @@ export async function readProjectedPosition(
   return { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
 }
 
-const START = timestampSql('$2');
-const END = timestampSql('$4');
+const START_TIME_SQL = timestampSql('$2');
+const END_TIME_SQL = timestampSql('$4');
 
 /**
  * Converts a time range to offsets. Parameters: $1 partition, $2 start time or null, $3 an offset (among the records at
@@ -32,9 +32,9 @@ const RANGE_QUERY: HistoryStatement = {
   sql: `
 SELECT raft_index::text, log_offset::text,
        (CASE WHEN $2::text IS NULL THEN -1
-             ELSE greatest(${offsetBeforeSql(START, 'partition')}, least(${offsetAtSql(START, 'partition')}, $3::text::bigint))
+             ELSE greatest(${offsetBeforeSql(START_TIME_SQL, 'partition')}, least(${offsetAtSql(START_TIME_SQL, 'partition')}, $3::text::bigint))
         END)::text AS undated,
-       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBeforeSql(END, 'partition')} END)::text AS until
+       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBeforeSql(END_TIME_SQL, 'partition')} END)::text AS until
   FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
@@ -70,8 +70,8 @@ export async function resolveQueryRange(
     index: parseSafeInteger(row['raft_index']),
     offset: parseSafeInteger(row['log_offset']),
   };
-  const byTime = parseSafeInteger(row['undated']);
-  const start = Math.max(byTime, fromOffset - 1);
+  const undatedOffsetByTime = parseSafeInteger(row['undated']);
+  const start = Math.max(undatedOffsetByTime, fromOffset - 1);
   const ends = [
     toOffset === undefined ? [] : toOffset - 1,
     row['until'] === null ? [] : parseSafeInteger(row['until']),

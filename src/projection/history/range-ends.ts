@@ -22,9 +22,9 @@ export interface RangeEnds {
 export function rangeEnds({ from, to, lastOffset, by }: SumsQuery, partition: number, values: Parameters): RangeEnds {
   const at = (micros: number | undefined): RangeEnd | undefined => {
     if (micros === undefined) return undefined;
-    const moment = values.time(micros);
-    const offset = `(SELECT ${offsetBeforeSql(moment, String(partition))})`;
-    return { offset, effective: by === 'effective' ? moment : undefined };
+    const momentSql = values.time(micros);
+    const offset = `(SELECT ${offsetBeforeSql(momentSql, String(partition))})`;
+    return { offset, effective: by === 'effective' ? momentSql : undefined };
   };
   const end = lastOffset === undefined ? at(to) : { offset: values.integer(lastOffset), effective: undefined };
   return { start: at(from), end };

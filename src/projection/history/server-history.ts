@@ -4,7 +4,7 @@ import { inSchema } from '../schema/named-schema';
 import { classifyError, type HistoryDatabase, type HistoryStatement } from './history-database';
 
 /** Number of connections for history queries, in addition to the projector's own connection. */
-const CONNECTIONS = 4;
+const MAX_CONNECTIONS = 4;
 const CONNECT_TIMEOUT_MS = 2_000;
 /**
  * Timeout for a history statement. Each statement reads a bounded number of rows through an index, so a healthy server
@@ -35,9 +35,9 @@ const SCAN_SETTINGS = { jit: 'off', work_mem: '64MB', statement_timeout: `${SCAN
  * the projector nor fast queries.
  */
 export class ServerHistory implements HistoryDatabase {
-  readonly maxConcurrency = CONNECTIONS;
+  readonly maxConcurrency = MAX_CONNECTIONS;
   private readonly pool: PostgresPool;
-  private readonly scans: PostgresPool;
+  private readonly scanPool: PostgresPool;
 
   /** @param schema the schema that contains this partition's tables */
   constructor(
@@ -51,7 +51,7 @@ export class ServerHistory implements HistoryDatabase {
       // The server enforces the statement timeout itself. The response timeout covers a server that stops responding.
       responseTimeoutMs: 2 * STATEMENT_TIMEOUT_MS,
     });
-    this.scans = new PostgresPool(url, {
+    this.scanPool = new PostgresPool(url, {
       name: 'ledger-node reports',
       settings: SCAN_SETTINGS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
@@ -70,13 +70,13 @@ export class ServerHistory implements HistoryDatabase {
 
   async scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]> {
     try {
-      return (await this.scans.use((database) => database.query(inSchema(sql, this.schema), parameters))).rows;
+      return (await this.scanPool.use((database) => database.query(inSchema(sql, this.schema), parameters))).rows;
     } catch (error) {
       throw classifyError(error);
     }
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.pool.close(), this.scans.close()]);
+    await Promise.all([this.pool.close(), this.scanPool.close()]);
   }
 }

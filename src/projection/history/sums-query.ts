@@ -68,14 +68,14 @@ async function readGroups(
 }
 
 function sumRowOf(row: TextRow): SumRow {
-  const text = (column: string): string => row[column] ?? '0';
+  const columnText = (column: string): string => row[column] ?? '0';
   return {
-    name: text('node'),
+    name: columnText('node'),
     entry: parseSafeInteger(row['entry']),
     accounts: parseSafeInteger(row['accounts']),
-    opening: text('opening'),
-    debits: text('debits'),
-    credits: text('credits'),
+    opening: columnText('opening'),
+    debits: columnText('debits'),
+    credits: columnText('credits'),
   };
 }
 
@@ -90,7 +90,7 @@ function sumsSql(
   const ends = rangeEnds(query, partition, values);
   const isPage = query.afterName !== undefined;
   const mayBeTruncated = method === 'lookup' && !isPage;
-  const page = isPage ? `ORDER BY name LIMIT ${values.integer(query.limit)}` : '';
+  const pageClauseSql = isPage ? `ORDER BY name LIMIT ${values.integer(query.limit)}` : '';
   const parts = [
     accountSumsSql(query, ends, method, values),
     ...(groups && groups.wholeGroups.length > 0
@@ -98,7 +98,7 @@ function sumsSql(
       : []),
   ];
   return `
-WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : page})
+WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : pageClauseSql})
 SELECT c.raft_index::text, c.log_offset::text, ${GROUPS_ARE_CURRENT_SQL}::text AS groups_are_current,
        ${mayBeTruncated ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text

@@ -19,8 +19,8 @@ import { areLabelsCommon, listPositionOf, type IndexScan, readWindow } from './t
 const INITIAL_WINDOW_ROWS = 64;
 const MAX_WINDOW_ROWS = 4_096;
 /** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
-const PAGE_BYTES = 1024 * 1024;
-const ROW_BYTES = 400;
+const MAX_PAGE_BYTES = 1024 * 1024;
+const ESTIMATED_ROW_BYTES = 400;
 /** The number of windows that a scan searches for a common label before it switches to the label index. */
 const MAX_WINDOWS_FOR_LABELS = 5;
 
@@ -28,9 +28,9 @@ const MAX_WINDOWS_FOR_LABELS = 5;
 class ScanCursor {
   private rows: TextRow[] = [];
   private scanLimit: number;
-  private windows = 0;
+  private windowCount = 0;
   /** The position up to which the scan has read, or undefined once the scan has finished. */
-  private scannedTo: ListCursor | undefined;
+  private scanPosition: ListCursor | undefined;
 
   constructor(
     private readonly database: HistoryDatabase,
@@ -43,13 +43,13 @@ class ScanCursor {
     const { after, by, fromTime, newestFirst = false, toTime } = query;
     if (newestFirst) {
       const end = toTime === undefined ? { time: INFINITE_TIME, offset: MAX_OFFSET } : { time: toTime, offset: -1 };
-      this.scannedTo = scan.hasEffectiveTime
+      this.scanPosition = scan.hasEffectiveTime
         ? (after?.place ?? end)
         : { time: by === 'posting' ? 0 : INFINITE_TIME, offset: undated };
       this.bounds = { until: scan.hasEffectiveTime ? fromTime : start, visible: visible.offset };
     } else {
-      const begin = { time: fromTime ?? 0, offset: -1 };
-      this.scannedTo = scan.hasEffectiveTime ? (after?.place ?? begin) : { time: 0, offset: undated };
+      const rangeStart = { time: fromTime ?? 0, offset: -1 };
+      this.scanPosition = scan.hasEffectiveTime ? (after?.place ?? rangeStart) : { time: 0, offset: undated };
       this.bounds = { until: scan.hasEffectiveTime ? toTime : until, visible: visible.offset };
     }
   }
@@ -66,24 +66,24 @@ class ScanCursor {
 
   /** True once the scan has read at least one window for this page. */
   get hasRead(): boolean {
-    return this.windows > 0;
+    return this.windowCount > 0;
   }
 
   /** The position up to which the scan has read, or undefined once the scan has finished. */
   get horizon(): ListCursor | undefined {
-    return this.scannedTo;
+    return this.scanPosition;
   }
 
   /** Reads the next rows, if there are any. */
   async fetchMore(): Promise<void> {
-    if (!this.scannedTo) return;
-    const size = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
-    const bounds = { ...this.bounds, after: this.scannedTo };
-    const window = await readWindow(this.database, this.group, this.scan, this.query, bounds, size);
-    if (++this.windows === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.switchToLabelIndex();
+    if (!this.scanPosition) return;
+    const windowLimits = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
+    const bounds = { ...this.bounds, after: this.scanPosition };
+    const window = await readWindow(this.database, this.group, this.scan, this.query, bounds, windowLimits);
+    if (++this.windowCount === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.switchToLabelIndex();
     this.rows.push(...window.rows);
-    this.scannedTo = window.scannedTo;
-    if (window.rows.length < size.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
+    this.scanPosition = window.scannedTo;
+    if (window.rows.length < windowLimits.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
   }
 
   /**
@@ -116,16 +116,16 @@ export async function queryTransfers(
   const rangeBalances = await readRangeBalances(database, group, query, range);
   const page = new Page(query, rangeBalances?.runningBalance);
   for (;;) {
-    const lagging = nextScanToAdvance(sources, query);
-    if (!lagging) {
-      const next = nextHead(sources, query);
+    const laggingScan = nextScanToAdvance(sources, query);
+    if (!laggingScan) {
+      const next = scanWithNextRow(sources, query);
       if (!next?.head || page.isFull) break;
       page.add(next.head);
       next.take();
     } else if (page.isFull || (sources.every((source) => source.hasRead) && isLate())) {
       break;
     } else {
-      await lagging.fetchMore();
+      await laggingScan.fetchMore();
     }
   }
   const next = page.isFull ? page.last : firstInListOrder(sources, (source) => source.horizon, query)?.horizon;
@@ -150,14 +150,14 @@ class Page {
   ) {}
 
   get isFull(): boolean {
-    return this.transfers.length >= this.query.limit || this.bytes >= PAGE_BYTES;
+    return this.transfers.length >= this.query.limit || this.bytes >= MAX_PAGE_BYTES;
   }
 
   add(row: TextRow): void {
     const { account, by, newestFirst } = this.query;
     const transfer = transferOf(row);
     this.last = listPositionOf(row, by);
-    this.bytes += ROW_BYTES + transfer.metadata.length;
+    this.bytes += ESTIMATED_ROW_BYTES + transfer.metadata.length;
     if (account === undefined) {
       this.transfers.push(transfer);
       return;
@@ -182,9 +182,9 @@ function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexSca
       : account === undefined
         ? ['all']
         : sides;
-  const orders = by === 'posting' ? [false] : [false, true];
+  const effectiveTimeVariants = by === 'posting' ? [false] : [false, true];
   return indexes.flatMap((name) =>
-    orders.map((hasEffectiveTime) => ({
+    effectiveTimeVariants.map((hasEffectiveTime) => ({
       index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
       hasEffectiveTime,
       newestFirst,
@@ -203,7 +203,7 @@ function narrowestIndex({ results, kinds }: PastTransfersQuery): IndexScan['inde
  * might sort before all buffered rows.
  */
 function nextScanToAdvance(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
-  const head = nextHead(sources, query)?.head;
+  const head = scanWithNextRow(sources, query)?.head;
   const upperBound = head && listPositionOf(head, query.by);
   const laggingScans = sources.filter(
     ({ head: own, horizon }) => !own && horizon && (!upperBound || isBefore(horizon, upperBound, query)),
@@ -211,7 +211,7 @@ function nextScanToAdvance(sources: readonly ScanCursor[], query: PastTransfersQ
   return firstInListOrder(laggingScans, (source) => source.horizon, query);
 }
 
-function nextHead(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
+function scanWithNextRow(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
   return firstInListOrder(sources, ({ head }) => head && listPositionOf(head, query.by), query);
 }
 

@@ -56,7 +56,7 @@ function amountSql(): string {
 }
 
 /** Returns the condition for rows after the position ($3, $4), up to $5. */
-function ascendingRange(hasEffectiveTime: boolean): string {
+function ascendingRangeSql(hasEffectiveTime: boolean): string {
   return hasEffectiveTime
     ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) > (${timestampSql('$3')}, $4::text::bigint)
        AND (t.effective_time, t.log_offset) < (coalesce(${timestampSql('$5')}, timestamptz 'infinity'),
@@ -67,7 +67,7 @@ function ascendingRange(hasEffectiveTime: boolean): string {
 }
 
 /** Returns the condition for rows before the position ($3, $4), down to $5. */
-function descendingRange(hasEffectiveTime: boolean): string {
+function descendingRangeSql(hasEffectiveTime: boolean): string {
   return hasEffectiveTime
     ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) < (${timestampSql('$3')}, $4::text::bigint)
        AND t.effective_time >= coalesce(${timestampSql('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
@@ -76,15 +76,15 @@ function descendingRange(hasEffectiveTime: boolean): string {
 }
 
 function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan): HistoryStatement {
-  const range = newestFirst ? descendingRange(hasEffectiveTime) : ascendingRange(hasEffectiveTime);
+  const range = newestFirst ? descendingRangeSql(hasEffectiveTime) : ascendingRangeSql(hasEffectiveTime);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
-  const order = (alias: string, backwards: boolean): string =>
+  const orderSql = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
-  const window = `${range} ORDER BY ${order('t', newestFirst)} LIMIT $7::text::bigint`;
+  const windowSql = `${range} ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`;
   const condition =
     index === 'labels'
-      ? `t.log_offset = ANY (ARRAY(SELECT t.log_offset FROM ledger.transfers_with_labels($2::text::jsonb, NULL) t WHERE ${window}))`
-      : `${INDEX_CONDITIONS[index]} AND ${window}`;
+      ? `t.log_offset = ANY (ARRAY(SELECT t.log_offset FROM ledger.transfers_with_labels($2::text::jsonb, NULL) t WHERE ${windowSql}))`
+      : `${INDEX_CONDITIONS[index]} AND ${windowSql}`;
   return {
     name: `history transfers ${index}${hasEffectiveTime ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
@@ -93,10 +93,10 @@ WITH w AS MATERIALIZED (
    WHERE t.partition = $1::text::integer AND ${condition})
 SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
-  LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${order('w', !newestFirst)} LIMIT 1) z ON true
+  LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) z ON true
   LEFT JOIN LATERAL (
     SELECT ${COLUMNS}
-      FROM (SELECT t.* FROM w t WHERE ${FILTERS_SQL} ORDER BY ${order('t', newestFirst)} LIMIT $8::text::bigint) t
+      FROM (SELECT t.* FROM w t WHERE ${FILTERS_SQL} ORDER BY ${orderSql('t', newestFirst)} LIMIT $8::text::bigint) t
       ${JOINS}) f ON true`,
   };
 }
@@ -114,15 +114,15 @@ function cachedStatementOf(scan: IndexScan): HistoryStatement {
  * A label is common if it has more than this many rows. The label index is slow for such a label, because the index
  * returns all matches for every window.
  */
-const COMMON_LABEL_ROWS = 2_000;
+const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_COUNT_QUERY: HistoryStatement = {
   name: 'history label count',
-  sql: `SELECT count(*)::text AS count FROM ledger.transfers_with_labels($1::text::jsonb, ${COMMON_LABEL_ROWS})`,
+  sql: `SELECT count(*)::text AS count FROM ledger.transfers_with_labels($1::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})`,
 };
 
 export async function areLabelsCommon(database: HistoryDatabase, labels: object): Promise<boolean> {
   const [row] = await database.rows(LABEL_COUNT_QUERY, [JSON.stringify(labels)]);
-  return parseSafeInteger(row?.['count']) >= COMMON_LABEL_ROWS;
+  return parseSafeInteger(row?.['count']) >= MIN_ROWS_OF_COMMON_LABEL;
 }
 
 /** The bounds of a scan, which starts after `after` and ends at `until`. */
@@ -165,7 +165,7 @@ export async function readWindow(
     debit: numberParameter(account),
     credit: numberParameter(account),
   };
-  const found = await database.rows(cachedStatementOf(scan), [
+  const foundRows = await database.rows(cachedStatementOf(scan), [
     String(group),
     keys[scan.index],
     String(bounds.after.time),
@@ -185,9 +185,9 @@ export async function readWindow(
     by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',
     keys.labels,
   ]);
-  const first = found[0];
+  const first = foundRows[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
-  const rows = found.filter((row) => (row['log_offset'] ?? null) !== null);
+  const rows = foundRows.filter((row) => (row['log_offset'] ?? null) !== null);
   if (parseSafeInteger(first['seen']) < size.scanLimit)
     return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, undefined) };
   const scannedTo = {

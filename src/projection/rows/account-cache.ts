@@ -65,16 +65,16 @@ export class AccountCache {
 
   /** Loads the given accounts from the database, skipping accounts that are already cached or have no row. */
   async load(database: Queries, handles: Iterable<number>, ledgers: LedgerCache): Promise<void> {
-    const missing: number[] = [];
-    for (const handle of handles) if (this.find(handle) === undefined) missing.push(handle);
-    if (missing.length === 0) return;
+    const missingHandles: number[] = [];
+    for (const handle of handles) if (this.find(handle) === undefined) missingHandles.push(handle);
+    if (missingHandles.length === 0) return;
     const { rows } = await database.query(
       `SELECT a.handle, a.ledger, a.min_balance, a.max_balance, a.closed::text, b.debits_posted, b.credits_posted,
               b.debits_pending, b.credits_pending, b.version, b.as_of_offset, b.name_group
          FROM unnest($1::text::bigint[]) AS wanted (handle)
          JOIN ledger.accounts a ON a.handle = wanted.handle
          JOIN ledger.balances b ON b.account = wanted.handle`,
-      [`{${missing.join(',')}}`],
+      [`{${missingHandles.join(',')}}`],
     );
     for (const row of rows) this.add(accountOf(row, ledgers));
   }
@@ -90,16 +90,16 @@ function accountOf(row: TextRow, ledgers: LedgerCache): CachedAccount {
     closed: row['closed'] === 'true',
   };
   const account = new CachedAccount(Number(row['handle']), ledger, settings, Number(row['name_group']));
-  account.debits = quantity(row['debits_posted']);
-  account.credits = quantity(row['credits_posted']);
-  account.debitsPending = quantity(row['debits_pending']);
-  account.creditsPending = quantity(row['credits_pending']);
+  account.debits = parseQuantity(row['debits_posted']);
+  account.credits = parseQuantity(row['credits_posted']);
+  account.debitsPending = parseQuantity(row['debits_pending']);
+  account.creditsPending = parseQuantity(row['credits_pending']);
   account.version = Number(row['version']);
   account.lastOffset = Number(row['as_of_offset']);
   return account;
 }
 
 /** Parses a total. Postgres keeps the decimal places of the summed values, so the text is at the ledger's scale. */
-function quantity(text: string | null | undefined): Quantity {
+function parseQuantity(text: string | null | undefined): Quantity {
   return toQuantity(minorUnits(text) ?? 0n);
 }

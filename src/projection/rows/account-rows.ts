@@ -111,7 +111,7 @@ export class AccountRows {
    */
   addAccountChange(command: UpdateAccountCommand, outcome: OutcomeRow, context: RecordContext): void {
     const account = outcome.creditHandle === 0 ? undefined : this.accounts.get(outcome.creditHandle);
-    const before = account?.settings;
+    const previousSettings = account?.settings;
     if (account && outcome.result === ResultCode.OK) {
       account.settings = applyUpdate(account.settings, command, account.ledger);
       this.changed.markSettingsChanged(account);
@@ -124,7 +124,7 @@ export class AccountRows {
     changes.ascii(resultName(outcome.result));
     changes.int8OrNull(account?.handle);
     changes.textOrNull(account ? undefined : formatAccountRef(command.account));
-    settings(changes, before, account?.ledger);
+    settings(changes, previousSettings, account?.ledger);
     settings(changes, account?.settings, account?.ledger);
   }
 

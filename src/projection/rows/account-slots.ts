@@ -45,13 +45,13 @@ export class AccountSlots {
 
   /** Returns a new table that contains only the accounts that have been looked up, with their marks cleared. */
   retainAccessed(): AccountSlots {
-    const kept = new AccountSlots();
+    const keptSlots = new AccountSlots();
     this.accounts.forEach((account, slot) => {
-      if (account !== undefined && this.marks[slot] === 1) kept.add(account);
+      if (account !== undefined && this.marks[slot] === 1) keptSlots.add(account);
     });
-    kept.marks.fill(0);
-    kept.marked = 0;
-    return kept;
+    keptSlots.marks.fill(0);
+    keptSlots.marked = 0;
+    return keptSlots;
   }
 
   /**
@@ -62,9 +62,9 @@ export class AccountSlots {
     const { handles, marks } = this;
     const mask = handles.length - 1;
     for (let slot = slotOf(handle, mask); ; slot = (slot + 1) & mask) {
-      const other = handles[slot] as number;
-      if (other === 0) return -1;
-      if (other !== handle) continue;
+      const occupantHandle = handles[slot] as number;
+      if (occupantHandle === 0) return -1;
+      if (occupantHandle !== handle) continue;
       if (marks[slot] === 0) {
         marks[slot] = 1;
         this.marked++;
@@ -75,10 +75,10 @@ export class AccountSlots {
 
   private grow(): void {
     const { accounts, marks } = this;
-    const slots = this.handles.length * 2;
-    this.handles = new Float64Array(slots);
-    this.marks = new Uint8Array(slots);
-    this.accounts = Array.from({ length: slots });
+    const slotCount = this.handles.length * 2;
+    this.handles = new Float64Array(slotCount);
+    this.marks = new Uint8Array(slotCount);
+    this.accounts = Array.from({ length: slotCount });
     accounts.forEach((account, slot) => {
       if (account !== undefined) this.put(account, marks[slot] as number);
     });

@@ -21,22 +21,25 @@ export interface ChangedBalance {
  * it.
  */
 export class BalanceUpdates {
-  private readonly changed = new Map<number, ChangedBalance>();
+  private readonly changedBalances = new Map<number, ChangedBalance>();
 
   get size(): number {
-    return this.changed.size;
+    return this.changedBalances.size;
   }
 
   /** Adds the balances of the next change set to these updates. */
   add(balances: readonly ChangedBalance[]): void {
     for (const balance of balances) {
-      const previous = this.changed.get(balance.handle);
-      this.changed.set(balance.handle, previous ? { ...balance, versionBefore: previous.versionBefore } : balance);
+      const previous = this.changedBalances.get(balance.handle);
+      this.changedBalances.set(
+        balance.handle,
+        previous ? { ...balance, versionBefore: previous.versionBefore } : balance,
+      );
     }
   }
 
   clear(): void {
-    this.changed.clear();
+    this.changedBalances.clear();
   }
 
   /**
@@ -44,17 +47,17 @@ export class BalanceUpdates {
    * credits, pending debits, pending credits, version, offset of the last change, and earliest effective time.
    */
   arrays(): string[] {
-    const sorted = [...this.changed.values()].sort((a, b) => a.handle - b.handle);
+    const sorted = [...this.changedBalances.values()].sort((a, b) => a.handle - b.handle);
     const arrayLiteral = (valueOf: (balance: ChangedBalance) => string | number): string =>
       `{${sorted.map(valueOf).join()}}`;
-    const text = (quantity: Quantity, scale: number): string => formatMinor(BigInt(quantity), scale);
+    const formatQuantity = (quantity: Quantity, scale: number): string => formatMinor(BigInt(quantity), scale);
     return [
       arrayLiteral(({ handle }) => handle),
       arrayLiteral(({ versionBefore }) => versionBefore),
-      arrayLiteral(({ debits, scale }) => text(debits, scale)),
-      arrayLiteral(({ credits, scale }) => text(credits, scale)),
-      arrayLiteral(({ debitsPending, scale }) => text(debitsPending, scale)),
-      arrayLiteral(({ creditsPending, scale }) => text(creditsPending, scale)),
+      arrayLiteral(({ debits, scale }) => formatQuantity(debits, scale)),
+      arrayLiteral(({ credits, scale }) => formatQuantity(credits, scale)),
+      arrayLiteral(({ debitsPending, scale }) => formatQuantity(debitsPending, scale)),
+      arrayLiteral(({ creditsPending, scale }) => formatQuantity(creditsPending, scale)),
       arrayLiteral(({ version }) => version),
       arrayLiteral(({ lastOffset }) => lastOffset),
       arrayLiteral(({ firstEffective }) => (Number.isSafeInteger(firstEffective) ? firstEffective : 'NULL')),

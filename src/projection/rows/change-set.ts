@@ -209,10 +209,10 @@ export class ChangeSet {
           `and hash ${hash.toString('hex')}. Rebuild the projection.`,
       );
     }
-    const expected = header.kind === BatchKind.Records ? header.count * OUTCOME_ROW_BYTES : 0;
-    if (outcomes.length !== expected) {
+    const expectedOutcomeBytes = header.kind === BatchKind.Records ? header.count * OUTCOME_ROW_BYTES : 0;
+    if (outcomes.length !== expectedOutcomeBytes) {
       throw new Error(
-        `Batch ${header.index} came with ${outcomes.length} bytes of outcomes; ${expected} were expected for its ` +
+        `Batch ${header.index} came with ${outcomes.length} bytes of outcomes; ${expectedOutcomeBytes} were expected for its ` +
           `${header.count} records.`,
       );
     }
@@ -229,7 +229,7 @@ export class ChangeSet {
         if (
           chunk.type === RecordType.Value ||
           chunk.type === RecordType.Produced ||
-          this.addPacked(header, ordinal, chunk, i, outcomes)
+          this.addPackedRow(header, ordinal, chunk, i, outcomes)
         )
           continue;
         this.addRecord(
@@ -248,15 +248,15 @@ export class ChangeSet {
   private addCallers({ baseOffset, count }: BatchHeader, chunks: readonly Chunk[]): void {
     const { callers } = this.rows;
     const end = baseOffset + count;
-    let next = baseOffset;
-    for (let i = 0; i < chunks.length && next < end;) {
+    let nextOffset = baseOffset;
+    for (let i = 0; i < chunks.length && nextOffset < end;) {
       const { subject } = chunks[i] as Chunk;
-      const first = next;
-      for (; i < chunks.length && chunks[i]?.subject === subject; i++) next += (chunks[i] as Chunk).count;
+      const first = nextOffset;
+      for (; i < chunks.length && chunks[i]?.subject === subject; i++) nextOffset += (chunks[i] as Chunk).count;
       if (subject === '') continue;
       callers.row();
       callers.int4(this.group);
-      callers.int8(Math.min(next, end) - 1);
+      callers.int8(Math.min(nextOffset, end) - 1);
       callers.int8(first);
       callers.text(subject);
     }
@@ -266,7 +266,7 @@ export class ChangeSet {
    * Tries the fast path for packed transfers.
    * @returns false, without adding anything, if the record does not qualify
    */
-  private addPacked(header: BatchHeader, ordinal: number, chunk: Chunk, i: number, outcomes: Buffer): boolean {
+  private addPackedRow(header: BatchHeader, ordinal: number, chunk: Chunk, i: number, outcomes: Buffer): boolean {
     if (chunk.width !== PACKED_ROW_BYTES) return false;
     const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
     return this.transferRows.tryAddPacked(
@@ -306,8 +306,8 @@ export class ChangeSet {
         this.transferRows.transfer(command, outcome, context);
         break;
       case 'split': {
-        const refused = refusedSend(command.request, outcome.result);
-        if (refused) this.transferRows.transfer(refused, outcome, context);
+        const refusedSendCommand = refusedSend(command.request, outcome.result);
+        if (refusedSendCommand) this.transferRows.transfer(refusedSendCommand, outcome, context);
         break;
       }
       case 'expire_hold':

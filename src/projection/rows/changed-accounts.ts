@@ -4,14 +4,14 @@ import { type CachedAccount } from './cached-account';
 import { type CopyRows } from './copy-rows';
 import type { UpdateRow } from './update-rows';
 
-let lastNumber = 0;
+let lastInstanceNumber = 0;
 
 /** The accounts that one change set modifies. Each row is updated only once, even if many records touch it. */
 export class ChangedAccounts {
-  private readonly number = ++lastNumber;
+  private readonly number = ++lastInstanceNumber;
   private readonly accounts: CachedAccount[] = [];
-  private readonly withChangedSettings: CachedAccount[] = [];
-  private changed: ChangedBalance[] = [];
+  private readonly accountsWithNewSettings: CachedAccount[] = [];
+  private changedBalances: ChangedBalance[] = [];
   private settings: UpdateRow[] = [];
 
   get size(): number {
@@ -35,7 +35,7 @@ export class ChangedAccounts {
   markSettingsChanged(account: CachedAccount): void {
     if (account.settingsChangedIn === this.number) return;
     account.settingsChangedIn = this.number;
-    this.withChangedSettings.push(account);
+    this.accountsWithNewSettings.push(account);
   }
 
   /**
@@ -43,14 +43,14 @@ export class ChangedAccounts {
    * @param balances receives the balance rows of the newly opened accounts
    */
   end(balances: CopyRows): void {
-    this.copyOpened(balances);
-    this.changed = this.accounts.filter((account) => account.openedIn !== this.number).map(balanceOf);
-    this.settings = this.withChangedSettings.map(settingsOf);
+    this.copyOpenedBalances(balances);
+    this.changedBalances = this.accounts.filter((account) => account.openedIn !== this.number).map(balanceOf);
+    this.settings = this.accountsWithNewSettings.map(settingsOf);
   }
 
   /** The new balances of accounts that already had a row. Only valid after {@link end}. */
   get balances(): readonly ChangedBalance[] {
-    return this.changed;
+    return this.changedBalances;
   }
 
   /** Returns the handle, limits and closed flag of each account whose settings changed. Call it after `end`. */
@@ -58,7 +58,7 @@ export class ChangedAccounts {
     return this.settings;
   }
 
-  private copyOpened(balances: CopyRows): void {
+  private copyOpenedBalances(balances: CopyRows): void {
     for (const account of this.accounts) {
       if (account.openedIn !== this.number) continue;
       const { scale } = account.ledger;

@@ -32,14 +32,14 @@ export interface NewCrossTransfer extends CachedCrossTransfer {
 
 /** The sides of cross-partition transfers that start or end in one change set. */
 export class ChangedCrossTransfers {
-  private readonly started = new Map<
+  private readonly startedCrossTransfers = new Map<
     string,
     { readonly crossTransfer: NewCrossTransfer; readonly initialState: SideState }
   >();
   private readonly ends = new Map<string, { readonly crossTransfer: CachedCrossTransfer; readonly end: SideState }>();
 
   begin(crossTransfer: NewCrossTransfer, initialState: SideState): void {
-    this.started.set(keyOf(crossTransfer.side, crossTransfer.from, crossTransfer.start), {
+    this.startedCrossTransfers.set(keyOf(crossTransfer.side, crossTransfer.from, crossTransfer.start), {
       crossTransfer,
       initialState,
     });
@@ -51,7 +51,7 @@ export class ChangedCrossTransfers {
 
   /** Writes the rows of the sides that started in this change set, in their final state. */
   writeNewRows(rows: CopyRows): void {
-    for (const [key, { crossTransfer, initialState }] of this.started) {
+    for (const [key, { crossTransfer, initialState }] of this.startedCrossTransfers) {
       const end = this.ends.get(key)?.end ?? (initialState.status === 'refused' ? initialState : undefined);
       rows.row();
       rows.int4(initialState.place.group);
@@ -84,7 +84,7 @@ export class ChangedCrossTransfers {
   endUpdates(): UpdateRow[] {
     return [...this.ends].flatMap(([key, { crossTransfer, end }]) => {
       const { side, from, start } = crossTransfer;
-      return this.started.has(key)
+      return this.startedCrossTransfers.has(key)
         ? []
         : [[side, from, start, end.status, end.result, end.place.time, end.place.offset, end.hiddenChanges ?? 0]];
     });

@@ -31,7 +31,7 @@ interface HoldChange {
 
 /** The holds that are created, changed or ended in one change set. */
 export class ChangedHolds {
-  private readonly created = new Map<number, NewHold>();
+  private readonly createdHolds = new Map<number, NewHold>();
   private readonly ends = new Map<number, { readonly status: HoldEnd; readonly offset: number }>();
   private readonly changes = new Map<number, HoldChange>();
   /** Amounts of holds that were loaded from the database. */
@@ -40,9 +40,9 @@ export class ChangedHolds {
   constructor(private readonly group: number) {}
 
   create(hold: NewHold): void {
-    if (this.created.has(hold.number))
+    if (this.createdHolds.has(hold.number))
       throw new Error(`Hold ${hold.number} is created by the log for the second time.`);
-    this.created.set(hold.number, hold);
+    this.createdHolds.set(hold.number, hold);
   }
 
   change(number: number, added: bigint, scale: number, expiresAt: number | undefined): void {
@@ -73,7 +73,7 @@ export class ChangedHolds {
    * @throws Error if the hold was neither created in this change set nor loaded from the database
    */
   amountOf(number: number): Quantity {
-    const amount = this.created.get(number)?.amount ?? this.amounts.get(number);
+    const amount = this.createdHolds.get(number)?.amount ?? this.amounts.get(number);
     if (amount === undefined)
       throw new Error(`An outcome names hold ${number}, which no earlier record of the log created.`);
     const change = this.changes.get(number);
@@ -92,7 +92,7 @@ export class ChangedHolds {
 
   /** Writes the rows of the holds that were created in this change set, in their final state. */
   writeNewRows(rows: CopyRows): void {
-    for (const hold of this.created.values()) {
+    for (const hold of this.createdHolds.values()) {
       const end = this.ends.get(hold.number);
       rows.row();
       rows.int4(this.group);
@@ -109,7 +109,7 @@ export class ChangedHolds {
 
   /** Returns the holds that end in this change set and whose rows are already in the database. */
   endUpdates(): UpdateRow[] {
-    const ends = [...this.ends].filter(([number]) => !this.created.has(number));
+    const ends = [...this.ends].filter(([number]) => !this.createdHolds.has(number));
     return ends.map(([number, { status, offset }]) => [number, status, offset]);
   }
 }

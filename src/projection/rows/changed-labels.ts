@@ -52,12 +52,12 @@ export class ChangedLabels {
   async write(queries: Queries, group: number, loadingPart: string | undefined): Promise<void> {
     const tables = loadingPart === undefined ? [TRANSFERS_TABLE] : [TRANSFERS_TABLE, loadingPart];
     for (const { kind, updates } of this.steps) {
-      let affected = 0;
+      let affectedRows = 0;
       for (const sql of statementsOf(kind, tables, group)) {
-        affected += (await queries.query(sql, [JSON.stringify(updates)])).affected;
+        affectedRows += (await queries.query(sql, [JSON.stringify(updates)])).affected;
       }
-      if (affected !== updates.length) {
-        throw new Error(`The labels of ${affected} rows were updated where ${updates.length} were expected.`);
+      if (affectedRows !== updates.length) {
+        throw new Error(`The labels of ${affectedRows} rows were updated where ${updates.length} were expected.`);
       }
     }
   }
@@ -81,12 +81,12 @@ function statementsOf(kind: Step['kind'], tables: readonly string[], group: numb
   const rowCondition = `t.partition = ${group} AND t.log_offset = u.key`;
   if (kind === 'transfer') return tables.map((table) => changeSql(table, rowCondition));
   const columns = 'id, log_offset, kind, result, debit_account, credit_account, labels';
-  const candidates = tables.map((table) => `SELECT ${columns} FROM ${table}`).join(' UNION ALL ');
+  const candidatesSql = tables.map((table) => `SELECT ${columns} FROM ${table}`).join(' UNION ALL ');
   // Payers in different partitions may have used the same id, so the accounts have to match too.
   return tables.map(
     (table) => `UPDATE ${table} t SET labels = d.labels || coalesce(t.labels, '{}')
        FROM (SELECT DISTINCT ON (u.key) u.key, p.labels
-               FROM ${UPDATES_SQL} JOIN ${table} t ON ${rowCondition} JOIN (${candidates}) p ON p.id = t.refers_to
+               FROM ${UPDATES_SQL} JOIN ${table} t ON ${rowCondition} JOIN (${candidatesSql}) p ON p.id = t.refers_to
               WHERE p.result = 'ok' AND p.kind <> 'crossing' AND p.labels IS NOT NULL AND p.log_offset < t.log_offset
                 AND (p.debit_account, p.credit_account) IN ((t.debit_account, t.credit_account), (t.credit_account, t.debit_account))
               ORDER BY u.key, p.log_offset DESC) d

@@ -11,7 +11,7 @@ const TRAILER = Buffer.from([0xff, 0xff]);
 /** The Postgres epoch (2000-01-01) in microseconds since the Unix epoch. */
 export const POSTGRES_EPOCH = 946_684_800_000_000;
 /** The timestamp value `infinity` (src/include/datatype/timestamp.h, DT_NOEND). */
-const INFINITY = 2n ** 63n - 1n;
+const INFINITE_TIMESTAMP = 2n ** 63n - 1n;
 const TWO_TO_32 = 2 ** 32;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
@@ -57,19 +57,19 @@ export class CopyRows {
   }
 
   bool(value: boolean): void {
-    this.field(1);
+    this.beginField(1);
     this.buffer[this.at++] = value ? 1 : 0;
   }
 
   int4(value: number): void {
-    this.field(4);
+    this.beginField(4);
     this.writeUint32(value);
   }
 
   /** @param value a safe integer */
   int8(value: number): void {
     if (!Number.isSafeInteger(value)) throw new Error(`A bigint column takes safe integers; ${value} is not one.`);
-    this.field(8);
+    this.beginField(8);
     // Both halves are written modulo 2^32, which yields the two's complement representation.
     this.writeUint32(Math.floor(value / TWO_TO_32));
     this.writeUint32(value);
@@ -82,8 +82,8 @@ export class CopyRows {
 
   /** Writes the timestamp `infinity`. */
   infinity(): void {
-    this.field(8);
-    this.at = this.buffer.writeBigInt64BE(INFINITY, this.at);
+    this.beginField(8);
+    this.at = this.buffer.writeBigInt64BE(INFINITE_TIMESTAMP, this.at);
   }
 
   int8OrNull(value: number | undefined): void {
@@ -122,7 +122,7 @@ export class CopyRows {
   /** Writes text as UTF-8. The value must not contain U+0000, which Postgres rejects. */
   text(value: string): void {
     const length = Buffer.byteLength(value);
-    this.field(length);
+    this.beginField(length);
     this.at += this.buffer.write(value, this.at, length, 'utf8');
   }
 
@@ -134,7 +134,7 @@ export class CopyRows {
   /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */
   ascii(value: string): void {
     const { length } = value;
-    this.field(length);
+    this.beginField(length);
     const { buffer } = this;
     let { at } = this;
     // The values are so short that a loop is faster than a native call.
@@ -143,7 +143,7 @@ export class CopyRows {
   }
 
   bytes(value: Uint8Array): void {
-    this.field(value.length);
+    this.beginField(value.length);
     this.buffer.set(value, this.at);
     this.at += value.length;
   }
@@ -166,7 +166,7 @@ export class CopyRows {
    * Starts a field by writing its length.
    * @param length the length of the value, in bytes
    */
-  private field(length: number): void {
+  private beginField(length: number): void {
     this.reserve(4 + length);
     this.remainingFields--;
     this.writeUint32(length);

@@ -4,7 +4,7 @@ import { formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { inTransitAccountName } from '../../ledger/rules/in-transit-accounts';
-import { temporaryHoldSteps } from '../../ledger/rules/posting';
+import { temporaryHoldVersionSteps } from '../../ledger/rules/posting';
 import { type AccountRows } from './account-rows';
 import { type ChangedCrossTransfers } from './changed-cross-transfers';
 import { type AccountCache } from './account-cache';
@@ -97,15 +97,16 @@ export class CrossTransferRows {
     this.ensureInTransitAccount(outcome.debitHandle, to, from, outcome.ledgerNumber, context);
     const result = resultName(outcome.result);
     const crossTransfer = { side: 'payee', from, start, transfer, amount, subject } as const;
-    const started = { ...crossTransfer, to, id: formatId(transfer.id), ledger, scale };
+    const startedCrossTransfer = { ...crossTransfer, to, id: formatId(transfer.id), ledger, scale };
     // The transfer was cancelled before this step arrived.
     if (outcome.result === ResultCode.PENDING_TRANSFER_ALREADY_VOIDED) return;
     if (outcome.result === ResultCode.PENDING_TRANSFER_NOT_FOUND) return;
-    if (outcome.result !== ResultCode.OK) return changed.begin(started, { status: 'refused', result, place: context });
+    if (outcome.result !== ResultCode.OK)
+      return changed.begin(startedCrossTransfer, { status: 'refused', result, place: context });
     const kind = settles ? 'arrival' : 'crossing';
     transferRows.transfer(transfer, outcome, context, { kind, remote: 'debit' });
     const state = { status: settles ? 'posted' : 'held', result, place: context } as const;
-    changed.begin(started, state);
+    changed.begin(startedCrossTransfer, state);
     if (!settles) return cache.add(crossTransfer);
     changed.end(crossTransfer, state);
     this.addCaller(crossTransfer, context, writer);
@@ -157,7 +158,7 @@ export class CrossTransferRows {
   /** Does what `Posting.hideTemporaryHold` does, and returns the number of changes that it has taken back. */
   private hideTemporaryHold({ effect, hold, debitHandle, creditHandle }: OutcomeRow): number {
     if (hold !== 0 || effect === 'none') return 0;
-    const steps = temporaryHoldSteps(effect === 'posted');
+    const steps = temporaryHoldVersionSteps(effect === 'posted');
     this.dependencies.accounts.get(debitHandle).version -= steps;
     this.dependencies.accounts.get(creditHandle).version -= steps;
     return steps;

@@ -44,8 +44,8 @@ export class DatedTotals {
       if (!Number.isSafeInteger(time)) continue;
       for (const [level, width] of BUCKET_MICROS.entries()) {
         const at = width === 0 ? time : Math.floor(time / width) * width;
-        const from = this.totalFor(payer, byEffective, level, at);
-        from.debits = plus(from.debits, amount);
+        const payerTotal = this.totalFor(payer, byEffective, level, at);
+        payerTotal.debits = plus(payerTotal.debits, amount);
         const to = this.totalFor(payee, byEffective, level, at);
         to.credits = plus(to.credits, amount);
       }

@@ -60,7 +60,7 @@ export async function catchUpGroups(transaction: Transaction, partition: number)
 async function groupNewAccounts(transaction: Transaction): Promise<void> {
   const groups = new NameGroups();
   await groups.load(transaction);
-  const created: NameGroup[] = [];
+  const createdGroups: NameGroup[] = [];
   const { rows: oldest } = await transaction.query(
     'SELECT min(account) AS first, max(account) AS last FROM ledger.balances WHERE name_group IS NULL',
   );
@@ -74,7 +74,7 @@ async function groupNewAccounts(transaction: Transaction): Promise<void> {
       `SELECT handle, ledger, name FROM ledger.accounts WHERE handle ${stepRangeSql} ORDER BY handle`,
     );
     const numbers = rows.map(([, ledger, name]) =>
-      groups.groupOf(ledger ?? '', name ?? '', (group) => created.push(group)),
+      groups.groupOf(ledger ?? '', name ?? '', (group) => createdGroups.push(group)),
     );
     await transaction.query(
       `UPDATE ledger.balances b SET name_group = d.number
@@ -87,6 +87,6 @@ async function groupNewAccounts(transaction: Transaction): Promise<void> {
   await transaction.query(
     `INSERT INTO ledger.name_groups (number, ledger, pattern)
      SELECT * FROM jsonb_to_recordset($1::text::jsonb) AS d (number integer, ledger text, pattern text)`,
-    [JSON.stringify(created)],
+    [JSON.stringify(createdGroups)],
   );
 }

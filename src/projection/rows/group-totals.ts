@@ -63,8 +63,8 @@ export class GroupTotals {
     effectiveTime?: number,
   ): void {
     if (amount === 0) return;
-    const from = this.addPosting(payer, context, effectiveTime);
-    from.debits = plus(from.debits, amount);
+    const payerTotal = this.addPosting(payer, context, effectiveTime);
+    payerTotal.debits = plus(payerTotal.debits, amount);
     const to = this.addPosting(payee, context, effectiveTime);
     to.credits = plus(to.credits, amount);
   }
@@ -74,7 +74,7 @@ export class GroupTotals {
     const totals = [...this.totals.values()];
     const arrayLiteral = (valueOf: (total: Total) => string | number | boolean): string =>
       `{${totals.map(valueOf).join()}}`;
-    const text = (sum: Quantity, scale: number): string => (sum === 0 ? '0' : formatMinor(BigInt(sum), scale));
+    const formatSum = (sum: Quantity, scale: number): string => (sum === 0 ? '0' : formatMinor(BigInt(sum), scale));
     await queries.query(ADD_SQL, [
       arrayLiteral(({ span }) => span),
       arrayLiteral(({ hour }) => hour),
@@ -82,8 +82,8 @@ export class GroupTotals {
       arrayLiteral(({ isDated }) => isDated),
       arrayLiteral(({ opened }) => opened),
       arrayLiteral(({ firstPostings }) => firstPostings),
-      arrayLiteral(({ debits, scale }) => text(debits, scale)),
-      arrayLiteral(({ credits, scale }) => text(credits, scale)),
+      arrayLiteral(({ debits, scale }) => formatSum(debits, scale)),
+      arrayLiteral(({ credits, scale }) => formatSum(credits, scale)),
     ]);
   }
 
@@ -105,8 +105,8 @@ export class GroupTotals {
     if (latest?.span === span && latest.hour === hour && latest.isDated === isDated) return latest;
     const key = `${span} ${hour} ${group} ${isDated}`;
     const { scale } = account.ledger;
-    const empty = { span, hour, group, isDated, scale, opened: 0, firstPostings: 0, debits: 0, credits: 0 };
-    const total = this.totals.get(key) ?? empty;
+    const emptyTotal = { span, hour, group, isDated, scale, opened: 0, firstPostings: 0, debits: 0, credits: 0 };
+    const total = this.totals.get(key) ?? emptyTotal;
     this.totals.set(key, total);
     this.latest.set(group, total);
     return total;

@@ -60,8 +60,8 @@ export class NameGroups {
       branch = branch?.children.get(keepsSegment ? segment : WILDCARD);
       return keepsSegment ? segment : WILDCARD;
     });
-    const existing = branch?.group ?? NO_GROUP;
-    if (existing !== NO_GROUP || isFull) return existing;
+    const existingGroupNumber = branch?.group ?? NO_GROUP;
+    if (existingGroupNumber !== NO_GROUP || isFull) return existingGroupNumber;
     const group = { number: this.count + 1, ledger, pattern: patternSegments.join(SEPARATOR) };
     this.add(group);
     onNewGroup(group);

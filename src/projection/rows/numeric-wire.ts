@@ -5,7 +5,7 @@
  */
 
 const BASE = 10_000;
-const BASE_BIG = 10_000n;
+const BASE_AS_BIGINT = 10_000n;
 const BASE_SQUARED = 100_000_000;
 const DIGITS_PER_GROUP = 4;
 const POSITIVE_SIGN = 0x0000;
@@ -17,8 +17,8 @@ const MAX_SCALE = 200;
 
 export const NUMERIC_MAX_BYTES = HEAD_BYTES + 2 * MAX_GROUPS;
 
-const POWERS = [1, 10, 100, 1000] as const;
-const BIG_POWERS = [1n, 10n, 100n, 1000n] as const;
+const POWERS_OF_TEN = [1, 10, 100, 1000] as const;
+const BIG_POWERS_OF_TEN = [1n, 10n, 100n, 1000n] as const;
 /** Up to this limit, a value multiplied by 1,000 is still exact in a double. */
 const MAX_EXACT_MAGNITUDE = Math.floor(Number.MAX_SAFE_INTEGER / 1000);
 
@@ -46,21 +46,21 @@ export function writeNumeric(out: Buffer, at: number, minor: bigint | number, sc
   const fractionGroups = (scale + DIGITS_PER_GROUP - 1) >>> 2;
   const shift = fractionGroups * DIGITS_PER_GROUP - scale;
   if (!negative && magnitude <= MAX_EXACT_MAGNITUDE) {
-    return writeDouble(out, at, Number(magnitude) * (POWERS[shift] as number), fractionGroups, scale);
+    return writeDouble(out, at, Number(magnitude) * (POWERS_OF_TEN[shift] as number), fractionGroups, scale);
   }
-  const used = splitBigInt(BigInt(magnitude), shift);
-  let lowest = 0;
-  while (lowest < used && groups[lowest] === 0) lowest++;
+  const usedGroups = splitBigInt(BigInt(magnitude), shift);
+  let lowestGroupIndex = 0;
+  while (lowestGroupIndex < usedGroups && groups[lowestGroupIndex] === 0) lowestGroupIndex++;
   writeHead(
     out,
     at,
-    used - lowest,
-    used === 0 ? 0 : used - 1 - fractionGroups,
+    usedGroups - lowestGroupIndex,
+    usedGroups === 0 ? 0 : usedGroups - 1 - fractionGroups,
     negative ? NEGATIVE_SIGN : POSITIVE_SIGN,
     scale,
   );
   let end = at + HEAD_BYTES;
-  for (let i = used - 1; i >= lowest; i--, end += 2) put16(out, end, groups[i] as number);
+  for (let i = usedGroups - 1; i >= lowestGroupIndex; i--, end += 2) put16(out, end, groups[i] as number);
   return end;
 }
 
@@ -69,24 +69,31 @@ export function writeNumeric(out: Buffer, at: number, minor: bigint | number, sc
  * @param value an integer below 10^16. The last `fractionGroups` groups of the value are after the decimal point
  */
 function writeDouble(out: Buffer, at: number, value: number, fractionGroups: number, scale: number): number {
-  let upper = 0;
-  let lower = value;
+  let upperHalf = 0;
+  let lowerHalf = value;
   if (value >= BASE_SQUARED) {
-    upper = Math.floor(value / BASE_SQUARED);
-    lower = value - upper * BASE_SQUARED;
+    upperHalf = Math.floor(value / BASE_SQUARED);
+    lowerHalf = value - upperHalf * BASE_SQUARED;
   }
-  const third = (upper / BASE) | 0;
-  const second = upper - third * BASE;
-  const first = (lower / BASE) | 0;
-  const zeroth = lower - first * BASE;
-  const used = third !== 0 ? 4 : second !== 0 ? 3 : first !== 0 ? 2 : zeroth !== 0 ? 1 : 0;
-  const lowest = zeroth !== 0 ? 0 : first !== 0 ? 1 : second !== 0 ? 2 : third !== 0 ? 3 : 0;
-  writeHead(out, at, used - lowest, used === 0 ? 0 : used - 1 - fractionGroups, POSITIVE_SIGN, scale);
+  const group3 = (upperHalf / BASE) | 0;
+  const group2 = upperHalf - group3 * BASE;
+  const group1 = (lowerHalf / BASE) | 0;
+  const group0 = lowerHalf - group1 * BASE;
+  const usedGroups = group3 !== 0 ? 4 : group2 !== 0 ? 3 : group1 !== 0 ? 2 : group0 !== 0 ? 1 : 0;
+  const lowestGroupIndex = group0 !== 0 ? 0 : group1 !== 0 ? 1 : group2 !== 0 ? 2 : group3 !== 0 ? 3 : 0;
+  writeHead(
+    out,
+    at,
+    usedGroups - lowestGroupIndex,
+    usedGroups === 0 ? 0 : usedGroups - 1 - fractionGroups,
+    POSITIVE_SIGN,
+    scale,
+  );
   let end = at + HEAD_BYTES;
-  if (used > 3) end = put16(out, end, third);
-  if (used > 2 && lowest < 3) end = put16(out, end, second);
-  if (used > 1 && lowest < 2) end = put16(out, end, first);
-  if (used > 0 && lowest === 0) end = put16(out, end, zeroth);
+  if (usedGroups > 3) end = put16(out, end, group3);
+  if (usedGroups > 2 && lowestGroupIndex < 3) end = put16(out, end, group2);
+  if (usedGroups > 1 && lowestGroupIndex < 2) end = put16(out, end, group1);
+  if (usedGroups > 0 && lowestGroupIndex === 0) end = put16(out, end, group0);
   return end;
 }
 
@@ -105,12 +112,12 @@ function put16(out: Uint8Array, at: number, value: number): number {
 }
 
 function splitBigInt(magnitude: bigint, shift: number): number {
-  let rest = magnitude * (BIG_POWERS[shift] ?? 1n);
-  let used = 0;
+  let rest = magnitude * (BIG_POWERS_OF_TEN[shift] ?? 1n);
+  let usedGroups = 0;
   while (rest > 0n) {
-    if (used === MAX_GROUPS) throw new Error('A number of the projection has more than 250 digits.');
-    groups[used++] = Number(rest % BASE_BIG);
-    rest /= BASE_BIG;
+    if (usedGroups === MAX_GROUPS) throw new Error('A number of the projection has more than 250 digits.');
+    groups[usedGroups++] = Number(rest % BASE_AS_BIGINT);
+    rest /= BASE_AS_BIGINT;
   }
-  return used;
+  return usedGroups;
 }

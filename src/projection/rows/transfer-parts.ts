@@ -5,7 +5,7 @@
  * by row.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
-import { LABEL_INDEX } from '../schema/labels';
+import { LABEL_INDEX_SQL_TEMPLATE } from '../schema/labels';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
@@ -17,7 +17,7 @@ CREATE INDEX %_credit_effective ON ledger.% (credit_account, effective_time, log
 CREATE INDEX %_effective ON ledger.% (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS NOT NULL;
 CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NULL;
-${LABEL_INDEX}
+${LABEL_INDEX_SQL_TEMPLATE}
 `;
 /**
  * The conditions of two partial indexes. These indexes let a list query find rare transfers without reading all other
@@ -64,9 +64,9 @@ export class TransferPart {
 
   /** Creates the table without the large indexes. The table isn't attached yet, so readers are not blocked. */
   async create(transaction: Transaction, persistence: Database['persistence']): Promise<void> {
-    const unlogged = persistence === 'UNLOGGED' ? 'UNLOGGED ' : '';
+    const unloggedKeyword = persistence === 'UNLOGGED' ? 'UNLOGGED ' : '';
     await transaction.script(`
-      CREATE ${unlogged}TABLE ledger.${this.name} (LIKE ledger.transfers INCLUDING DEFAULTS INCLUDING CONSTRAINTS);
+      CREATE ${unloggedKeyword}TABLE ledger.${this.name} (LIKE ledger.transfers INCLUDING DEFAULTS INCLUDING CONSTRAINTS);
       ${SMALL_INDEXES_SQL.replaceAll('%', this.name)}`);
   }
 
@@ -84,8 +84,8 @@ export class TransferPart {
   /** Creates the primary key and the large indexes, in the transaction that created the table. */
   async createIndexes(transaction: Transaction): Promise<void> {
     const { name } = this;
-    const key = `ALTER TABLE ledger.${name} ADD CONSTRAINT ${name}_pkey PRIMARY KEY (partition, log_offset)`;
-    await transaction.script(`${SORT_SETTINGS_SQL} ${key}`, FULL_SCAN_TIMEOUT_MS);
+    const primaryKeySql = `ALTER TABLE ledger.${name} ADD CONSTRAINT ${name}_pkey PRIMARY KEY (partition, log_offset)`;
+    await transaction.script(`${SORT_SETTINGS_SQL} ${primaryKeySql}`, FULL_SCAN_TIMEOUT_MS);
     for (const [suffix, columns] of LARGE_INDEX_ENTRIES)
       await transaction.script(largeIndexSql(name, suffix, columns), FULL_SCAN_TIMEOUT_MS);
   }
@@ -96,9 +96,9 @@ export class TransferPart {
  * separate transaction, so that readers are not blocked. Two sessions may safely do this at the same time.
  */
 export async function createMissingIndexes(database: Database, part: string): Promise<void> {
-  const key = `CREATE UNIQUE INDEX IF NOT EXISTS ${part}_pkey ON ledger.${part} (partition, log_offset);`;
+  const primaryKeySql = `CREATE UNIQUE INDEX IF NOT EXISTS ${part}_pkey ON ledger.${part} (partition, log_offset);`;
   for (const index of [
-    `${SORT_SETTINGS_SQL} ${key}`,
+    `${SORT_SETTINGS_SQL} ${primaryKeySql}`,
     ...LARGE_INDEX_ENTRIES.map(([suffix, columns]) => largeIndexSql(part, suffix, columns)),
   ]) {
     await database.transaction((transaction) =>
@@ -175,9 +175,9 @@ export class TransferParts {
 
   /** Allocates the next part, for rows starting at `firstOffset`. */
   next(firstOffset: number): TransferPart {
-    const begin = Math.floor(Math.max(this.endOffset, firstOffset) / this.size) * this.size;
-    const first = Math.max(this.endOffset, begin);
-    this.endOffset = begin + this.size;
+    const partStartOffset = Math.floor(Math.max(this.endOffset, firstOffset) / this.size) * this.size;
+    const first = Math.max(this.endOffset, partStartOffset);
+    this.endOffset = partStartOffset + this.size;
     return new TransferPart(first, this.endOffset);
   }
 

@@ -390,13 +390,13 @@ function requestedAmount(
   }
   if (requested.text.length > MAX_AMOUNT_LENGTH) return undefined;
   const point = requested.text.indexOf('.');
-  const decimals = point < 0 ? 0 : requested.text.length - point - 1;
-  if (ledger?.halfUp === true && decimals > ledger.scale && wasAmountParsed(outcome.result)) {
+  const decimalCount = point < 0 ? 0 : requested.text.length - point - 1;
+  if (ledger?.halfUp === true && decimalCount > ledger.scale && wasAmountParsed(outcome.result)) {
     const rounded = minorFromText(requested.text, ledger.scale, 'half_up');
     if ('minor' in rounded) return { value: rounded.minor, scale: ledger.scale };
   }
-  const scale = Math.max(decimals, ledger?.scale ?? 0);
-  return { value: BigInt(requested.text.replace('.', '')) * 10n ** BigInt(scale - decimals), scale };
+  const scale = Math.max(decimalCount, ledger?.scale ?? 0);
+  return { value: BigInt(requested.text.replace('.', '')) * 10n ** BigInt(scale - decimalCount), scale };
 }
 
 /**

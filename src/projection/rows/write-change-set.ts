@@ -24,8 +24,8 @@ export async function writeChangeSet(
       'isPastBoundary' in tableRows &&
       (tableRows.isPastBoundary || changeSet.firstOffset >= loadingPart.first);
     const target = goesToLoadingPart ? `ledger.${loadingPart.name}` : table;
-    const written = await transaction.copy(target, columns, rows.finish());
-    assertCount(target, written, rows.count);
+    const writtenRowCount = await transaction.copy(target, columns, rows.finish());
+    assertCount(target, writtenRowCount, rows.count);
   }
   const { accounts, crossTransfers, datedTotals, holds } = changeSet;
   await updateRows(transaction, 'ledger.accounts', ACCOUNT_SETTINGS_SQL, accounts.settingsUpdates());

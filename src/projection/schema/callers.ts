@@ -9,14 +9,14 @@ export function subjectSql(row: string): string {
 }
 
 /** Returns SQL that redefines a view, adding the subject as the last column. */
-function withSubject(view: string, row: string, lastColumn: string): string {
+function viewWithSubjectSql(view: string, row: string, lastColumn: string): string {
   return view
     .replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')
     .replace(`${lastColumn}\n  FROM`, `${lastColumn},\n       ${subjectSql(row)} AS subject\n  FROM`);
 }
 
-export const HISTORY_WITH_SUBJECT = withSubject(TRANSFER_HISTORY_SQL, 't', 't.group_size');
-export const STATEMENT_WITH_SUBJECT = withSubject(ACCOUNT_STATEMENT_SQL, 'e', 'e.user_data');
+export const HISTORY_WITH_SUBJECT_SQL = viewWithSubjectSql(TRANSFER_HISTORY_SQL, 't', 't.group_size');
+export const STATEMENT_WITH_SUBJECT_SQL = viewWithSubjectSql(ACCOUNT_STATEMENT_SQL, 'e', 'e.user_data');
 
 /** Schema migration 10: the subject that wrote each record. */
 export const CALLERS_MIGRATION = `
@@ -29,8 +29,8 @@ CREATE TABLE ledger.callers (
 );
 COMMENT ON TABLE ledger.callers IS 'The caller that wrote each range of records. Records from unauthenticated callers are not listed.';
 
-${HISTORY_WITH_SUBJECT}
-${STATEMENT_WITH_SUBJECT}
+${HISTORY_WITH_SUBJECT_SQL}
+${STATEMENT_WITH_SUBJECT_SQL}
 COMMENT ON COLUMN ledger.transfer_history.subject IS 'The caller that requested the transfer. Null if it was not authenticated.';
 COMMENT ON COLUMN ledger.account_statement.subject IS 'The caller that requested the transfer. Null if it was not authenticated.';
 `;

@@ -2,7 +2,7 @@
  * Schema migration 11: adds cross-partition transfers. The views show each of them as one transfer. The migration also
  * adds support for waiting for a consistency token that covers several partitions.
  */
-import { HISTORY_WITH_SUBJECT, STATEMENT_WITH_SUBJECT } from './callers';
+import { HISTORY_WITH_SUBJECT_SQL, STATEMENT_WITH_SUBJECT_SQL } from './callers';
 import { waitForOffsetSql } from './transfer-kind-views';
 
 /**
@@ -17,12 +17,12 @@ export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): str
 }
 
 /** The transfer history view. A cross-partition transfer appears only in the history of its payer's partition. */
-export const HISTORY_VIEW_SQL = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
+export const HISTORY_VIEW_SQL = `${HISTORY_WITH_SUBJECT_SQL.trimEnd().replace(/;$/, '')}
  WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
   .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${remoteAccountNameSql('t', 'debit')}, d.name)`)
   .replace('coalesce(c.name, t.unknown_credit)', `coalesce(${remoteAccountNameSql('t', 'credit')}, c.name)`);
 
-export const STATEMENT_VIEW_SQL = STATEMENT_WITH_SUBJECT.replace(
+export const STATEMENT_VIEW_SQL = STATEMENT_WITH_SUBJECT_SQL.replace(
   '       e.kind,',
   `       replace(e.kind, 'arrival_', '') AS kind,`,
 )

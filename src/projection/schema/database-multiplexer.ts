@@ -6,8 +6,8 @@ import { type Database } from '../database';
  * user closes it.
  */
 export class DatabaseMultiplexer {
-  private users = 0;
-  private opened: Database | undefined;
+  private userCount = 0;
+  private openedDatabase: Database | undefined;
   /** Opening and closing must not overlap, so each of these operations waits for the previous operation. */
   private lastChange: Promise<unknown> = Promise.resolve();
 
@@ -15,14 +15,14 @@ export class DatabaseMultiplexer {
 
   /** The database, or undefined while it is not open. */
   get current(): Database | undefined {
-    return this.opened;
+    return this.openedDatabase;
   }
 
   /** Returns a connection to the database. The caller must close it exactly once. */
   connect(): Promise<Database> {
-    return this.inOrder(async () => {
-      const database = (this.opened ??= await this.open());
-      this.users++;
+    return this.runInOrder(async () => {
+      const database = (this.openedDatabase ??= await this.open());
+      this.userCount++;
       return {
         persistence: database.persistence,
         isPooled: database.isPooled,
@@ -37,14 +37,14 @@ export class DatabaseMultiplexer {
   }
 
   private release(database: Database): Promise<void> {
-    return this.inOrder(async () => {
-      if (--this.users > 0) return;
-      this.opened = undefined;
+    return this.runInOrder(async () => {
+      if (--this.userCount > 0) return;
+      this.openedDatabase = undefined;
       await database.close();
     });
   }
 
-  private inOrder<T>(change: () => Promise<T>): Promise<T> {
+  private runInOrder<T>(change: () => Promise<T>): Promise<T> {
     const result = this.lastChange.then(change, change);
     this.lastChange = result;
     return result;

@@ -6,17 +6,17 @@ import { ACCOUNT_BALANCES_SQL } from './views';
  * The label index of one part of `ledger.transfers`. Each `%` stands for the name of the part. Rows without labels are
  * not indexed, so they cost nothing.
  */
-export const LABEL_INDEX =
+export const LABEL_INDEX_SQL_TEMPLATE =
   'CREATE INDEX %_labels ON ledger.% USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;';
 
-const HISTORY_WITH_LABELS = HISTORY_VIEW_SQL.replace(' AS subject\n', ' AS subject, t.labels\n');
+const HISTORY_WITH_LABELS_SQL = HISTORY_VIEW_SQL.replace(' AS subject\n', ' AS subject, t.labels\n');
 
-const STATEMENT_WITH_LABELS = STATEMENT_VIEW_SQL.replace(' AS subject\n', ' AS subject, e.labels\n').replaceAll(
+const STATEMENT_WITH_LABELS_SQL = STATEMENT_VIEW_SQL.replace(' AS subject\n', ' AS subject, e.labels\n').replaceAll(
   'code, user_data, result',
   'code, user_data, labels, result',
 );
 
-const BALANCES_WITH_LABELS = ACCOUNT_BALANCES_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
+const BALANCES_WITH_LABELS_SQL = ACCOUNT_BALANCES_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
   'a.handle\n',
   'a.handle, a.labels\n',
 );
@@ -45,21 +45,21 @@ DECLARE
 BEGIN
   FOR part IN SELECT c.relname FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid
                WHERE i.inhparent = 'ledger.transfers'::regclass LOOP
-    EXECUTE replace('${LABEL_INDEX}', '%', part);
+    EXECUTE replace('${LABEL_INDEX_SQL_TEMPLATE}', '%', part);
   END LOOP;
 END
 $parts$;
 
-${HISTORY_WITH_LABELS}
-${STATEMENT_WITH_LABELS}
-${BALANCES_WITH_LABELS}
+${HISTORY_WITH_LABELS_SQL}
+${STATEMENT_WITH_LABELS_SQL}
+${BALANCES_WITH_LABELS_SQL}
 `;
 
 /**
  * Defines a function that finds transfers by label. History queries disable bitmap scans, but the GIN index on labels
  * requires them, so the function enables them. If `max_rows` is null, the function returns all matches.
  */
-export const TRANSFERS_WITH_LABELS = `
+export const TRANSFERS_WITH_LABELS_SQL = `
 CREATE FUNCTION ledger.transfers_with_labels(wanted jsonb, max_rows bigint)
 RETURNS TABLE (log_offset bigint, effective_time timestamptz)
 LANGUAGE sql STABLE PARALLEL SAFE SET enable_bitmapscan = on SET enable_indexscan = off SET enable_seqscan = off AS $function$

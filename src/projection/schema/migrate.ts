@@ -55,8 +55,8 @@ export async function migrate(
 
 /** Returns the number of the last migration that was applied to a schema, or 0 if there is none. */
 export async function appliedVersion(queries: Queries, schema: string): Promise<number> {
-  const required = await lastVersionIn(queries, `${schema}.migrations`);
-  return Math.max(required, await lastVersionIn(queries, `${schema}.compatible_migrations`));
+  const requiredVersion = await lastVersionIn(queries, `${schema}.migrations`);
+  return Math.max(requiredVersion, await lastVersionIn(queries, `${schema}.compatible_migrations`));
 }
 
 async function lastVersionIn(queries: Queries, table: string): Promise<number> {

@@ -2,7 +2,7 @@
  * Schema migration 14: sums for groups of accounts, so that a report does not have to read every account or every
  * transfer. The migration also adds what other queries need in a large ledger.
  */
-import { TRANSFERS_WITH_LABELS } from './labels';
+import { TRANSFERS_WITH_LABELS_SQL } from './labels';
 
 /**
  * The number of offsets that a row of `ledger.group_totals` covers. A report reads at most this many transfers at each
@@ -46,7 +46,7 @@ COMMENT ON COLUMN ledger.checkpoint.grouped_offset IS 'The last record in group_
 CREATE INDEX accounts_opened ON ledger.accounts (opened_offset);
 CREATE INDEX label_changes_key ON ledger.label_changes (kind, key, log_offset);
 CREATE INDEX holds_open ON ledger.holds (log_offset) WHERE status = 'pending';
-${TRANSFERS_WITH_LABELS}`;
+${TRANSFERS_WITH_LABELS_SQL}`;
 
 /** An SQL condition on the checkpoint `c` that is true if the name groups are up to date with the projected rows. */
 export const GROUPS_ARE_CURRENT_SQL = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;

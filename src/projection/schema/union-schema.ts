@@ -59,8 +59,8 @@ export function createUnionViews(database: Database, partitions: number): Promis
 /** Like {@link createUnionViews}, as part of a larger transaction. */
 export async function createUnionViewsIn(transaction: Transaction, partitions: number): Promise<void> {
   await transaction.query(SCHEMA_LOCK_SQL);
-  const all = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
-  for (const schema of all) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
+  const allSchemas = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
+  for (const schema of allSchemas) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
   const unionVersion = await unionVersionOf(transaction);
   if (unionVersion !== undefined && unionVersion >= SCHEMA_VERSION) return;
   if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
@@ -71,15 +71,15 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
       COMMENT ON VIEW ledger.migrations IS 'The migrations of each of the ${partitions} partitions.';
       CREATE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
   // The `sagas` view looks up holds by the offset of the transfer that created each hold.
-  for (const schema of all) {
+  for (const schema of allSchemas) {
     await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
   }
   for (const [name, handles] of Object.entries(UNION_RELATIONS)) {
-    await transaction.script(await unionViewSql(transaction, all, name, handles));
+    await transaction.script(await unionViewSql(transaction, allSchemas, name, handles));
   }
   await transaction.script(SAGAS_VIEW_SQL);
   await transaction.script(await copiedFunctionsSql(transaction));
-  await transaction.script(unionFunctionsSql(all));
+  await transaction.script(unionFunctionsSql(allSchemas));
   await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
 }
 
@@ -139,14 +139,14 @@ async function unionViewSql(
   );
   const columns = rows.map((row) => row['column'] ?? '');
   const parts = schemas.map((schema, partition) => {
-    const selected = columns.map((column) =>
+    const selectedColumns = columns.map((column) =>
       handles.includes(column) && partition > 0
         ? `${column} + ${partition * HANDLES_PER_PARTITION} AS ${column}`
         : column,
     );
-    if (!columns.includes('partition')) selected.push(`${partition} AS partition`);
-    if (VIEWS_WITH_TRANSIT_FLAG.has(name)) selected.push(`starts_with(account, 'in-transit:') AS in_transit`);
-    return `SELECT ${selected.join(', ')} FROM ${schema}.${name}`;
+    if (!columns.includes('partition')) selectedColumns.push(`${partition} AS partition`);
+    if (VIEWS_WITH_TRANSIT_FLAG.has(name)) selectedColumns.push(`starts_with(account, 'in-transit:') AS in_transit`);
+    return `SELECT ${selectedColumns.join(', ')} FROM ${schema}.${name}`;
   });
   return `CREATE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
 }
@@ -195,18 +195,18 @@ async function copiedFunctionsSql(transaction: Transaction): Promise<string> {
  * the condition before calling the function. So `balance_at_offset` queries only one partition.
  */
 function unionFunctionsSql(schemas: readonly string[]): string {
-  const totals = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
+  const totalsTableTypeSql = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
                posted numeric, as_of_offset bigint)`;
-  const forEachPartition = (part: (schema: string, partition: number) => string, separator: string): string =>
+  const joinPartitionSql = (part: (schema: string, partition: number) => string, separator: string): string =>
     schemas.map(part).join(separator);
   return `
-CREATE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint) RETURNS ${totals}
+CREATE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint) RETURNS ${totalsTableTypeSql}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
-  ${forEachPartition((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${HANDLES_PER_PARTITION}, at_offset) WHERE of_account / ${HANDLES_PER_PARTITION} = ${i}`, '\n  UNION ALL ')}
+  ${joinPartitionSql((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${HANDLES_PER_PARTITION}, at_offset) WHERE of_account / ${HANDLES_PER_PARTITION} = ${i}`, '\n  UNION ALL ')}
 $function$;
-CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totals}
+CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totalsTableTypeSql}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
-  ${forEachPartition(
+  ${joinPartitionSql(
     (schema, i) =>
       `SELECT b.* FROM ${schema}.accounts a, ${balanceAtMomentSql(schema, i)} b WHERE a.name = account_name`,
     '\n  UNION ALL ',
@@ -214,7 +214,7 @@ LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
 $function$;
 CREATE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) RETURNS numeric
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
-  ${forEachPartition(
+  ${joinPartitionSql(
     (schema, i) => `
   SELECT coalesce((SELECT b.posted FROM ${balanceAtMomentSql(schema, i)} b), 0)
          + ${schema}.dated_sum(a.handle, true, moment) - ${schema}.dated_sum(a.handle, false, moment)

@@ -42,7 +42,7 @@ interface FieldCode {
   readonly isVarint: boolean;
 }
 
-const varint = (empty: string, read: string, write: string): FieldCode => ({
+const varintFieldCode = (empty: string, read: string, write: string): FieldCode => ({
   empty,
   isSet: `v && v !== '0'`,
   read,
@@ -51,11 +51,11 @@ const varint = (empty: string, read: string, write: string): FieldCode => ({
 });
 
 const SCALARS: Readonly<Record<string, FieldCode>> = {
-  TYPE_BOOL: { ...varint('false', 'r.bool()', 'w.integer(v ? 1 : 0)'), isSet: 'v' },
-  TYPE_UINT32: varint('0', 'r.int32() >>> 0', 'w.integer(v >>> 0)'),
-  TYPE_INT32: varint('0', 'r.int32()', 'w.integer(v | 0)'),
-  TYPE_UINT64: varint(`'0'`, 'r.int64Text(false)', 'w.integer(v)'),
-  TYPE_INT64: varint(`'0'`, 'r.int64Text(true)', 'w.integer(v)'),
+  TYPE_BOOL: { ...varintFieldCode('false', 'r.bool()', 'w.integer(v ? 1 : 0)'), isSet: 'v' },
+  TYPE_UINT32: varintFieldCode('0', 'r.int32() >>> 0', 'w.integer(v >>> 0)'),
+  TYPE_INT32: varintFieldCode('0', 'r.int32()', 'w.integer(v | 0)'),
+  TYPE_UINT64: varintFieldCode(`'0'`, 'r.int64Text(false)', 'w.integer(v)'),
+  TYPE_INT64: varintFieldCode(`'0'`, 'r.int64Text(true)', 'w.integer(v)'),
   TYPE_STRING: { empty: `''`, isSet: `v !== ''`, read: 'r.text()', write: 'w.text(String(v))', isVarint: false },
   TYPE_BYTES: {
     empty: 'NO_BYTES',
@@ -79,8 +79,13 @@ export function compileCodec(type: TypeDescriptor, findType: FindType): Codec | 
   const source = new CodecSource(findType);
   if (source.add(type) === undefined) return undefined;
   const body = `'use strict';\n${source.functions.join('\n')}\nreturn [encode0, decode0];`;
-  const create = compileFunction(body, ['NO_BYTES', 'Buffer', 'TypeError'], { filename: `${type.name}.codec` });
-  const [encode, decode] = Reflect.apply(create, undefined, [NO_BYTES, Buffer, TypeError]) as [Encode, Decode];
+  const createCodecFunctions = compileFunction(body, ['NO_BYTES', 'Buffer', 'TypeError'], {
+    filename: `${type.name}.codec`,
+  });
+  const [encode, decode] = Reflect.apply(createCodecFunctions, undefined, [NO_BYTES, Buffer, TypeError]) as [
+    Encode,
+    Decode,
+  ];
   return {
     encode: (message) => encodeWith((writer) => encode(writer, message)),
     decode: (bytes) => decode(new ProtobufReader(bytes)),
@@ -99,8 +104,8 @@ class CodecSource {
    * supported.
    */
   add(type: TypeDescriptor): number | undefined {
-    const known = this.numbers.get(type);
-    if (known !== undefined) return known;
+    const existingNumber = this.numbers.get(type);
+    if (existingNumber !== undefined) return existingNumber;
     const number = this.numbers.size;
     this.numbers.set(type, number);
     // In a descriptor, an `optional` field appears as a oneof. The oneof's name is the field's name with a leading
@@ -133,13 +138,15 @@ class CodecSource {
 
   private codeOf({ type, typeName }: FieldDescriptor): FieldCode | undefined {
     if (type !== 'TYPE_ENUM' && type !== 'TYPE_MESSAGE') return SCALARS[type];
-    const found = this.findType(typeName);
-    if (found === undefined) return undefined;
+    const foundType = this.findType(typeName);
+    if (foundType === undefined) return undefined;
     if (type === 'TYPE_ENUM') {
-      const numbers = JSON.stringify(Object.fromEntries((found.value ?? []).map(({ name, number }) => [name, number])));
-      return varint('0', 'r.int32()', `w.integer((typeof v === 'string' ? ${numbers}[v] : v) | 0)`);
+      const numbers = JSON.stringify(
+        Object.fromEntries((foundType.value ?? []).map(({ name, number }) => [name, number])),
+      );
+      return varintFieldCode('0', 'r.int32()', `w.integer((typeof v === 'string' ? ${numbers}[v] : v) | 0)`);
     }
-    const number = this.add(found);
+    const number = this.add(foundType);
     if (number === undefined) return undefined;
     return {
       empty: 'null',
@@ -157,24 +164,24 @@ function writeField(field: FieldDescriptor, code: FieldCode, isOptional: boolean
   if (!isRepeated(field)) {
     return `v = m.${name}; if (v != null && (${isOptional ? 'true' : code.isSet})) { ${tag} ${code.write}; }\n`;
   }
-  const items = code.isVarint
+  const itemsCode = code.isVarint
     ? `${tag} const start = w.beginLength(); for (const v of list) ${code.write}; w.endMessage(start);`
     : `for (const v of list) { ${tag} ${code.write}; }`;
   return `{
     const list = m.${name};
     if (list != null && !Array.isArray(list)) throw new TypeError('${name}: array expected');
-    if (list != null && list.length > 0) { ${items} }
+    if (list != null && list.length > 0) { ${itemsCode} }
   }\n`;
 }
 
 function readField(field: FieldDescriptor, { read, isVarint }: FieldCode): string {
   const { name, number } = field;
   if (!isRepeated(field)) return `case ${number}: m.${name} = ${read}; break;\n`;
-  const push = `m.${name}.push(${read});`;
-  if (!isVarint) return `case ${number}: ${push} break;\n`;
+  const pushCode = `m.${name}.push(${read});`;
+  if (!isVarint) return `case ${number}: ${pushCode} break;\n`;
   // A repeated numeric field may be encoded packed or unpacked.
   return `case ${number}:
-    if (r.isLengthDelimited) { const outer = r.enter(); while (r.hasMore) ${push} r.leave(outer); } else ${push}
+    if (r.isLengthDelimited) { const outer = r.enter(); while (r.hasMore) ${pushCode} r.leave(outer); } else ${pushCode}
     break;\n`;
 }
 

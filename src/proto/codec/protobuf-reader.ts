@@ -2,7 +2,7 @@
  * Reads the fields of a Protocol Buffers message one at a time, without allocating objects. Follows the Protocol
  * Buffers encoding guide.
  */
-const TWO_32 = 0x1_0000_0000;
+const TWO_TO_32 = 0x1_0000_0000;
 /**
  * If the upper 32 bits of a 64-bit integer are below this value, the integer is less than 2^53, so a JavaScript number
  * holds it exactly.
@@ -55,7 +55,7 @@ export class ProtobufReader {
       return false;
     }
     const tag = this.uint();
-    if (tag >= TWO_32) throw new ProtobufFormatError('a field number is out of range');
+    if (tag >= TWO_TO_32) throw new ProtobufFormatError('a field number is out of range');
     this.field = tag >>> 3;
     this.wireType = tag & 7;
     return true;
@@ -79,7 +79,7 @@ export class ProtobufReader {
   /** Reads a signed 64-bit integer that is not zigzag-encoded. The result is exact within ±2^53. */
   int(): number {
     this.read64();
-    return this.high * TWO_32 + (this.low >>> 0);
+    return this.high * TWO_TO_32 + (this.low >>> 0);
   }
 
   /** Reads the lower 32 bits of an integer, as a signed number. */
@@ -97,7 +97,7 @@ export class ProtobufReader {
     if (Math.abs(high) >= SAFE_HIGH_WORD_LIMIT) return String((BigInt(high) << 32n) + BigInt(low));
     // The last conversion is cached, because converting a large number is slow and the items of a batch often have the
     // same timestamp.
-    const value = high * TWO_32 + low;
+    const value = high * TWO_TO_32 + low;
     if (value !== lastLargeInteger.value) {
       lastLargeInteger.value = value;
       lastLargeInteger.text = String(value);
@@ -110,7 +110,7 @@ export class ProtobufReader {
   }
 
   text(): string {
-    const start = this.lengthDelimited();
+    const start = this.readLengthDelimited();
     const { bytes, position: end } = this;
     if (end - start > SHORT_TEXT_BYTES) return bytes.toString(undefined, start, end);
     let text = '';
@@ -132,7 +132,7 @@ export class ProtobufReader {
 
   /** Reads a bytes field as a view into the message, without copying. */
   blob(): Buffer {
-    const start = this.lengthDelimited();
+    const start = this.readLengthDelimited();
     return this.bytes.subarray(start, this.position);
   }
 
@@ -149,31 +149,31 @@ export class ProtobufReader {
 
   /** Reads a nested message with `decode`. */
   message<T>(decode: (reader: ProtobufReader) => T): T {
-    const outer = this.enter();
+    const outerEnd = this.enter();
     const message = decode(this);
-    this.leave(outer);
+    this.leave(outerEnd);
     return message;
   }
 
   /** Enters a nested message. Pass the returned value to `leave`. */
   enter(): number {
-    const start = this.lengthDelimited();
-    const outer = this.end;
+    const start = this.readLengthDelimited();
+    const outerEnd = this.end;
     this.end = this.position;
     this.position = start;
-    return outer;
+    return outerEnd;
   }
 
-  leave(outer: number): void {
+  leave(outerEnd: number): void {
     this.position = this.end;
-    this.end = outer;
+    this.end = outerEnd;
   }
 
   /** Skips an unknown field. */
   skip(): void {
     if (this.wireType === 0) this.uint();
     else if (this.wireType === 1) this.position += 8;
-    else if (this.wireType === 2) this.lengthDelimited();
+    else if (this.wireType === 2) this.readLengthDelimited();
     else if (this.wireType === 5) this.position += 4;
     else throw new ProtobufFormatError(`field ${this.field} has wire type ${this.wireType}`);
   }
@@ -197,7 +197,7 @@ export class ProtobufReader {
     throw new ProtobufFormatError('a number has more than ten bytes');
   }
 
-  private lengthDelimited(): number {
+  private readLengthDelimited(): number {
     const length = this.uint();
     const start = this.position;
     if (length > this.end - start) throw new ProtobufFormatError(`field ${this.field} is cut off`);

@@ -12,7 +12,7 @@ const MAX_VARINT_BYTES = 10;
 const SHORT_TEXT_LENGTH = 64;
 /** A decimal with up to this many digits is below 2^53, so a JavaScript number holds it exactly. */
 const SAFE_DIGITS = 15;
-const TWO_28 = 0x1000_0000;
+const TWO_TO_28 = 0x1000_0000;
 
 export class ProtobufWriter {
   private bytes: Buffer;
@@ -69,7 +69,7 @@ export class ProtobufWriter {
     if (length === 0) return;
     this.tag(number * 8 + LENGTH_DELIMITED);
     this.reserve(MAX_VARINT_BYTES + length);
-    this.varint(length);
+    this.writeVarint(length);
     const { bytes, position } = this;
     for (let i = 0; i < length; i++) bytes[position + i] = source[start + i]!;
     this.position = position + length;
@@ -84,16 +84,16 @@ export class ProtobufWriter {
   /** Writes the field number and wire type that precede a value. */
   tag(tag: number): void {
     this.reserve(MAX_VARINT_BYTES);
-    this.varint(tag);
+    this.writeVarint(tag);
   }
 
   /** Writes an integer of up to 64 bits, which may be given as decimal text. A negative one takes ten bytes. */
   integer(value: number | bigint | string): void {
     this.reserve(MAX_VARINT_BYTES);
     const number = typeof value === 'string' && value.length > SAFE_DIGITS ? NaN : Math.trunc(Number(value));
-    if (number >= 0 && number <= Number.MAX_SAFE_INTEGER) this.varint(number);
-    else if (number === -1) this.minusOne();
-    else this.bigVarint(BigInt.asUintN(64, BigInt(value)));
+    if (number >= 0 && number <= Number.MAX_SAFE_INTEGER) this.writeVarint(number);
+    else if (number === -1) this.writeMinusOne();
+    else this.writeBigVarint(BigInt.asUintN(64, BigInt(value)));
   }
 
   /**
@@ -103,14 +103,14 @@ export class ProtobufWriter {
   text(text: string): void {
     // A UTF-16 unit takes at most three bytes in UTF-8.
     this.reserve(MAX_VARINT_BYTES + text.length * 3);
-    if (text.length <= SHORT_TEXT_LENGTH && this.asciiText(text)) return;
-    this.varint(Buffer.byteLength(text, 'utf8'));
+    if (text.length <= SHORT_TEXT_LENGTH && this.tryWriteAscii(text)) return;
+    this.writeVarint(Buffer.byteLength(text, 'utf8'));
     this.position += this.bytes.write(text, this.position, 'utf8');
   }
 
   blob(value: Uint8Array): void {
     this.reserve(MAX_VARINT_BYTES + value.length);
-    this.varint(value.length);
+    this.writeVarint(value.length);
     this.bytes.set(value, this.position);
     this.position += value.length;
   }
@@ -133,32 +133,32 @@ export class ProtobufWriter {
     this.reserve(lengthBytes);
     this.bytes.copyWithin(start - 1 + lengthBytes, start, this.position);
     this.position = start - 1;
-    this.varint(length);
+    this.writeVarint(length);
     this.position += length;
   }
 
   /** Writes a short ASCII string. Returns false and writes nothing if a character is not ASCII. */
-  private asciiText(text: string): boolean {
+  private tryWriteAscii(text: string): boolean {
     const { bytes } = this;
     const start = this.position;
     // SHORT_TEXT_LENGTH is below 128, so the length takes one byte.
     bytes[start] = text.length;
     for (let i = 0; i < text.length; i++) {
-      const unit = text.charCodeAt(i);
-      if (unit >= 0x80) return false;
-      bytes[start + 1 + i] = unit;
+      const codeUnit = text.charCodeAt(i);
+      if (codeUnit >= 0x80) return false;
+      bytes[start + 1 + i] = codeUnit;
     }
     this.position = start + 1 + text.length;
     return true;
   }
 
-  private varint(value: number): void {
+  private writeVarint(value: number): void {
     const { bytes } = this;
     let rest = value;
     // Bit operations work on 32 bits, so the lower 28 bits of a larger number are written first.
-    if (rest >= TWO_28) {
-      const high = Math.floor(rest / TWO_28);
-      const low = rest - high * TWO_28;
+    if (rest >= TWO_TO_28) {
+      const high = Math.floor(rest / TWO_TO_28);
+      const low = rest - high * TWO_TO_28;
       for (let shift = 0; shift < 28; shift += 7) bytes[this.position++] = (low >>> shift) | 0x80;
       rest = high;
     }
@@ -167,12 +167,12 @@ export class ProtobufWriter {
   }
 
   /** Writes -1 without using a bigint. This case is common, because many fields use -1 for "none". */
-  private minusOne(): void {
+  private writeMinusOne(): void {
     for (let i = 1; i < MAX_VARINT_BYTES; i++) this.bytes[this.position++] = 0xff;
     this.bytes[this.position++] = 1;
   }
 
-  private bigVarint(value: bigint): void {
+  private writeBigVarint(value: bigint): void {
     let rest = value;
     while (rest >= 0x80n) {
       this.bytes[this.position++] = Number(rest & 0x7fn) | 0x80;
@@ -183,9 +183,9 @@ export class ProtobufWriter {
 
   private reserve(extraBytes: number): void {
     if (this.position + extraBytes <= this.bytes.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(this.bytes.length * 2, this.position + extraBytes));
-    this.bytes.copy(larger, 0, 0, this.position);
-    this.bytes = larger;
+    const largerBuffer = Buffer.allocUnsafeSlow(Math.max(this.bytes.length * 2, this.position + extraBytes));
+    this.bytes.copy(largerBuffer, 0, 0, this.position);
+    this.bytes = largerBuffer;
   }
 }
 

@@ -8,16 +8,16 @@ export function withCompiledCodecs(definitions: PackageDefinition): PackageDefin
     if (isType(definition)) return [name, definition];
     const findType = typeFinder(definitions, name.slice(0, name.lastIndexOf('.')));
     const methods = Object.entries(definition).map(([methodName, method]) => {
-      const request = lazyCodec(method.requestType, findType);
-      const response = lazyCodec(method.responseType, findType);
-      const compiled = {
+      const requestCodec = lazyCodec(method.requestType, findType);
+      const responseCodec = lazyCodec(method.responseType, findType);
+      const compiledMethod = {
         ...method,
-        requestSerialize: request.encode,
-        requestDeserialize: request.decode,
-        responseSerialize: response.encode,
-        responseDeserialize: response.decode,
+        requestSerialize: requestCodec.encode,
+        requestDeserialize: requestCodec.decode,
+        responseSerialize: responseCodec.encode,
+        responseDeserialize: responseCodec.decode,
       };
-      return [methodName, compiled] as const;
+      return [methodName, compiledMethod] as const;
     });
     return [name, Object.fromEntries(methods)];
   });
@@ -34,8 +34,8 @@ function isType(definition: AnyDefinition): definition is Extract<AnyDefinition,
  */
 function typeFinder(definitions: PackageDefinition, scope: string): FindType {
   return (name) => {
-    const found = definitions[`${scope}.${name}`] ?? definitions[name];
-    return found && isType(found) ? (found.type as TypeDescriptor) : undefined;
+    const foundDefinition = definitions[`${scope}.${name}`] ?? definitions[name];
+    return foundDefinition && isType(foundDefinition) ? (foundDefinition.type as TypeDescriptor) : undefined;
   };
 }
 

@@ -33,7 +33,7 @@ export const FRAME_HEADER_BYTES = 16;
  * causing a huge allocation.
  */
 export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
-export const END_BYTES = 16 + HASH_BYTES;
+export const END_FRAME_DATA_BYTES = 16 + HASH_BYTES;
 
 export const FrameType = { HEADER: 1, SNAPSHOT: 2, LOG: 3, OUTCOMES: 4, END: 5 } as const;
 
@@ -137,7 +137,7 @@ export interface Totals {
 }
 
 export function encodeEnd({ frames, bytes, hash }: Totals): Buffer {
-  const end = Buffer.alloc(END_BYTES);
+  const end = Buffer.alloc(END_FRAME_DATA_BYTES);
   writeU64(end, frames, 0);
   writeU64(end, bytes, 8);
   hash.copy(end, 16);

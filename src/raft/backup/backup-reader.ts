@@ -33,7 +33,7 @@ interface Frame {
  */
 export class BackupReader implements BackupSource {
   private readonly hash = createHash('sha256');
-  private frames = 0;
+  private frameCount = 0;
   private end: LogBoundary;
 
   private constructor(
@@ -44,7 +44,7 @@ export class BackupReader implements BackupSource {
     initialParts: readonly Buffer[],
   ) {
     for (const part of initialParts) this.hash.update(part);
-    this.frames = 1;
+    this.frameCount = 1;
     this.end = header.before;
   }
 
@@ -67,24 +67,24 @@ export class BackupReader implements BackupSource {
   }
 
   async *snapshot(): AsyncGenerator<Buffer, void, undefined> {
-    let left = snapshotBytes(this.header);
-    while (left > 0) {
-      const { type, data, position } = await this.frame();
-      if (type !== FrameType.SNAPSHOT || data.length > left)
+    let remainingBytes = snapshotBytes(this.header);
+    while (remainingBytes > 0) {
+      const { type, data, position } = await this.readFrame();
+      if (type !== FrameType.SNAPSHOT || data.length > remainingBytes)
         throw new BackupError(position, 'expected a part of the snapshot');
-      left -= data.length;
+      remainingBytes -= data.length;
       yield data;
     }
   }
 
   async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {
     for (;;) {
-      const { type, data, position } = await this.frame();
+      const { type, data, position } = await this.readFrame();
       if (type === FrameType.END) return this.finish(data, position);
       if (type !== FrameType.LOG) throw new BackupError(position, 'expected log entries');
       const firstOffset = this.end.nextOffset;
       const batches = this.batchesIn(data, position);
-      yield { batches, outcomes: await this.outcomes(firstOffset) };
+      yield { batches, outcomes: await this.readOutcomes(firstOffset) };
     }
   }
 
@@ -109,8 +109,8 @@ export class BackupReader implements BackupSource {
 
   private batchAt(data: Buffer, at: number, position: number): { header: BatchHeader; bytes: Buffer } {
     try {
-      const left = data.length - at;
-      const length = left < BATCH_HEADER_BYTES ? 0 : readHeader(data, at).length;
+      const remainingBytes = data.length - at;
+      const length = remainingBytes < BATCH_HEADER_BYTES ? 0 : readHeader(data, at).length;
       const bytes = data.subarray(at, at + length);
       return { header: verifyBatch(bytes), bytes };
     } catch (cause) {
@@ -120,10 +120,10 @@ export class BackupReader implements BackupSource {
   }
 
   /** Reads the outcome rows of the records from `firstOffset` up to `this.end`. */
-  private async outcomes(firstOffset: number): Promise<Buffer> {
+  private async readOutcomes(firstOffset: number): Promise<Buffer> {
     const expectedBytes = (this.end.nextOffset - firstOffset) * OUTCOME_ROW_BYTES;
     if (expectedBytes === 0) return Buffer.alloc(0);
-    const { type, data, position } = await this.frame();
+    const { type, data, position } = await this.readFrame();
     const { firstOffset: stated, rows } = decodeOutcomes(data);
     if (type !== FrameType.OUTCOMES || stated !== firstOffset || rows.length !== expectedBytes) {
       throw new BackupError(position, `expected the outcomes of the records from offset ${firstOffset} on`);
@@ -131,12 +131,12 @@ export class BackupReader implements BackupSource {
     return rows;
   }
 
-  private async frame(): Promise<Frame> {
+  private async readFrame(): Promise<Frame> {
     const { head, data, position } = await nextFrame(this.bytes);
     const type = head.readUInt32LE(0);
     if (type === FrameType.END) return { type, data, position };
     this.hash.update(head).update(data);
-    this.frames += 1;
+    this.frameCount += 1;
     return { type, data, position };
   }
 
@@ -145,7 +145,7 @@ export class BackupReader implements BackupSource {
     if (this.end.index !== lastIndex || this.end.nextOffset !== nextOffset) {
       throw new BackupError(position, `the log ends with entry ${this.end.index}, not with ${lastIndex}`);
     }
-    const end = encodeEnd({ frames: this.frames, bytes: position - this.start, hash: this.hash.digest() });
+    const end = encodeEnd({ frames: this.frameCount, bytes: position - this.start, hash: this.hash.digest() });
     if (!stated.equals(end)) throw new BackupError(position, 'the totals or the checksum at its end do not match');
     const nextBytes = await this.bytes.peek(BACKUP_PREFACE_BYTES);
     if (nextBytes.length === 0 || isPreface(nextBytes)) return;
@@ -180,14 +180,14 @@ export class ByteQueue {
   /** Consumes the next bytes and returns a copy. The result is shorter than `length` only at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
-    let filled = 0;
-    while (filled < length && (await this.fill())) {
-      const part = this.buffered.subarray(0, length - filled);
-      filled += part.copy(bytes, filled);
+    let filledBytes = 0;
+    while (filledBytes < length && (await this.fill())) {
+      const part = this.buffered.subarray(0, length - filledBytes);
+      filledBytes += part.copy(bytes, filledBytes);
       this.buffered = this.buffered.subarray(part.length);
     }
-    this.position += filled;
-    return bytes.subarray(0, filled);
+    this.position += filledBytes;
+    return bytes.subarray(0, filledBytes);
   }
 
   /**

@@ -17,7 +17,7 @@ export async function* writeBackup(first: BackupSource): AsyncGenerator<Buffer, 
 
 async function* writeGroup(source: BackupSource): AsyncGenerator<Buffer, void, undefined> {
   const hash = createHash('sha256');
-  let frames = 0;
+  let frameCount = 0;
   let bytes = 0;
   const hashAndCount = (part: Buffer): Buffer => {
     hash.update(part);
@@ -25,7 +25,7 @@ async function* writeGroup(source: BackupSource): AsyncGenerator<Buffer, void, u
     return part;
   };
   function* frame(type: number, data: Buffer): Generator<Buffer, void, undefined> {
-    frames += 1;
+    frameCount += 1;
     yield hashAndCount(encodeFrameHeader(type, data));
     yield hashAndCount(data);
   }
@@ -38,7 +38,7 @@ async function* writeGroup(source: BackupSource): AsyncGenerator<Buffer, void, u
     const { baseOffset } = readHeader(batches[0]!);
     yield* frame(FrameType.OUTCOMES, encodeOutcomes(baseOffset, outcomes));
   }
-  const end = encodeEnd({ frames, bytes, hash: hash.digest() });
+  const end = encodeEnd({ frames: frameCount, bytes, hash: hash.digest() });
   yield encodeFrameHeader(FrameType.END, end);
   yield end;
 }

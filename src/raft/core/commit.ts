@@ -36,7 +36,7 @@ export function clearLossIfRecovered(r: RaftState): void {
   r.outbox.lossRecovered = true;
 }
 
-export function appliedTo(r: RaftState, index: number): void {
+export function recordAppliedIndex(r: RaftState, index: number): void {
   // A snapshot that was installed meanwhile may be ahead of this entry.
   if (index <= r.log.applied) return;
   invariant(

@@ -1,7 +1,7 @@
-import { advanceCommit, appliedTo, clearLossIfRecovered } from './commit';
+import { advanceCommit, recordAppliedIndex, clearLossIfRecovered } from './commit';
 import { isVoter } from './membership/configuration';
-import { campaign, ownVoteDurable, peerGone } from './election';
-import { snapshotInstalled } from './follower';
+import { campaign, onOwnVoteDurable, onPeerGone } from './election';
+import { onSnapshotInstalled } from './follower';
 import type { Message } from './messages';
 import type { CoreOptions } from './options';
 import { leaveJointIfCommitted, propose, proposeConfiguration } from './proposals';
@@ -9,8 +9,15 @@ import { RaftState } from './raft-state';
 import { requestRead, startReadRound } from './read-index';
 import type { Ready, StorageAck } from './ready';
 import { takeReady, type ReportedState } from './take-ready';
-import { announce, appendLoaded, flushAppends, loadingEnded, peerUnreachable, snapshotSent } from './replication';
-import { linkChanged, wakeFollower } from './quiescence';
+import {
+  announce,
+  sendLoadedEntries,
+  flushAppends,
+  onLoadingEnded,
+  onPeerUnreachable,
+  onSnapshotSent,
+} from './replication';
+import { onLinkChanged, wakeFollower } from './quiescence';
 import { statusOf, type CoreStatus } from './status';
 import { step } from './step';
 import { tickElection, tickLeader } from './ticking';
@@ -68,7 +75,7 @@ export class RaftCore {
    * CoreOptions.quiescence.isLinked has changed.
    */
   linkChanged(peer: NodeId): void {
-    linkChanged(this.r, peer);
+    onLinkChanged(this.r, peer);
   }
 
   /**
@@ -149,7 +156,7 @@ export class RaftCore {
     // Ignoring this acknowledgement is safe, because the Ready with the new term has an acknowledgement of its own.
     if (ack.term !== r.term) return;
     if (r.installing === undefined) r.log.durableTo(ack.index, ack.entryTerm);
-    if (ack.hardState !== undefined) ownVoteDurable(r, ack.hardState.term, ack.hardState.vote);
+    if (ack.hardState !== undefined) onOwnVoteDurable(r, ack.hardState.term, ack.hardState.vote);
     if (r.isLeader) advanceCommit(r);
     clearLossIfRecovered(r);
   }
@@ -175,12 +182,12 @@ export class RaftCore {
   }
 
   applied(index: number): void {
-    appliedTo(this.r, index);
+    recordAppliedIndex(this.r, index);
   }
 
   /** Reports that Ready.installSnapshot is complete: the state and the log have been durably replaced. */
   snapshotInstalled(meta: SnapshotMeta): void {
-    snapshotInstalled(this.r, meta);
+    onSnapshotInstalled(this.r, meta);
   }
 
   /**
@@ -188,12 +195,12 @@ export class RaftCore {
    * sent, and `index` is the snapshot's index. The report is ignored if no snapshot was requested.
    */
   snapshotStatus(to: NodeId, ok: boolean, index?: number): void {
-    snapshotSent(this.r, to, ok, index);
+    onSnapshotSent(this.r, to, ok, index);
   }
 
   /** Reports that the connection to the peer broke, or that messages to the peer were dropped. */
   unreachable(peer: NodeId): void {
-    peerUnreachable(this.r, peer);
+    onPeerUnreachable(this.r, peer);
   }
 
   /**
@@ -202,7 +209,7 @@ export class RaftCore {
    * election timeout. A false report causes at most one unnecessary election.
    */
   peerGone(peer: NodeId): void {
-    peerGone(this.r, peer);
+    onPeerGone(this.r, peer);
   }
 
   /**
@@ -211,12 +218,12 @@ export class RaftCore {
    * only one entry. Returns false if the peer no longer needs the entries.
    */
   appendFor(peer: NodeId, entries: readonly Entry[]): boolean {
-    return appendLoaded(this.r, peer, entries);
+    return sendLoadedEntries(this.r, peer, entries);
   }
 
   /** Reports that nothing could be loaded for Ready.reads. The core then checks again what the peer needs. */
   entriesLoaded(peer: NodeId): void {
-    loadingEnded(this.r, peer);
+    onLoadingEnded(this.r, peer);
   }
 
   /**

@@ -64,21 +64,23 @@ function campaignNow(r: RaftState, transfer: boolean): void {
 }
 
 /** Called when this node's vote for itself in `term` has become durable. */
-export function ownVoteDurable(r: RaftState, term: number, vote: NodeId): void {
+export function onOwnVoteDurable(r: RaftState, term: number, vote: NodeId): void {
   if (r.role !== 'candidate' || term !== r.term || vote !== r.id) return;
   r.electionTimeout += voteGraceTicks(r);
   recordVote(r, r.id, true);
 }
 
 export function handleVoteRequest(r: RaftState, m: PreVote | Vote): void {
-  const preVote = m.type === 'preVote';
-  const canVote = r.vote === m.from || (r.vote === NO_NODE && r.leader === NO_NODE) || (preVote && m.term > r.term);
-  const candidate = { index: m.lastIndex, term: m.lastTerm };
+  const isPreVote = m.type === 'preVote';
+  const canVote = r.vote === m.from || (r.vote === NO_NODE && r.leader === NO_NODE) || (isPreVote && m.term > r.term);
+  const candidateLogEnd = { index: m.lastIndex, term: m.lastTerm };
   // Vote even if this node is not a voter in its own configuration. The candidate, which counts the votes, may have a
   // newer configuration.
   const granted =
-    canVote && r.log.isUpToDate(candidate) && (r.lost === undefined || isAtLeastAsUpToDate(candidate, r.lost));
-  if (preVote) {
+    canVote &&
+    r.log.isUpToDate(candidateLogEnd) &&
+    (r.lost === undefined || isAtLeastAsUpToDate(candidateLogEnd, r.lost));
+  if (isPreVote) {
     // A granted pre-vote carries the term of the request. A denial carries this node's own term, which may be newer.
     const term = granted ? m.term : r.term;
     r.outbox.messages.push({ type: 'preVoteResp', from: r.id, to: m.from, term, reject: !granted });
@@ -115,7 +117,7 @@ export function handleTimeoutNow(r: RaftState, m: TimeoutNow): void {
  * The caller repeats the report while the peer is down, so that a campaign that came too early for the other nodes is
  * retried soon.
  */
-export function peerGone(r: RaftState, peer: NodeId): void {
+export function onPeerGone(r: RaftState, peer: NodeId): void {
   if (peer === NO_NODE || r.isLeader) return;
   if (r.leader === peer) {
     wake(r);
@@ -137,8 +139,8 @@ export function peerGone(r: RaftState, peer: NodeId): void {
  * down. They campaign in configuration order, half a heartbeat interval apart, so the first follower can start
  * immediately without risking a split vote.
  */
-function campaignDelayTicks(r: RaftState, gone: NodeId): number {
-  const candidates = memberIds(r.configuration).filter((id) => id !== gone && isVoter(r.configuration, id));
+function campaignDelayTicks(r: RaftState, gonePeer: NodeId): number {
+  const candidates = memberIds(r.configuration).filter((id) => id !== gonePeer && isVoter(r.configuration, id));
   return 1 + Math.max(0, candidates.indexOf(r.id)) * Math.ceil(r.options.heartbeatTicks / 2);
 }
 

@@ -19,13 +19,13 @@ export function handleAppend(r: RaftState, m: Append): void {
     reject(r, m.from, m.prevIndex, m.prevTerm);
     return;
   }
-  const conflictAt = firstConflict(r, m.entries);
+  const conflictAt = firstConflictPosition(r, m.entries);
   if (conflictAt !== undefined) replaceLog(r, m.entries.slice(conflictAt));
-  const lastMatched = m.prevIndex + m.entries.length;
+  const lastMatchedIndex = m.prevIndex + m.entries.length;
   // Commit only up to the last entry of this message. After that entry, this node's log may still hold entries that the
   // leader does not have.
-  log.commitTo(Math.min(m.commit, lastMatched));
-  accept(r, m.from, lastMatched);
+  log.commitTo(Math.min(m.commit, lastMatchedIndex));
+  accept(r, m.from, lastMatchedIndex);
 }
 
 export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
@@ -65,7 +65,7 @@ export function handleSnapshot(r: RaftState, m: InstallSnapshot): void {
 }
 
 /** Called when the replica has durably replaced its state and log with the snapshot. */
-export function snapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
+export function onSnapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
   invariant(
     r.installing !== undefined && r.installing.index === meta.index && r.installing.term === meta.term,
     () =>
@@ -84,7 +84,7 @@ export function snapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
  * are in the log. The log is replaced only from that entry on, because a delayed or duplicate append must not remove
  * entries that were acknowledged later.
  */
-function firstConflict(r: RaftState, entries: readonly Entry[]): number | undefined {
+function firstConflictPosition(r: RaftState, entries: readonly Entry[]): number | undefined {
   for (let at = 0; at < entries.length; at++) {
     const entry = entries[at];
     if (entry !== undefined && !r.log.has(entry.index, entry.term)) return at;

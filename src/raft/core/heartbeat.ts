@@ -7,9 +7,9 @@ import { mayQuiesce } from './quiescence';
  */
 export function broadcastHeartbeat(r: RaftState): void {
   r.heartbeatElapsed = 0;
-  const rest = mayQuiesce(r);
+  const asksToQuiesce = mayQuiesce(r);
   for (const [id, peer] of r.progress) {
-    if (!rest) peer.quiescent = false;
+    if (!asksToQuiesce) peer.quiescent = false;
     r.outbox.messages.push({
       type: 'heartbeat',
       from: r.id,
@@ -19,7 +19,7 @@ export function broadcastHeartbeat(r: RaftState): void {
       // must not commit them.
       commit: Math.min(peer.match, r.log.commit),
       context: r.reads.newestRound,
-      ...(rest && { rest }),
+      ...(asksToQuiesce && { rest: asksToQuiesce }),
     });
   }
 }

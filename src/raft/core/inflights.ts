@@ -12,7 +12,7 @@ interface Inflight {
 export class Inflights {
   private window: Inflight[] = [];
   /** Number of acknowledged appends at the front of `window`. They are removed in batches. */
-  private freed = 0;
+  private freedCount = 0;
   private pendingBytes = 0;
 
   constructor(
@@ -21,7 +21,7 @@ export class Inflights {
   ) {}
 
   get messages(): number {
-    return this.window.length - this.freed;
+    return this.window.length - this.freedCount;
   }
 
   get bytes(): number {
@@ -44,21 +44,21 @@ export class Inflights {
 
   /** Removes every append whose last entry is at or below `index`, because the peer has acknowledged that index. */
   freeUpTo(index: number): void {
-    let oldest = this.window[this.freed];
+    let oldest = this.window[this.freedCount];
     while (oldest !== undefined && oldest.lastIndex <= index) {
       this.pendingBytes -= oldest.bytes;
-      this.freed += 1;
-      oldest = this.window[this.freed];
+      this.freedCount += 1;
+      oldest = this.window[this.freedCount];
     }
-    if (this.freed === this.window.length || this.freed > this.maxMessages) {
-      this.window.splice(0, this.freed);
-      this.freed = 0;
+    if (this.freedCount === this.window.length || this.freedCount > this.maxMessages) {
+      this.window.splice(0, this.freedCount);
+      this.freedCount = 0;
     }
   }
 
   reset(): void {
     this.window = [];
-    this.freed = 0;
+    this.freedCount = 0;
     this.pendingBytes = 0;
   }
 }

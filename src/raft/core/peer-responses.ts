@@ -3,7 +3,7 @@ import type { AppendResp, HeartbeatResp } from './messages';
 import type { Progress } from './progress';
 import type { RaftState } from './raft-state';
 import { confirmReads } from './read-index';
-import { quiesceIfFollowersHave } from './quiescence';
+import { quiesceIfFollowersAreQuiescent } from './quiescence';
 
 /**
  * Handles a peer's response to an append. The response may be late or a duplicate, or may answer an append that is no
@@ -25,7 +25,7 @@ export function handleHeartbeatResp(r: RaftState, m: HeartbeatResp): void {
   peer.probeSent = false;
   if (peer.match < r.log.lastIndex) peer.mustSend = true;
   peer.quiescent = m.rest === true;
-  if (peer.quiescent) quiesceIfFollowersHave(r);
+  if (peer.quiescent) quiesceIfFollowersAreQuiescent(r);
   if (m.context > peer.readRound && m.context <= r.reads.newestRound) {
     peer.readRound = m.context;
     confirmReads(r);
@@ -44,7 +44,7 @@ function handleReject(r: RaftState, m: AppendResp, peer: Progress): void {
 }
 
 function handleAccept(r: RaftState, index: number, peer: Progress): void {
-  const advanced = peer.accepted(index);
+  const hasAdvanced = peer.accepted(index);
   switch (peer.state) {
     case 'probe':
       // Only the response to the current probe counts. An older response would not show where the logs match now.
@@ -58,5 +58,5 @@ function handleAccept(r: RaftState, index: number, peer: Progress): void {
       peer.inflights.freeUpTo(index);
       break;
   }
-  if (advanced) advanceCommit(r);
+  if (hasAdvanced) advanceCommit(r);
 }

@@ -36,7 +36,7 @@ export class Progress {
   sentCommit = 0;
   /** Whether the newest commit index was reached without this peer, so that writes need not wait for the peer. */
   isSpare = false;
-  /** While true, new entries for this spare peer accumulate until the next `announceCommit`; see `flushTo`. */
+  /** While true, new entries for this spare peer accumulate until the next `announceCommit`; see `flushToPeer`. */
   isDeferred = false;
   /** The newest read round that this peer has confirmed. */
   readRound = 0;

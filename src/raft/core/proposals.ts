@@ -1,8 +1,8 @@
 import { hasCommittedInTerm } from './commit';
 import { encodeConfiguration, isJoint, isVoter } from './membership/configuration';
-import { changedConfiguration, leaveJoint, promotedBy } from './membership/configuration-change';
+import { changedConfiguration, leaveJoint, nodesPromotedBy } from './membership/configuration-change';
 import { invariant } from './errors';
-import { appendOwn, bytesOf } from './log/leader-log';
+import { appendAsLeader, bytesOf } from './log/leader-log';
 import type { RaftState } from './raft-state';
 import { wakeForWork } from './quiescence';
 import {
@@ -30,7 +30,7 @@ export function propose(
   if (refusal !== undefined) return refusal;
   wakeForWork(r);
   if (!r.uncommitted.hasCapacityFor(bytesOf(payload))) return 'too_much_uncommitted';
-  return positionOf(appendOwn(r, kind, payload, count));
+  return positionOf(appendAsLeader(r, kind, payload, count));
 }
 
 /**
@@ -46,7 +46,7 @@ export function proposeConfiguration(r: RaftState, change: ConfigurationChange):
   if (r.membership.index > r.log.applied || isJoint(r.configuration)) return 'change_pending';
   const to = changedConfiguration(r.configuration, change);
   if (typeof to === 'string') return to;
-  if (promotedBy(r.configuration, change).some((id) => !isCaughtUp(r, id))) return 'learner_not_caught_up';
+  if (nodesPromotedBy(r.configuration, change).some((id) => !isCaughtUp(r, id))) return 'learner_not_caught_up';
   return positionOf(appendConfiguration(r, to));
 }
 
@@ -62,7 +62,7 @@ export function isRemovedLeader(r: RaftState): boolean {
 }
 
 function appendConfiguration(r: RaftState, configuration: Configuration): Proposed {
-  return appendOwn(r, EntryKind.configuration, [encodeConfiguration(configuration)], 0, configuration);
+  return appendAsLeader(r, EntryKind.configuration, [encodeConfiguration(configuration)], 0, configuration);
 }
 
 function proposalRefusal(r: RaftState): 'not_leader' | 'transferring' | 'leaving' | undefined {

@@ -31,7 +31,7 @@ export function mayQuiesce(r: RaftState): boolean {
 }
 
 /** Makes the leader quiescent once all reachable followers are quiescent. */
-export function quiesceIfFollowersHave(r: RaftState): void {
+export function quiesceIfFollowersAreQuiescent(r: RaftState): void {
   if (!mayQuiesce(r)) return;
   const { quiescence: rest } = r.options;
   for (const [id, peer] of r.progress) if (rest?.isLinked(id) === true && !peer.quiescent) return;
@@ -89,7 +89,7 @@ export function requestHeartbeat(r: RaftState): void {
 }
 
 /** Called when the connection to a peer was lost or re-established. */
-export function linkChanged(r: RaftState, peer: NodeId): void {
+export function onLinkChanged(r: RaftState, peer: NodeId): void {
   if (r.isLeader ? r.progress.has(peer) : r.leader === peer) wakeFollower(r);
 }
 

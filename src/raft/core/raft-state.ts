@@ -176,8 +176,13 @@ function checkOptions(options: CoreOptions): void {
       `The heartbeat interval is ${heartbeatTicks} ticks and the election timeout ${min} to ${max} ticks; ` +
       'expected 0 < heartbeat < minimum timeout < maximum timeout.',
   );
-  for (const limit of ['maxInflightMessages', 'maxInflightBytes', 'maxUncommittedBytes', 'maxMessageBytes'] as const) {
-    invariant(options[limit] > 0, () => `The limit ${limit} must be above 0, not ${options[limit]}.`);
+  for (const limitName of [
+    'maxInflightMessages',
+    'maxInflightBytes',
+    'maxUncommittedBytes',
+    'maxMessageBytes',
+  ] as const) {
+    invariant(options[limitName] > 0, () => `The limit ${limitName} must be above 0, not ${options[limitName]}.`);
   }
   invariant(
     Number.isSafeInteger(hardState.term) && hardState.term >= 0,

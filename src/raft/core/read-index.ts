@@ -48,8 +48,10 @@ export function startReadRound(r: RaftState): void {
 export function confirmReads(r: RaftState): void {
   const ownRound = r.reads.newestRound;
   if (ownRound === 0) return;
-  const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? ownRound : (r.progress.get(id)?.readRound ?? 0)));
-  for (const round of r.reads.confirmed(upTo)) {
+  const confirmedRound = quorumIndex(r.configuration, (id) =>
+    id === r.id ? ownRound : (r.progress.get(id)?.readRound ?? 0),
+  );
+  for (const round of r.reads.confirmed(confirmedRound)) {
     for (const read of round.reads) answer(r, read, round.index, '');
   }
 }

@@ -28,13 +28,13 @@ interface ReadRound {
  * round also confirms all earlier rounds.
  */
 export class ReadQueue {
-  private open: PendingRead[] = [];
+  private unassignedReads: PendingRead[] = [];
   private rounds: ReadRound[] = [];
-  private waiting = 0;
+  private waitingCount = 0;
   private lastRound = 0;
 
   get pending(): number {
-    return this.waiting;
+    return this.waitingCount;
   }
 
   /** The number of the newest unconfirmed round, or 0 if all rounds are confirmed. Heartbeats carry this number. */
@@ -44,9 +44,9 @@ export class ReadQueue {
 
   /** Queues a read. Returns false if too many reads are waiting. */
   add(read: PendingRead): boolean {
-    if (this.waiting >= MAX_PENDING_READS) return false;
-    this.open.push(read);
-    this.waiting += 1;
+    if (this.waitingCount >= MAX_PENDING_READS) return false;
+    this.unassignedReads.push(read);
+    this.waitingCount += 1;
     return true;
   }
 
@@ -54,10 +54,10 @@ export class ReadQueue {
    * Starts a round for all new reads. Returns false if there are no new reads, or if too many rounds are in progress.
    */
   startRound(commit: number): boolean {
-    if (this.open.length === 0 || this.rounds.length >= MAX_ROUNDS) return false;
+    if (this.unassignedReads.length === 0 || this.rounds.length >= MAX_ROUNDS) return false;
     this.lastRound += 1;
-    this.rounds.push({ round: this.lastRound, index: commit, reads: this.open });
-    this.open = [];
+    this.rounds.push({ round: this.lastRound, index: commit, reads: this.unassignedReads });
+    this.unassignedReads = [];
     return true;
   }
 
@@ -65,16 +65,16 @@ export class ReadQueue {
   confirmed(upTo: number): readonly ReadRound[] {
     const count = this.rounds.findIndex((round) => round.round > upTo);
     const confirmedRounds = this.rounds.splice(0, count < 0 ? this.rounds.length : count);
-    for (const round of confirmedRounds) this.waiting -= round.reads.length;
+    for (const round of confirmedRounds) this.waitingCount -= round.reads.length;
     return confirmedRounds;
   }
 
   /** Removes and returns all reads. */
   drain(): PendingRead[] {
-    const all = [...this.rounds.flatMap((round) => round.reads), ...this.open];
-    this.open = [];
+    const allReads = [...this.rounds.flatMap((round) => round.reads), ...this.unassignedReads];
+    this.unassignedReads = [];
     this.rounds = [];
-    this.waiting = 0;
-    return all;
+    this.waitingCount = 0;
+    return allReads;
   }
 }

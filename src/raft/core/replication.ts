@@ -9,7 +9,7 @@ const MAX_ENTRIES_PER_MESSAGE = 1024;
  * If the replica does not answer a request for a snapshot or for entries, the core repeats the request after this
  * multiple of the minimum election timeout.
  */
-const REQUEST_RETRY_TIMEOUTS = 10;
+const ELECTION_TIMEOUTS_PER_RETRY = 10;
 
 /** Larger entries are not deferred for a spare peer, because the fixed cost of an append is a small part of their cost. */
 const MAX_DEFERRED_ENTRY_BYTES = 4096;
@@ -24,9 +24,9 @@ export function flushAppends(r: RaftState): void {
   const { commit } = r.log;
   // All members need to know when a new configuration or a new leader's no-op entry is committed. Such a commit is
   // therefore announced without waiting for `announceCommit`.
-  const urgent = [r.termStart, r.membership.index].some((index) => index > r.announced && index <= commit);
-  if (urgent || !r.options.waitsToAnnounce) announce(r, commit);
-  for (const [id, peer] of r.progress) flushTo(r, id, peer);
+  const isUrgent = [r.termStart, r.membership.index].some((index) => index > r.announced && index <= commit);
+  if (isUrgent || !r.options.waitsToAnnounce) announce(r, commit);
+  for (const [id, peer] of r.progress) flushToPeer(r, id, peer);
 }
 
 /** Makes the next flush send the commit index, and the entries that were deferred for spare peers. */
@@ -36,7 +36,7 @@ export function announce(r: RaftState, commit: number): void {
 }
 
 /** Sends a peer the entries that were loaded for Ready.reads. Returns false if the peer no longer needs the entries. */
-export function appendLoaded(r: RaftState, id: NodeId, entries: readonly Entry[]): boolean {
+export function sendLoadedEntries(r: RaftState, id: NodeId, entries: readonly Entry[]): boolean {
   const peer = r.progress.get(id);
   const first = entries[0];
   const last = entries.at(-1);
@@ -60,7 +60,7 @@ export function appendLoaded(r: RaftState, id: NodeId, entries: readonly Entry[]
  * Called if no entries could be loaded. The next Ready checks again whether the needed entries are in memory, on disk
  * or trimmed.
  */
-export function loadingEnded(r: RaftState, id: NodeId): void {
+export function onLoadingEnded(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer !== undefined) peer.loading = false;
 }
@@ -69,7 +69,7 @@ export function loadingEnded(r: RaftState, id: NodeId): void {
  * Handles a lost connection to a peer. Appends in flight may have been lost, so the leader goes back to probing to find
  * out which appends arrived.
  */
-export function peerUnreachable(r: RaftState, id: NodeId): void {
+export function onPeerUnreachable(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer?.state === 'replicate') peer.becomeProbe();
 }
@@ -78,7 +78,7 @@ export function peerUnreachable(r: RaftState, id: NodeId): void {
  * Called when sending a snapshot has succeeded or failed. In both cases, the leader sends no further append until the
  * peer responds again.
  */
-export function snapshotSent(r: RaftState, id: NodeId, ok: boolean, index: number | undefined): void {
+export function onSnapshotSent(r: RaftState, id: NodeId, ok: boolean, index: number | undefined): void {
   const peer = r.progress.get(id);
   if (peer?.state !== 'snapshot') return;
   peer.snapshotIndex = ok ? Math.max(peer.snapshotIndex, index ?? 0) : 0;
@@ -88,7 +88,7 @@ export function snapshotSent(r: RaftState, id: NodeId, ok: boolean, index: numbe
 
 /** Repeats unanswered requests to the replica, so that no peer waits forever for a report that was lost. */
 export function repeatRequests(r: RaftState): void {
-  const retryTicks = REQUEST_RETRY_TIMEOUTS * r.minElectionTicks;
+  const retryTicks = ELECTION_TIMEOUTS_PER_RETRY * r.minElectionTicks;
   for (const [id, peer] of r.progress) {
     if (!peer.loading && peer.state !== 'snapshot') continue;
     peer.waitedTicks += 1;
@@ -106,7 +106,7 @@ export function repeatRequests(r: RaftState): void {
  * receives several entries at a time, which saves most of its wake-ups and syncs. If another peer stalls, writes wait
  * until the next announcement. The spare peer then completes the majority, and gets further entries without delay.
  */
-function flushTo(r: RaftState, id: NodeId, peer: Progress): void {
+function flushToPeer(r: RaftState, id: NodeId, peer: Progress): void {
   if (peer.loading || peer.state === 'snapshot') return;
   if (peer.state === 'probe') {
     if (!peer.probeSent) sendNext(r, id, peer);

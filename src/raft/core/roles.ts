@@ -1,6 +1,6 @@
 import { memberIds } from './membership/configuration';
 import { invariant } from './errors';
-import { appendOwn } from './log/leader-log';
+import { appendAsLeader } from './log/leader-log';
 import type { RaftState } from './raft-state';
 import { refuseAllReads } from './read-index';
 import { EntryKind, NO_NODE, type NodeId } from './types';
@@ -75,5 +75,5 @@ export function becomeLeader(r: RaftState): void {
   r.uncommitted.reset(r.log.lastIndex);
   invariant(memberIds(r.configuration).length > 0, () => `Node ${r.id} cannot lead an empty configuration.`);
   r.updateProgress();
-  r.termStart = appendOwn(r, EntryKind.noop, [], 0).index;
+  r.termStart = appendAsLeader(r, EntryKind.noop, [], 0).index;
 }

@@ -3,7 +3,7 @@ import { campaign, mayCampaign } from './election';
 import { voteResult } from './membership/quorum';
 import type { RaftState } from './raft-state';
 import { repeatRequests } from './replication';
-import { requestHeartbeat, quiesceIfFollowersHave } from './quiescence';
+import { requestHeartbeat, quiesceIfFollowersAreQuiescent } from './quiescence';
 import { becomeFollower } from './roles';
 import { tickLeadershipTransfer } from './transfer';
 import { NO_NODE } from './types';
@@ -41,7 +41,7 @@ export function tickLeader(r: RaftState): void {
   if (r.heartbeatElapsed < r.options.heartbeatTicks) return;
   broadcastHeartbeat(r);
   // The leader may have no reachable followers, in which case no heartbeat response would trigger this check.
-  quiesceIfFollowersHave(r);
+  quiesceIfFollowersAreQuiescent(r);
 }
 
 /**
@@ -49,7 +49,10 @@ export function tickLeader(r: RaftState): void {
  * receive would prevent the election of another leader.
  */
 function quorumIsActive(r: RaftState): boolean {
-  const active = voteResult(r.configuration, (id) => id === r.id || (r.progress.get(id)?.heardThisPeriod ?? false));
+  const activityVote = voteResult(
+    r.configuration,
+    (id) => id === r.id || (r.progress.get(id)?.heardThisPeriod ?? false),
+  );
   for (const peer of r.progress.values()) peer.beginPeriod();
-  return active === 'won';
+  return activityVote === 'won';
 }

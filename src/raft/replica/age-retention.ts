@@ -40,20 +40,20 @@ export class AgeRetention {
   async enforce(now: number): Promise<void> {
     const { log, store, age, appliedIndex, takeSnapshot, unread } = this.options;
     await log.rollBefore(now - age / SEGMENTS_PER_AGE);
-    const upTo = lastExpired(log.segmentViews(), (lastIndex) => {
+    const lastIndexToDrop = lastExpiredIndex(log.segmentViews(), (lastIndex) => {
       if (unread?.isUnarchived(lastIndex)) return -Infinity;
       return now - (unread?.has(lastIndex) ? age * UNREAD_RETENTION_FACTOR : age);
     });
-    if (upTo === 0 || upTo > appliedIndex()) return;
-    if ((store.newest?.meta.index ?? 0) < upTo) await takeSnapshot();
+    if (lastIndexToDrop === 0 || lastIndexToDrop > appliedIndex()) return;
+    if ((store.newest?.meta.index ?? 0) < lastIndexToDrop) await takeSnapshot();
     const { newest } = store;
-    if (!newest || newest.meta.index < upTo) return;
-    if ((store.list()[0]?.meta.index ?? 0) < upTo) {
+    if (!newest || newest.meta.index < lastIndexToDrop) return;
+    if ((store.list()[0]?.meta.index ?? 0) < lastIndexToDrop) {
       // The older snapshot would be useless without the log that follows it.
       if ((await store.newestValid()) !== newest) return;
       await store.removeOld(1);
     }
-    if (!this.options.isHeld()) await log.truncatePrefix(upTo);
+    if (!this.options.isHeld()) await log.truncatePrefix(lastIndexToDrop);
   }
 }
 
@@ -63,11 +63,11 @@ export class AgeRetention {
  * @param limit returns the cutoff time for the segment that ends at `lastIndex`. A segment has expired if its newest
  * entry is older than that time.
  */
-function lastExpired(segments: readonly SegmentView[], limit: (lastIndex: number) => number): number {
-  let upTo = 0;
+function lastExpiredIndex(segments: readonly SegmentView[], limit: (lastIndex: number) => number): number {
+  let lastIndexToDrop = 0;
   for (const { lastIndex, lastTime } of segments.slice(0, -1)) {
     if (lastTime >= limit(lastIndex)) break;
-    upTo = lastIndex;
+    lastIndexToDrop = lastIndex;
   }
-  return upTo;
+  return lastIndexToDrop;
 }

@@ -34,7 +34,7 @@ interface ApplierEvents {
 export class Applier {
   private commit: number;
   private running = false;
-  private stopped: ReplicaError | undefined;
+  private stopError: ReplicaError | undefined;
   private paused = false;
   private waiters: IndexWaiter[] = [];
   private stopCoalescing: (() => void) | undefined;
@@ -83,7 +83,7 @@ export class Applier {
    * waiting for a batch to be applied.
    */
   coalesce(index: number): boolean {
-    if (this.hasWaiters || this.stopped) return false;
+    if (this.hasWaiters || this.stopError) return false;
     this.commit = Math.max(this.commit, index);
     this.stopCoalescing ??= this.scheduler.every(COALESCE_MS, () => this.run());
     return true;
@@ -95,9 +95,9 @@ export class Applier {
    * batches, or if no further chunk arrives.
    */
   yieldToSnapshot(): void {
-    if (this.stopped || this.appliedTo >= this.commit) return;
+    if (this.stopError || this.appliedTo >= this.commit) return;
     if (this.waiters.some(({ index }) => index <= this.commit)) return;
-    this.endYielding();
+    this.endSnapshotWait();
     this.cancelSnapshotWaitTimer = this.scheduler.every(SNAPSHOT_IDLE_TIMEOUT_MS, () => this.resume());
   }
 
@@ -118,7 +118,7 @@ export class Applier {
   waitFor(index: number, deadlineAt: number): Promise<void> {
     if (this.appliedTo >= index) return Promise.resolve();
     // Reject at once after `stop`, because deadlines are no longer checked and the call would wait forever.
-    if (this.stopped) return Promise.reject(this.stopped);
+    if (this.stopError) return Promise.reject(this.stopError);
     if (this.waiters.length >= this.maxWaiters) {
       return Promise.reject(
         new ReplicaError(
@@ -148,9 +148,9 @@ export class Applier {
   }
 
   stop(error: ReplicaError): void {
-    this.stopped = error;
+    this.stopError = error;
     this.endCoalescing();
-    this.endYielding();
+    this.endSnapshotWait();
     for (const waiter of this.waiters.splice(0)) waiter.reject(error);
   }
 
@@ -159,19 +159,19 @@ export class Applier {
     this.stopCoalescing = undefined;
   }
 
-  private endYielding(): void {
+  private endSnapshotWait(): void {
     this.cancelSnapshotWaitTimer?.();
     this.cancelSnapshotWaitTimer = undefined;
   }
 
   private resume(): void {
-    this.endYielding();
+    this.endSnapshotWait();
     this.run();
   }
 
   private run(): void {
     this.endCoalescing();
-    if (this.running || this.stopped || this.paused || this.cancelSnapshotWaitTimer) return;
+    if (this.running || this.stopError || this.paused || this.cancelSnapshotWaitTimer) return;
     this.running = true;
     try {
       this.runTimeSlice();
@@ -182,7 +182,7 @@ export class Applier {
 
   private runTimeSlice(): void {
     const deadline = this.clock.monotonicMs() + SLICE_MS;
-    while (this.appliedTo < this.commit && !this.stopped && !this.paused) {
+    while (this.appliedTo < this.commit && !this.stopError && !this.paused) {
       const backlog = this.machine.backlog?.();
       if (backlog) return this.continueAfter(backlog);
       const batches = this.takePrefetched() ?? this.log.cached(this.appliedTo + 1, READ_BYTES);
@@ -203,7 +203,7 @@ export class Applier {
     work.then(
       () => this.continueSlice(),
       (error: unknown) => {
-        if (!this.stopped) this.events.failed(error);
+        if (!this.stopError) this.events.failed(error);
       },
     );
   }
@@ -230,7 +230,7 @@ export class Applier {
    */
   private applyAll(batches: readonly Buffer[], deadline: number): boolean | Promise<void> {
     for (const [i, batch] of batches.entries()) {
-      if (this.appliedTo >= this.commit || this.stopped || this.paused) return true;
+      if (this.appliedTo >= this.commit || this.stopError || this.paused) return true;
       const header = readHeader(batch);
       if (header.index !== this.appliedTo + 1) {
         throw new Error(
@@ -259,8 +259,8 @@ export class Applier {
       (batches) => {
         try {
           // A snapshot may have been installed during the read.
-          const isNext = this.appliedTo + 1 === from && !this.stopped && !this.paused;
-          const preparation = isNext && this.applyAll(batches, Number.POSITIVE_INFINITY);
+          const isStillNextToApply = this.appliedTo + 1 === from && !this.stopError && !this.paused;
+          const preparation = isStillNextToApply && this.applyAll(batches, Number.POSITIVE_INFINITY);
           if (preparation instanceof Promise) this.continueAfter(preparation);
           else this.continueSlice();
         } catch (error) {
@@ -268,7 +268,7 @@ export class Applier {
         }
       },
       (error: unknown) => {
-        if (this.stopped) return;
+        if (this.stopError) return;
         if (this.appliedTo + 1 !== from || this.paused) this.continueSlice();
         else this.events.failed(error);
       },

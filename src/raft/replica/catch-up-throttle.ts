@@ -25,7 +25,7 @@ export class CatchUpThrottle {
   private readonly debts = new Map<NodeId, Debt>();
   private logGrowthBytes = 0;
   /** For each waiting peer, the index from which it needs entries. */
-  private readonly waitingFrom = new Map<NodeId, number>();
+  private readonly waitingIndexByPeer = new Map<NodeId, number>();
 
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
@@ -69,8 +69,8 @@ export class CatchUpThrottle {
    * call is still waiting
    */
   whenAllowed(peer: NodeId, from: number, load: (from: number) => void): Promise<void> | undefined {
-    if (this.waitingFrom.has(peer)) {
-      this.waitingFrom.set(peer, from);
+    if (this.waitingIndexByPeer.has(peer)) {
+      this.waitingIndexByPeer.set(peer, from);
       return undefined;
     }
     const untilAllowed = this.untilAllowed(peer);
@@ -78,11 +78,11 @@ export class CatchUpThrottle {
       load(from);
       return undefined;
     }
-    this.waitingFrom.set(peer, from);
+    this.waitingIndexByPeer.set(peer, from);
     return untilAllowed.then(() => {
-      const newest = this.waitingFrom.get(peer) ?? from;
-      this.waitingFrom.delete(peer);
-      load(newest);
+      const newestFromIndex = this.waitingIndexByPeer.get(peer) ?? from;
+      this.waitingIndexByPeer.delete(peer);
+      load(newestFromIndex);
     });
   }
 
@@ -91,9 +91,9 @@ export class CatchUpThrottle {
     const { logGrowthBytes } = this;
     const previousDebt = this.debts.get(peer);
     if (previousDebt === undefined) return { bytes: 0, at, logGrowthBytes };
-    const paid =
+    const paidBytes =
       ((at - previousDebt.at) * this.bytesPerSecond) / MS_PER_SECOND +
       LOG_GROWTH_FACTOR * (logGrowthBytes - previousDebt.logGrowthBytes);
-    return { bytes: Math.max(0, previousDebt.bytes - paid), at, logGrowthBytes };
+    return { bytes: Math.max(0, previousDebt.bytes - paidBytes), at, logGrowthBytes };
   }
 }

@@ -17,17 +17,17 @@ interface CheckedWritesOptions {
  * once. Otherwise the duplicate waits until that outcome is known.
  */
 export class CheckedWrites {
-  private waiting: Proposal[] = [];
+  private waitingProposals: Proposal[] = [];
   /**
    * The proposals for which this node has already confirmed that its state is up to date. If the check refuses such a
    * proposal, the refusal is final.
    */
-  private readonly confirmed = new WeakSet<Proposal>();
+  private readonly confirmedProposals = new WeakSet<Proposal>();
 
   constructor(private readonly options: CheckedWritesOptions) {}
 
   get isIdle(): boolean {
-    return this.waiting.length === 0;
+    return this.waitingProposals.length === 0;
   }
 
   /** Returns the proposals that should be appended now. The caller must call `appended` or `dropped` next. */
@@ -51,27 +51,27 @@ export class CheckedWrites {
 
   /** Called after an entry was applied, so that the waiting proposals are checked again. */
   applied(): void {
-    if (this.waiting.length > 0) this.options.requeue(this.waiting.splice(0));
+    if (this.waitingProposals.length > 0) this.options.requeue(this.waitingProposals.splice(0));
   }
 
   expire(now: number): void {
-    if (this.waiting.length === 0) return;
-    for (const proposal of this.waiting)
+    if (this.waitingProposals.length === 0) return;
+    for (const proposal of this.waitingProposals)
       if (proposal.deadlineAt <= now) rejectProposal(proposal, outcomeUnknownError());
-    this.waiting = this.waiting.filter(({ settled }) => !settled);
+    this.waitingProposals = this.waitingProposals.filter(({ settled }) => !settled);
   }
 
   rejectAll(error: ReplicaError): void {
-    for (const proposal of this.waiting.splice(0)) rejectProposal(proposal, error);
+    for (const proposal of this.waitingProposals.splice(0)) rejectProposal(proposal, error);
   }
 
   private isNew(check: AppendCheck, proposal: Proposal): boolean {
     const progress = this.options.progress();
     const decision = check.decide(proposal.chunk, progress);
     if (decision === 'append') return true;
-    if (decision === 'wait') this.waiting.push(proposal);
+    if (decision === 'wait') this.waitingProposals.push(proposal);
     else if ('replayed' in decision) resolveAsReplayed(proposal, decision.replayed, progress);
-    else if (this.confirmed.has(proposal)) rejectProposal(proposal, decision.refused);
+    else if (this.confirmedProposals.has(proposal)) rejectProposal(proposal, decision.refused);
     else this.confirm(proposal);
     return false;
   }
@@ -83,7 +83,7 @@ export class CheckedWrites {
   private confirm(proposal: Proposal): void {
     this.options.upToDate(proposal.deadlineAt).then(
       () => {
-        this.confirmed.add(proposal);
+        this.confirmedProposals.add(proposal);
         this.options.requeue([proposal]);
       },
       (error: unknown) => {

@@ -16,9 +16,9 @@ const MAX_SKIPPED_ANNOUNCEMENTS = 1;
 
 /** Announces a leader's commit index to its followers when there are no new entries to carry it. */
 export class CommitAnnouncer {
-  private stopWaiting: (() => void) | undefined;
+  private cancelAnnounceTimer: (() => void) | undefined;
   private pendingCommit = 0;
-  private skipped = 0;
+  private skippedAnnouncements = 0;
 
   constructor(
     private readonly core: Pick<RaftCore, 'announceCommit' | 'unannouncedCommit'>,
@@ -28,24 +28,25 @@ export class CommitAnnouncer {
 
   /** Schedules an announcement if one is needed. Must be called whenever the commit index may have advanced. */
   check(): void {
-    if (this.stopWaiting !== undefined) return;
+    if (this.cancelAnnounceTimer !== undefined) return;
     this.pendingCommit = this.core.unannouncedCommit();
-    if (this.pendingCommit > 0) this.stopWaiting = this.scheduler.every(ANNOUNCE_DELAY_MS, () => this.announce());
+    if (this.pendingCommit > 0)
+      this.cancelAnnounceTimer = this.scheduler.every(ANNOUNCE_DELAY_MS, () => this.announce());
   }
 
   stop(): void {
-    this.stopWaiting?.();
-    this.stopWaiting = undefined;
+    this.cancelAnnounceTimer?.();
+    this.cancelAnnounceTimer = undefined;
   }
 
   private announce(): void {
     const commit = this.core.unannouncedCommit();
-    if (commit > this.pendingCommit && this.skipped < MAX_SKIPPED_ANNOUNCEMENTS) {
+    if (commit > this.pendingCommit && this.skippedAnnouncements < MAX_SKIPPED_ANNOUNCEMENTS) {
       this.pendingCommit = commit;
-      this.skipped += 1;
+      this.skippedAnnouncements += 1;
       return;
     }
-    this.skipped = 0;
+    this.skippedAnnouncements = 0;
     this.core.announceCommit(this.pendingCommit);
     this.send();
     this.pendingCommit = this.core.unannouncedCommit();

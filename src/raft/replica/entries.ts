@@ -47,7 +47,7 @@ export function logView(log: LogStore): LogView {
 
 const SCAN_BYTES = 1 << 20;
 
-export interface ConfigurationAt {
+export interface IndexedConfiguration {
   readonly index: number;
   readonly configuration: Configuration;
 }
@@ -61,8 +61,8 @@ export async function configurationsAbove(
   log: LogStore,
   after: number,
   onBatch?: (header: BatchHeader, batch: Buffer) => void,
-): Promise<ConfigurationAt[]> {
-  const found: ConfigurationAt[] = [];
+): Promise<IndexedConfiguration[]> {
+  const foundConfigurations: IndexedConfiguration[] = [];
   for (let from = Math.max(after + 1, log.firstIndex); from <= log.lastIndex;) {
     const batches = await log.read(from, SCAN_BYTES);
     if (batches.length === 0) throw new Error(`The log should hold batch ${from}, but reading it returned nothing.`);
@@ -71,8 +71,8 @@ export async function configurationsAbove(
       from = header.index + 1;
       onBatch?.(header, batch);
       if (header.kind !== EntryKind.configuration) continue;
-      found.push({ index: header.index, configuration: decodeConfiguration(payloadOf(batch)) });
+      foundConfigurations.push({ index: header.index, configuration: decodeConfiguration(payloadOf(batch)) });
     }
   }
-  return found;
+  return foundConfigurations;
 }

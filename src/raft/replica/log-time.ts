@@ -15,23 +15,23 @@ const CATCH_UP_RATE = 3 / 4;
  */
 export class LogTime {
   /** Timestamp of the last entry. */
-  private newest = 0;
+  private lastEntryMicros = 0;
   /** The reference point for extrapolation: log time was `from` when the monotonic clock showed `since`. */
-  private from = 0;
-  private since = 0;
+  private anchorLogMicros = 0;
+  private anchorMonotonicMs = 0;
 
   constructor(private readonly clock: Clock) {}
 
   /** Reports the timestamp of the log's last entry. */
   setLastEntryTime(time: number): void {
-    if (time === this.newest) return;
+    if (time === this.lastEntryMicros) return;
     // No-ops and configuration entries don't advance log time. Their timestamps may therefore be behind log time, and
     // must not set it back. After a truncation, however, log time restarts from the new last entry.
-    if (time < this.newest || time > this.extrapolated()) {
-      this.from = time;
-      this.since = this.clock.monotonicMs();
+    if (time < this.lastEntryMicros || time > this.extrapolatedMicros()) {
+      this.anchorLogMicros = time;
+      this.anchorMonotonicMs = this.clock.monotonicMs();
     }
-    this.newest = time;
+    this.lastEntryMicros = time;
   }
 
   /**
@@ -39,11 +39,11 @@ export class LogTime {
    * @param wallMicros undefined if this node's wall clock is not trusted
    */
   at(wallMicros: number | undefined): number {
-    return Math.max(wallMicros ?? 0, this.extrapolated());
+    return Math.max(wallMicros ?? 0, this.extrapolatedMicros());
   }
 
-  private extrapolated(): number {
-    const elapsedMicros = (this.clock.monotonicMs() - this.since) * 1_000;
-    return this.from + Math.floor(elapsedMicros * CATCH_UP_RATE);
+  private extrapolatedMicros(): number {
+    const elapsedMicros = (this.clock.monotonicMs() - this.anchorMonotonicMs) * 1_000;
+    return this.anchorLogMicros + Math.floor(elapsedMicros * CATCH_UP_RATE);
   }
 }

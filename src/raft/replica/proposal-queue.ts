@@ -83,31 +83,31 @@ export class ProposalQueue {
    * the two kinds alternate would need one batch and one sync per proposal.
    */
   take(): Proposal[] {
-    const taken: Proposal[] = [];
-    const overtaken: Proposal[] = [];
+    const takenProposals: Proposal[] = [];
+    const overtakenProposals: Proposal[] = [];
     let bytes = 0;
-    let records = 0;
+    let recordCount = 0;
     for (let next = this.waiting[this.head]; next; next = this.waiting[this.head]) {
-      const first = taken[0];
+      const first = takenProposals[0];
       const isOtherKind = first !== undefined && next.kind !== first.kind;
       if (isOtherKind && !(RECORD_KINDS.has(first.kind) && RECORD_KINDS.has(next.kind))) break;
       const fits =
-        bytes + next.chunk.length <= this.limits.batchBytes && records + next.count <= this.limits.batchRecords;
+        bytes + next.chunk.length <= this.limits.batchBytes && recordCount + next.count <= this.limits.batchRecords;
       if (first && !isOtherKind && !fits) break;
       this.head += 1;
       this.count(-next.chunk.length);
       if (next.settled) continue;
       if (isOtherKind) {
-        overtaken.push(next);
+        overtakenProposals.push(next);
         continue;
       }
-      taken.push(next);
+      takenProposals.push(next);
       bytes += next.chunk.length;
-      records += next.count;
+      recordCount += next.count;
     }
-    if (overtaken.length > 0) this.putBack(overtaken);
+    if (overtakenProposals.length > 0) this.putBack(overtakenProposals);
     this.compact();
-    return taken;
+    return takenProposals;
   }
 
   /** Puts proposals back at the front of the queue after `take` has removed them. */
@@ -118,11 +118,11 @@ export class ProposalQueue {
   }
 
   rejectAll(error: ReplicaError): void {
-    const rejected = this.waiting.slice(this.head);
+    const rejectedProposals = this.waiting.slice(this.head);
     this.waiting = [];
     this.head = 0;
     this.count(-this.bytes);
-    for (const proposal of rejected) rejectProposal(proposal, error);
+    for (const proposal of rejectedProposals) rejectProposal(proposal, error);
   }
 
   /**

@@ -16,17 +16,17 @@ interface WaitingProposals {
  * proposal was committed.
  */
 export class ProposalWaiters {
-  private readonly byIndex = new Map<number, WaitingProposals[]>();
+  private readonly waitersByIndex = new Map<number, WaitingProposals[]>();
 
   get size(): number {
-    return this.byIndex.size;
+    return this.waitersByIndex.size;
   }
 
   add(index: number, term: number, proposals: readonly Proposal[]): void {
     const waiting = { term, proposals };
-    const existingWaiters = this.byIndex.get(index);
+    const existingWaiters = this.waitersByIndex.get(index);
     if (existingWaiters) existingWaiters.push(waiting);
-    else this.byIndex.set(index, [waiting]);
+    else this.waitersByIndex.set(index, [waiting]);
   }
 
   /**
@@ -34,12 +34,12 @@ export class ProposalWaiters {
    * batch.
    */
   applied(header: BatchHeader, outcomes: Buffer): void {
-    const waitersAtIndex = this.byIndex.get(header.index);
+    const waitersAtIndex = this.waitersByIndex.get(header.index);
     if (!waitersAtIndex) return;
-    this.byIndex.delete(header.index);
+    this.waitersByIndex.delete(header.index);
     for (const waiting of waitersAtIndex) {
       if (waiting.term === header.term) this.answer(waiting.proposals, header, outcomes);
-      else this.reject(waiting.proposals, notCommitted());
+      else this.reject(waiting.proposals, notCommittedError());
     }
   }
 
@@ -65,10 +65,10 @@ export class ProposalWaiters {
    * committed.
    */
   expire(now: number): void {
-    for (const waitersAtIndex of this.byIndex.values()) {
+    for (const waitersAtIndex of this.waitersByIndex.values()) {
       for (const waiting of waitersAtIndex) {
         for (const proposal of waiting.proposals) {
-          if (proposal.deadlineAt <= now) rejectProposal(proposal, outcomeUnknown());
+          if (proposal.deadlineAt <= now) rejectProposal(proposal, outcomeUnknownError());
         }
       }
     }
@@ -79,10 +79,10 @@ export class ProposalWaiters {
    * It is unknown whether the snapshot includes the effects of these proposals.
    */
   skipped(upTo: number): void {
-    for (const [index, waitersAtIndex] of this.byIndex) {
+    for (const [index, waitersAtIndex] of this.waitersByIndex) {
       if (index > upTo) continue;
-      this.byIndex.delete(index);
-      for (const waiting of waitersAtIndex) this.reject(waiting.proposals, outcomeUnknown());
+      this.waitersByIndex.delete(index);
+      for (const waiting of waitersAtIndex) this.reject(waiting.proposals, outcomeUnknownError());
     }
   }
 
@@ -95,14 +95,14 @@ export class ProposalWaiters {
   }
 }
 
-function notCommitted(): ReplicaError {
+function notCommittedError(): ReplicaError {
   return new ReplicaError(
     'NOT_COMMITTED',
     'The write was proposed, but a new leader overwrote it before it was committed. Nothing happened.',
   );
 }
 
-function outcomeUnknown(): ReplicaError {
+function outcomeUnknownError(): ReplicaError {
   return new ReplicaError(
     'OUTCOME_UNKNOWN',
     'The write was proposed, but its outcome was not known before the deadline. It may still be committed; retry with the same id.',

@@ -13,9 +13,9 @@ import type { ReplicaOptions } from './replica-options';
  */
 export class Proposer {
   private pumpDeferred = false;
-  private readonly checked: CheckedWrites;
+  private readonly checkedWrites: CheckedWrites;
   /** Index and term of the last applied entry. */
-  private applied = { index: 0, term: 0 };
+  private appliedPosition = { index: 0, term: 0 };
 
   constructor(
     private readonly core: RaftCore,
@@ -26,9 +26,13 @@ export class Proposer {
     private readonly clockAllows: () => boolean,
     upToDate: (deadlineAt: number) => Promise<void>,
   ) {
-    this.checked = new CheckedWrites({
+    this.checkedWrites = new CheckedWrites({
       check: options.appendCheck,
-      progress: () => ({ term: core.term, appliedIndex: this.applied.index, appliedTerm: this.applied.term }),
+      progress: () => ({
+        term: core.term,
+        appliedIndex: this.appliedPosition.index,
+        appliedTerm: this.appliedPosition.term,
+      }),
       upToDate,
       requeue: (proposals) => {
         this.queue.putBack(proposals);
@@ -42,11 +46,11 @@ export class Proposer {
   }
 
   get isIdle(): boolean {
-    return this.queue.size === 0 && this.checked.isIdle;
+    return this.queue.size === 0 && this.checkedWrites.isIdle;
   }
 
   submit(kind: number, chunk: Buffer, count: number, deadlineAt: number): Promise<Applied> {
-    if (this.options.diskFull?.()) return Promise.reject(diskFull());
+    if (this.options.diskFull?.()) return Promise.reject(diskFullError());
     return new Promise((resolve, reject) => {
       this.queue.push({ kind, chunk, count, deadlineAt, resolve, reject, settled: false });
       this.deferPump();
@@ -55,35 +59,35 @@ export class Proposer {
 
   /** Proposes batches until the queue is empty, the disk falls behind, or the core refuses more. */
   pump(): void {
-    if (this.options.diskFull?.()) this.queue.rejectAll(diskFull());
+    if (this.options.diskFull?.()) this.queue.rejectAll(diskFullError());
     while (this.queue.size > 0) {
       const { log, limits } = this.options;
       if (log.durableIndex < log.lastIndex && this.queue.queuedBytes < limits.eagerBytes) return;
       const proposals = this.queue.take();
       if (proposals.length === 0) continue;
       if (!this.clockAllows()) {
-        rejectAll(proposals, clockAhead());
+        rejectAll(proposals, clockAheadError());
         continue;
       }
-      const admitted = this.checked.admit(proposals);
-      if (admitted.length > 0 && !this.propose(admitted)) return;
+      const admittedProposals = this.checkedWrites.admit(proposals);
+      if (admittedProposals.length > 0 && !this.propose(admittedProposals)) return;
     }
   }
 
   /** Called after each applied entry. */
   entryApplied(index: number, term: number): void {
-    this.applied = { index, term };
-    this.checked.applied();
+    this.appliedPosition = { index, term };
+    this.checkedWrites.applied();
   }
 
   expire(now: number): void {
     this.queue.expire(now);
-    this.checked.expire(now);
+    this.checkedWrites.expire(now);
   }
 
   rejectAll(error: ReplicaError): void {
     this.queue.rejectAll(error);
-    this.checked.rejectAll(error);
+    this.checkedWrites.rejectAll(error);
   }
 
   /** Defers `pump`, so that all writes from one turn of the event loop go into one batch. */
@@ -98,7 +102,7 @@ export class Proposer {
 
   /** Proposes one batch. Returns false if the core refused it. */
   private propose(proposals: readonly Proposal[]): boolean {
-    let taken = false;
+    let wasAccepted = false;
     this.loop.runOrStop(() => {
       let count = 0;
       for (const proposal of proposals) count += proposal.count;
@@ -109,16 +113,16 @@ export class Proposer {
         kind === 0 ? count : 0,
       );
       if (typeof answer === 'string') {
-        this.checked.dropped();
+        this.checkedWrites.dropped();
         this.handleRefusal(proposals, answer);
         return;
       }
-      this.checked.appended(answer.index);
+      this.checkedWrites.appended(answer.index);
       this.waiters.add(answer.index, answer.term, proposals);
-      taken = true;
+      wasAccepted = true;
       this.loop.drain();
     });
-    return taken;
+    return wasAccepted;
   }
 
   private handleRefusal(proposals: readonly Proposal[], reason: string): void {
@@ -141,14 +145,14 @@ function rejectAll(proposals: readonly Proposal[], error: ReplicaError): void {
   for (const proposal of proposals) rejectProposal(proposal, error);
 }
 
-function diskFull(): ReplicaError {
+function diskFullError(): ReplicaError {
   return new ReplicaError(
     'DISK_FULL',
     "The leader's disk is full. Writes are refused until there is free space or another node leads; reads still work.",
   );
 }
 
-function clockAhead(): ReplicaError {
+function clockAheadError(): ReplicaError {
   return new ReplicaError(
     'CLOCK_AHEAD',
     "The leader's clock is ahead of a majority of the cluster. It accepts no writes until the clocks agree; check the time service on its machine.",

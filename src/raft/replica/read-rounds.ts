@@ -33,7 +33,7 @@ export function randomReadContext(random: Random): number {
  * succeed, so that an election does not delay reads for longer than it delays writes.
  */
 export class ReadRounds {
-  private waiting: WaitingRead[] = [];
+  private waitingReads: WaitingRead[] = [];
   private round: Round | undefined;
 
   /**
@@ -51,7 +51,7 @@ export class ReadRounds {
   ) {}
 
   get isIdle(): boolean {
-    return this.round === undefined && this.waiting.length === 0;
+    return this.round === undefined && this.waitingReads.length === 0;
   }
 
   /**
@@ -60,7 +60,7 @@ export class ReadRounds {
    */
   request(deadlineAt: number): Promise<number> {
     return new Promise((resolve, reject) => {
-      if (this.waiting.length + (this.round?.readers.length ?? 0) >= this.maxReaders) {
+      if (this.waitingReads.length + (this.round?.readers.length ?? 0) >= this.maxReaders) {
         reject(
           new ReplicaError(
             'OVERLOADED',
@@ -69,8 +69,8 @@ export class ReadRounds {
         );
         return;
       }
-      this.waiting.push({ deadlineAt, resolve, reject });
-      if (!this.round && this.waiting.length === 1) this.defer(() => this.beginUnlessRunning());
+      this.waitingReads.push({ deadlineAt, resolve, reject });
+      if (!this.round && this.waitingReads.length === 1) this.defer(() => this.beginUnlessRunning());
     });
   }
 
@@ -80,7 +80,7 @@ export class ReadRounds {
     const { readers } = this.round;
     this.round = undefined;
     for (const reader of readers) reader.resolve(index);
-    if (this.waiting.length > 0) this.begin();
+    if (this.waitingReads.length > 0) this.begin();
   }
 
   /**
@@ -106,14 +106,14 @@ export class ReadRounds {
   /** Rejects readers past their deadline, and retries a round that was refused or had no answer. */
   tick(): void {
     const now = this.now();
-    this.waiting = this.waiting.filter((reader) => !this.rejectIfExpired(reader, now));
+    this.waitingReads = this.waitingReads.filter((reader) => !this.rejectIfExpired(reader, now));
     if (!this.round || this.round.isRefused || now - this.round.startedAt >= this.retryMs) this.retry();
   }
 
   rejectAll(error: ReplicaError): void {
-    const readers = [...(this.round?.readers ?? []), ...this.waiting];
+    const readers = [...(this.round?.readers ?? []), ...this.waitingReads];
     this.round = undefined;
-    this.waiting = [];
+    this.waitingReads = [];
     for (const reader of readers) reader.reject(error);
   }
 
@@ -123,18 +123,18 @@ export class ReadRounds {
       const now = this.now();
       const readers = this.round.readers.filter((reader) => !this.rejectIfExpired(reader, now));
       this.round = undefined;
-      this.waiting = [...readers, ...this.waiting];
+      this.waitingReads = [...readers, ...this.waitingReads];
     }
-    if (this.waiting.length > 0) this.begin();
+    if (this.waitingReads.length > 0) this.begin();
   }
 
   private beginUnlessRunning(): void {
-    if (!this.round && this.waiting.length > 0) this.begin();
+    if (!this.round && this.waitingReads.length > 0) this.begin();
   }
 
   private begin(): void {
-    const readers = this.waiting;
-    this.waiting = [];
+    const readers = this.waitingReads;
+    this.waitingReads = [];
     this.lastContext += 1;
     this.round = { context: this.lastContext, startedAt: this.now(), readers, isRefused: false };
     this.start(this.lastContext);

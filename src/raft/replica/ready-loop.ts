@@ -55,17 +55,17 @@ function carriesClock(message: Message): message is ClockedMessage {
  * acknowledged.
  */
 export class ReadyLoop {
-  private persisted: Promise<unknown> = Promise.resolve();
+  private lastPersistence: Promise<unknown> = Promise.resolve();
   private waitingResponses = 0;
   private draining = false;
   private stopped = false;
-  private readonly sendingSnapshots = new Set<NodeId>();
+  private readonly peersReceivingSnapshot = new Set<NodeId>();
   /**
    * The peers for which reading entries from disk has failed, and has not succeeded since. The failure has already been
    * logged.
    */
   private readonly peersWithReadErrors = new Set<NodeId>();
-  private readonly retryAtTick = new Set<NodeId>();
+  private readonly peersToRetryAtTick = new Set<NodeId>();
   private readonly throttle: CatchUpThrottle;
   private readonly announcer: CommitAnnouncer;
 
@@ -137,15 +137,15 @@ export class ReadyLoop {
   }
 
   tick(): void {
-    for (const peer of this.retryAtTick) this.core.entriesLoaded(peer);
-    this.retryAtTick.clear();
+    for (const peer of this.peersToRetryAtTick) this.core.entriesLoaded(peer);
+    this.peersToRetryAtTick.clear();
     this.core.tick();
     this.drain();
   }
 
   /** Resolves when all writes that were started are durable. */
   settled(): Promise<unknown> {
-    return this.persisted;
+    return this.lastPersistence;
   }
 
   stop(): void {
@@ -194,13 +194,13 @@ export class ReadyLoop {
     const { ack, messagesAfterSync } = ready;
     if (!ack && (messagesAfterSync.length === 0 || this.waitingResponses >= MAX_WAITING_RESPONSES)) return;
     this.waitingResponses += messagesAfterSync.length;
-    const work: Promise<unknown>[] = [this.persisted];
+    const work: Promise<unknown>[] = [this.lastPersistence];
     if (ready.hardState) work.push(this.options.saveHardState(ready.hardState));
     if (truncation) work.push(truncation);
     if (truncation || ready.entries.length > 0) work.push(this.options.log.sync());
-    this.persisted = Promise.all(work);
+    this.lastPersistence = Promise.all(work);
     this.runInBackground(
-      this.persisted.then(() => {
+      this.lastPersistence.then(() => {
         this.waitingResponses -= messagesAfterSync.length;
         if (this.stopped) return;
         this.runOrStop(() => {
@@ -255,19 +255,19 @@ export class ReadyLoop {
       this.runInBackground(Promise.reject(error));
       return;
     }
-    this.retryAtTick.add(peer);
+    this.peersToRetryAtTick.add(peer);
     if (this.peersWithReadErrors.has(peer)) return;
     this.peersWithReadErrors.add(peer);
     this.options.events.warn({ peer, from, err: error }, 'could not read entries for a peer; will retry');
   }
 
   private sendSnapshot(to: NodeId): void {
-    if (this.sendingSnapshots.has(to)) return;
-    this.sendingSnapshots.add(to);
+    if (this.peersReceivingSnapshot.has(to)) return;
+    this.peersReceivingSnapshot.add(to);
     const { term } = this.core.status();
     this.runInBackground(
       this.options.snapshots.send(to, term).then((index) => {
-        this.sendingSnapshots.delete(to);
+        this.peersReceivingSnapshot.delete(to);
         this.update(() => this.core.snapshotStatus(to, index !== undefined, index));
       }),
     );
@@ -276,7 +276,7 @@ export class ReadyLoop {
   private install(meta: NonNullable<Ready['installSnapshot']>): void {
     this.runInBackground(
       // Wait for the writes in progress first, because they belong to the log that will be replaced.
-      this.persisted
+      this.lastPersistence
         .then(() => this.options.snapshots.install(meta))
         .then(() =>
           this.update(() => {

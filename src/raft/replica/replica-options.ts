@@ -2,7 +2,7 @@ import type { BatchHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import type { Configuration, HardState, LogPosition, Message, NodeId, SnapshotMeta } from '../core';
 import type { AppendCheck } from './append-check';
-import type { ConfigurationAt } from './entries';
+import type { IndexedConfiguration } from './entries';
 import type { Clock, EventLog, Random, Scheduler } from '../../platform/environment';
 import type { StateMachine } from './state-machine';
 
@@ -87,7 +87,7 @@ export interface ReplicaOptions {
   readonly hardState: HardState;
   /** The snapshot that `machine` was restored from. */
   readonly snapshotMeta: SnapshotMeta;
-  readonly configurations: readonly ConfigurationAt[];
+  readonly configurations: readonly IndexedConfiguration[];
   /** The last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   readonly mayHaveLost?: LogPosition;
   /** Saves the term and vote, and resolves when they are durable. */

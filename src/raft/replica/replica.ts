@@ -47,12 +47,12 @@ export class Replica {
   private readonly logTime: LogTime;
   private stopTicking: (() => void) | undefined;
   private stopped = false;
-  private expiredAt = 0;
+  private lastExpiryCheckAt = 0;
   private leader: NodeId = NO_NODE;
   private configurationIndex = -1;
   private voters: readonly NodeId[] = [];
   private hasWarnedOfLogAhead = false;
-  private freshAt = Number.NEGATIVE_INFINITY;
+  private lastKnownCurrentAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly options: ReplicaOptions) {
     const { log, clock, limits, timing, listener } = options;
@@ -66,18 +66,18 @@ export class Replica {
       clock,
       options.scheduler,
       {
-        applied: (header, outcomes, batch) => this.batchApplied(header, outcomes, batch),
+        applied: (header, outcomes, batch) => this.onBatchApplied(header, outcomes, batch),
         failed: (error) => listener.fatal(error),
       },
       options.snapshotMeta.index,
       limits.waitingReads,
     );
     this.loop = new ReadyLoop(this.core, options, {
-      committed: (to) => this.entriesCommitted(to),
+      committed: (to) => this.onEntriesCommitted(to),
       coalesce: (to) => this.rounds.isIdle && this.applier.coalesce(to),
       readConfirmed: (context, index) => this.rounds.confirmed(context, index),
       readRefused: (context) => this.rounds.refused(context),
-      softStateChanged: (_role, leader) => this.leaderChanged(leader),
+      softStateChanged: (_role, leader) => this.onLeaderChanged(leader),
       configurationMayHaveChanged: () => this.refreshConfiguration(),
       durable: () => this.proposer.pump(),
       drained: () => {
@@ -152,7 +152,7 @@ export class Replica {
     if (this.stopped) throw new ReplicaError('STOPPING', 'This node is stopping.');
     const index = await this.rounds.request(deadlineAt);
     await this.applier.waitFor(index, deadlineAt);
-    this.freshAt = Math.max(this.freshAt, startedAt);
+    this.lastKnownCurrentAt = Math.max(this.lastKnownCurrentAt, startedAt);
   }
 
   /** Resolves when the entry at `index` is applied. */
@@ -171,7 +171,7 @@ export class Replica {
 
   /** Milliseconds since the state was last known to be up to date; infinite before the first linearizable read. */
   staleness(): number {
-    return this.options.clock.monotonicMs() - this.freshAt;
+    return this.options.clock.monotonicMs() - this.lastKnownCurrentAt;
   }
 
   /** Proposes a membership change. Returns the reason if it cannot be made now. */
@@ -252,10 +252,10 @@ export class Replica {
     this.stopped = true;
     this.stopTicking?.();
     this.stopTicking = undefined;
-    const stopping = new ReplicaError('STOPPING', 'This node is stopping.');
-    this.proposer.rejectAll(stopping);
-    this.rounds.rejectAll(stopping);
-    this.applier.stop(stopping);
+    const stoppingError = new ReplicaError('STOPPING', 'This node is stopping.');
+    this.proposer.rejectAll(stoppingError);
+    this.rounds.rejectAll(stoppingError);
+    this.applier.stop(stoppingError);
     // A failed write was already reported through listener.fatal.
     await this.loop.settled().catch(() => undefined);
     this.loop.stop();
@@ -285,8 +285,8 @@ export class Replica {
     this.logTime.setLastEntryTime(this.options.log.lastTime);
     this.rounds.tick();
     const now = this.options.clock.monotonicMs();
-    if (now - this.expiredAt >= EXPIRY_INTERVAL_MS) {
-      this.expiredAt = now;
+    if (now - this.lastExpiryCheckAt >= EXPIRY_INTERVAL_MS) {
+      this.lastExpiryCheckAt = now;
       this.proposer.expire(now);
       this.waiters.expire(now);
       this.applier.expire(now);
@@ -313,21 +313,21 @@ export class Replica {
     );
   }
 
-  private entriesCommitted(to: number): void {
+  private onEntriesCommitted(to: number): void {
     const { clock, recordCommitTime: timesCommits } = this.options;
     if (timesCommits === true) this.committedAt = clock.monotonicMs();
     this.applier.committed(to);
     this.rounds.committed();
   }
 
-  private batchApplied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void {
+  private onBatchApplied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void {
     this.core.applied(header.index);
     this.waiters.applied(header, outcomes);
     this.proposer.entryApplied(header.index, header.term);
     this.options.listener.applied(header, batch);
   }
 
-  private leaderChanged(leader: NodeId): void {
+  private onLeaderChanged(leader: NodeId): void {
     this.leader = leader;
     if (leader !== this.id) {
       this.proposer.rejectAll(new ReplicaError('NOT_LEADER', 'This node is no longer the leader.', leader));

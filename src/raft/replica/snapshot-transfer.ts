@@ -54,7 +54,7 @@ const CALL_TIMEOUT_MS = 10_000;
  */
 const VERIFIED_BYTES_PER_MS = 16_000;
 const OFFSET_BYTES = 8;
-const FINISH_BYTES = 8;
+const FINISH_BODY_BYTES = 8;
 
 /** Transfers snapshot files between members, one chunk at a time. A new attempt continues where the last one ended. */
 export class SnapshotTransfer {
@@ -80,7 +80,7 @@ export class SnapshotTransfer {
     try {
       const reader = await store.read(newest.meta.index);
       try {
-        const begin = u64(newest.meta.index, newest.meta.term, newest.bytes);
+        const begin = encodeU64s(newest.meta.index, newest.meta.term, newest.bytes);
         let at = readU64(await this.callPeer(to, this.options.calls.begin, begin), 0);
         while (at < newest.bytes) {
           const bytes = await reader.read(at, Math.min(CHUNK_BYTES, newest.bytes - at));
@@ -88,7 +88,7 @@ export class SnapshotTransfer {
           at += bytes.length;
         }
         for (const attachment of newest.meta.attachments ?? []) await this.sendAttachment(to, attachment);
-        await this.callPeer(to, this.options.calls.finish, u64(term), newest.bytes);
+        await this.callPeer(to, this.options.calls.finish, encodeU64s(term), newest.bytes);
       } finally {
         await reader.close();
       }
@@ -146,7 +146,7 @@ export class SnapshotTransfer {
     const { throttle } = this.options;
     await throttle.untilAllowed(to);
     throttle.sent(to, bytes.length);
-    return this.callPeer(to, method, Buffer.concat([u64(at), bytes]));
+    return this.callPeer(to, method, Buffer.concat([encodeU64s(at), bytes]));
   }
 
   /**
@@ -155,7 +155,7 @@ export class SnapshotTransfer {
    */
   async attachmentBegin(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
-    return u64(await withCallErrors(this.options.attachments.beginReceive(decodeAttachment(call.body))));
+    return encodeU64s(await withCallErrors(this.options.attachments.beginReceive(decodeAttachment(call.body))));
   }
 
   /** Handles the `attachmentChunk` call. */
@@ -164,7 +164,7 @@ export class SnapshotTransfer {
     const at = readU64(call.body, 0);
     const received = await withCallErrors(this.options.attachments.write(at, call.body.subarray(OFFSET_BYTES)));
     this.options.onReceived();
-    return u64(received);
+    return encodeU64s(received);
   }
 
   /**
@@ -189,7 +189,7 @@ export class SnapshotTransfer {
     // If another sender has begun a transfer in the meantime, suspend that transfer. The most recent `begin` call wins.
     await this.suspendIncoming();
     this.incoming = { from: call.from, meta, snapshot };
-    return u64(snapshot.received);
+    return encodeU64s(snapshot.received);
   }
 
   /** Handles the `chunk` call. */
@@ -197,7 +197,7 @@ export class SnapshotTransfer {
     const { snapshot } = this.incomingFrom(call.from);
     await withCallErrors(snapshot.write(readU64(call.body, 0), call.body.subarray(OFFSET_BYTES)));
     this.options.onReceived();
-    return u64(snapshot.received);
+    return encodeU64s(snapshot.received);
   }
 
   /** Handles the `finish` call: verifies the snapshot and offers it to the core. */
@@ -207,9 +207,9 @@ export class SnapshotTransfer {
     this.incoming = undefined;
     const { meta } = await withCallErrors(snapshot.finish());
     const { index, configuration } = meta;
-    const offered: SnapshotMeta = { index, term: meta.term, configuration };
-    this.options.step({ type: 'snapshot', from: call.from, to: this.options.id, term, meta: offered });
-    return Buffer.alloc(FINISH_BYTES);
+    const offeredMeta: SnapshotMeta = { index, term: meta.term, configuration };
+    this.options.step({ type: 'snapshot', from: call.from, to: this.options.id, term, meta: offeredMeta });
+    return Buffer.alloc(FINISH_BODY_BYTES);
   }
 
   /**
@@ -240,10 +240,10 @@ export class SnapshotTransfer {
 
   /**
    * Calls the peer, with a timeout that allows for verification.
-   * @param toVerify number of bytes that the peer rereads and verifies before it responds
+   * @param bytesToVerify number of bytes that the peer rereads and verifies before it responds
    */
-  private callPeer(to: NodeId, method: number, body: Buffer, toVerify = 0): Promise<Buffer> {
-    const timeoutMs = CALL_TIMEOUT_MS + Math.ceil(toVerify / VERIFIED_BYTES_PER_MS);
+  private callPeer(to: NodeId, method: number, body: Buffer, bytesToVerify = 0): Promise<Buffer> {
+    const timeoutMs = CALL_TIMEOUT_MS + Math.ceil(bytesToVerify / VERIFIED_BYTES_PER_MS);
     return this.options.call(to, this.options.group, method, body, timeoutMs);
   }
 }
@@ -261,7 +261,7 @@ async function withCallErrors<T>(work: Promise<T>): Promise<T> {
 
 /** Encodes the file length as a u64, followed by the file name. */
 function encodeAttachment({ name, bytes }: Attachment): Buffer {
-  return Buffer.concat([u64(bytes), Buffer.from(name, 'utf8')]);
+  return Buffer.concat([encodeU64s(bytes), Buffer.from(name, 'utf8')]);
 }
 
 function decodeAttachment(body: Buffer): Attachment {
@@ -270,7 +270,7 @@ function decodeAttachment(body: Buffer): Attachment {
   throw new CallError('INVALID_ARGUMENT', 'NO_ATTACHMENT', 'the body does not name an attachment', { sent: true });
 }
 
-function u64(...values: number[]): Buffer {
+function encodeU64s(...values: number[]): Buffer {
   const bytes = Buffer.alloc(8 * values.length);
   values.forEach((value, i) => writeU64(bytes, value, 8 * i));
   return bytes;

@@ -44,9 +44,9 @@ export class NoUsableSnapshotError extends Error {
 }
 
 /** Maximum delay between two snapshot attempts on a full disk, measured in calls of `runMaintenance`. */
-const MAX_RETRY_CALLS = 32;
+const MAX_CALLS_BETWEEN_RETRIES = 32;
 
-function describeRefused({ refused }: SnapshotStore): string {
+function describeRefusedSnapshots({ refused }: SnapshotStore): string {
   if (refused.length === 0) return '';
   return ` (${refused.map(({ file, error }) => `${file}: ${error.message}`).join(' ')})`;
 }
@@ -72,7 +72,7 @@ export class Snapshotter {
    * Set while a snapshot is due but has failed on a full disk. `left` is the number of `runMaintenance` calls until the
    * next attempt.
    */
-  private retry: { readonly calls: number; left: number } | undefined;
+  private retry: { readonly callsUntilRetry: number; left: number } | undefined;
   private stopped = false;
   private olderSnapshotsCheck: Promise<void> = Promise.resolve();
   private logHoldCount = 0;
@@ -115,13 +115,13 @@ export class Snapshotter {
       // snapshot's last entry.
       if (log.termAt(meta.index) !== meta.term) await log.reset(meta);
       this.end = meta;
-      this.olderSnapshotsCheck = this.checkOlder(meta.index);
+      this.olderSnapshotsCheck = this.checkOlderSnapshots(meta.index);
       return meta;
     }
     const pointer = stable.snapshot(group);
     if (log.firstIndex > 1 || (pointer !== undefined && pointer.index > 0 && log.lastIndex < pointer.index)) {
       throw new NoUsableSnapshotError(
-        `The log begins at index ${log.firstIndex}, and no readable snapshot covers what comes before it${describeRefused(store)}. ` +
+        `The log begins at index ${log.firstIndex}, and no readable snapshot covers what comes before it${describeRefusedSnapshots(store)}. ` +
           'Remove the data directory and let the node join again; it will copy everything from its peers.',
       );
     }
@@ -202,7 +202,7 @@ export class Snapshotter {
     const { store, log, events } = this.options;
     const stored = store.list().find(({ meta }) => meta.index === targetMeta.index && meta.term === targetMeta.term);
     if (!stored) throw new Error(`Cannot install the snapshot at index ${targetMeta.index}: it is not in the store.`);
-    this.attached.pauseApplying();
+    this.attachedReplica.pauseApplying();
     await this.restoreFrom(stored.meta);
     // The snapshot pointer is written last, because resetting the log may free the disk space that the pointer needs.
     // If the node restarts before the pointer is written, it uses the newest snapshot in the folder.
@@ -210,7 +210,7 @@ export class Snapshotter {
     await retryOnFullDisk(this.options.space, () => this.savePointer(stored.meta, stored.file));
     this.end = stored.meta;
     this.bytesSinceSnapshot = 0;
-    this.attached.stateReplaced(stored.meta.index);
+    this.attachedReplica.stateReplaced(stored.meta.index);
     await store.removeOld();
     events.info({ index: stored.meta.index, bytes: stored.bytes }, 'installed a snapshot from the leader');
   }
@@ -239,7 +239,7 @@ export class Snapshotter {
   }
 
   /** Checks in the background that the older snapshots are intact, before one of them is needed as a fallback. */
-  private async checkOlder(beforeIndex: number): Promise<void> {
+  private async checkOlderSnapshots(beforeIndex: number): Promise<void> {
     const { store, events } = this.options;
     for (const snapshot of store.list()) {
       if (snapshot.meta.index >= beforeIndex || this.stopped) continue;
@@ -263,14 +263,14 @@ export class Snapshotter {
           events.error({ err: error }, 'could not take a snapshot; will retry when the next one is due');
           return;
         }
-        const calls = Math.min(MAX_RETRY_CALLS, 2 * (this.retry?.calls ?? 1));
-        this.retry = { calls, left: calls };
+        const callsUntilRetry = Math.min(MAX_CALLS_BETWEEN_RETRIES, 2 * (this.retry?.callsUntilRetry ?? 1));
+        this.retry = { callsUntilRetry, left: callsUntilRetry };
         events.error({ err: error }, 'not enough disk space for a snapshot; will retry');
       },
     );
   }
 
-  private get attached(): SnapshottedReplica {
+  private get attachedReplica(): SnapshottedReplica {
     if (!this.replica) throw new Error('Snapshots need a replica: call attach() first.');
     return this.replica;
   }
@@ -317,7 +317,7 @@ export class Snapshotter {
     const meta: SnapshotFileMeta = {
       ...end,
       hash: Buffer.from(end.hash),
-      configuration: this.attached.configurationAt(end.index),
+      configuration: this.attachedReplica.configurationAt(end.index),
       attachments: machine.attachments?.(),
     };
     const chunks = machine.snapshot();
@@ -343,7 +343,7 @@ export class Snapshotter {
 
   /** Whether the disk is full and a new snapshot would allow some of the log to be dropped. */
   private couldFreeSpace(): boolean {
-    return this.isDiskFull && this.logHoldCount === 0 && this.lastDroppable(this.end.index) > 0;
+    return this.isDiskFull && this.logHoldCount === 0 && this.lastDroppableIndex(this.end.index) > 0;
   }
 
   /**
@@ -352,7 +352,7 @@ export class Snapshotter {
    */
   private async trimToNewest(): Promise<void> {
     const { store, events } = this.options;
-    if (this.logHoldCount > 0 || this.lastDroppable(this.newestIndex) === 0) return;
+    if (this.logHoldCount > 0 || this.lastDroppableIndex(this.newestIndex) === 0) return;
     const newest = await store.newestValid();
     if (!newest) return;
     await store.removeOld(1);
@@ -366,28 +366,28 @@ export class Snapshotter {
    */
   private async trimLog(oldest = 0): Promise<void> {
     if (this.logHoldCount > 0) return;
-    const upTo = this.lastDroppable(oldest);
-    if (upTo > 0) await this.options.log.truncatePrefix(upTo);
+    const lastIndexToDrop = this.lastDroppableIndex(oldest);
+    if (lastIndexToDrop > 0) await this.options.log.truncatePrefix(lastIndexToDrop);
   }
 
   /**
    * Returns the last log index that the size limit allows to be dropped, assuming that there is a snapshot at `index`.
    * Returns 0 if nothing may be dropped.
    */
-  private lastDroppable(index: number): number {
+  private lastDroppableIndex(index: number): number {
     const { log, unread } = this.options;
     const retentionBytes = this.options.retentionBytes();
     if (retentionBytes === undefined) return 0;
     const segments = log.segmentViews();
-    let total = segments.reduce((sum, segment) => sum + segment.bytes, 0);
-    let upTo = 0;
+    let totalBytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
+    let lastIndexToDrop = 0;
     for (const segment of segments) {
       if (unread?.isUnarchived(segment.lastIndex)) break;
       const maxBytes = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_RETENTION_FACTOR : retentionBytes;
-      if (total - segment.bytes < maxBytes || segment.lastIndex > index) break;
-      total -= segment.bytes;
-      upTo = segment.lastIndex;
+      if (totalBytes - segment.bytes < maxBytes || segment.lastIndex > index) break;
+      totalBytes -= segment.bytes;
+      lastIndexToDrop = segment.lastIndex;
     }
-    return upTo;
+    return lastIndexToDrop;
   }
 }

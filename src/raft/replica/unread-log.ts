@@ -27,13 +27,13 @@ export class UnreadLog {
 
   /** Whether a reader still needs an entry at or below `lastIndex`. */
   has(lastIndex: number): boolean {
-    let unread = false;
+    let isUnread = false;
     for (const [reader, from] of this.readers) {
       const index = from();
       if (index === undefined) this.readers.delete(reader);
-      else if (index <= lastIndex) unread = true;
+      else if (index <= lastIndex) isUnread = true;
     }
-    return unread;
+    return isUnread;
   }
 }
 

@@ -7,11 +7,11 @@ const BLOCK_BYTES = 1 << 20;
  * that reading gigabytes does not create gigabytes of garbage.
  */
 export class SequentialReader {
-  private current: Buffer = Buffer.alloc(0);
-  private spare: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  private currentBlock: Buffer = Buffer.alloc(0);
+  private spareBlock: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   private pendingRead: Promise<Buffer>;
   /** Scratch buffer for a read that spans two blocks. */
-  private joined = Buffer.alloc(0);
+  private joinBuffer = Buffer.alloc(0);
 
   constructor(
     private readonly file: Pick<RandomAccessFile, 'read'>,
@@ -25,21 +25,21 @@ export class SequentialReader {
    * next call.
    */
   async next(length: number): Promise<Buffer> {
-    if (this.current.length >= length) {
-      const bytes = this.current.subarray(0, length);
-      this.current = this.current.subarray(length);
+    if (this.currentBlock.length >= length) {
+      const bytes = this.currentBlock.subarray(0, length);
+      this.currentBlock = this.currentBlock.subarray(length);
       return bytes;
     }
-    if (this.joined.length < length) this.joined = Buffer.allocUnsafeSlow(length);
+    if (this.joinBuffer.length < length) this.joinBuffer = Buffer.allocUnsafeSlow(length);
     let filled = 0;
     while (filled < length) {
-      if (this.current.length === 0) await this.swapBlocks();
-      if (this.current.length === 0) break;
-      const copied = this.current.copy(this.joined, filled, 0, length - filled);
-      this.current = this.current.subarray(copied);
-      filled += copied;
+      if (this.currentBlock.length === 0) await this.swapBlocks();
+      if (this.currentBlock.length === 0) break;
+      const copiedBytes = this.currentBlock.copy(this.joinBuffer, filled, 0, length - filled);
+      this.currentBlock = this.currentBlock.subarray(copiedBytes);
+      filled += copiedBytes;
     }
-    return this.joined.subarray(0, filled);
+    return this.joinBuffer.subarray(0, filled);
   }
 
   /** Resolves when no read is in progress, so that the file may be closed. */
@@ -49,9 +49,9 @@ export class SequentialReader {
 
   private async swapBlocks(): Promise<void> {
     const filled = await this.pendingRead;
-    this.current = filled;
-    this.pendingRead = filled.length < BLOCK_BYTES ? Promise.resolve(Buffer.alloc(0)) : this.fill(this.spare);
-    this.spare = filled;
+    this.currentBlock = filled;
+    this.pendingRead = filled.length < BLOCK_BYTES ? Promise.resolve(Buffer.alloc(0)) : this.fill(this.spareBlock);
+    this.spareBlock = filled;
   }
 
   private fill(block: Buffer): Promise<Buffer> {

@@ -91,10 +91,10 @@ export function encodeHeader(owner: SnapshotOwner, meta: SnapshotFileMeta): Buff
  * Reads the length of the whole header from the header's first HEADER_FIXED_BYTES bytes. Throws SnapshotError if these
  * bytes are invalid.
  */
-export function headerLength(fixed: Buffer): number {
-  if (fixed.length < HEADER_FIXED_BYTES) throw damagedError(`it ends after ${fixed.length} bytes`);
-  if (fixed.readUInt32LE(0) !== MAGIC) throw damagedError('it does not begin with the header of a snapshot');
-  const length = fixed.readUInt32LE(8);
+export function headerLength(fixedHeader: Buffer): number {
+  if (fixedHeader.length < HEADER_FIXED_BYTES) throw damagedError(`it ends after ${fixedHeader.length} bytes`);
+  if (fixedHeader.readUInt32LE(0) !== MAGIC) throw damagedError('it does not begin with the header of a snapshot');
+  const length = fixedHeader.readUInt32LE(8);
   if (length < HEADER_FIXED_BYTES || length > MAX_HEADER_BYTES) throw damagedError(`its header has ${length} bytes`);
   return length;
 }
@@ -159,9 +159,9 @@ export function encodeTrailer(totals: Totals): Buffer {
 }
 
 /** Throws SnapshotError if the trailer does not match the totals that were `found` in the rest of the file. */
-export function verifyTrailer(trailer: Buffer, found: Totals, at: number): void {
+export function verifyTrailer(trailer: Buffer, actualTotals: Totals, at: number): void {
   if (trailer.length !== TRAILER_BYTES || trailer.readUInt32LE(0) !== 0) throw damagedError('its end is missing', at);
-  if (!trailer.equals(encodeTrailer(found))) throw damagedError('its content does not match its trailer', at);
+  if (!trailer.equals(encodeTrailer(actualTotals))) throw damagedError('its content does not match its trailer', at);
 }
 
 /**

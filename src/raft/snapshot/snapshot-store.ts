@@ -53,7 +53,7 @@ const MAX_DAMAGED_FILES = 4;
  * durable: it is written and synced under a temporary name, then renamed, and the folder is synced.
  */
 export class SnapshotStore {
-  private readonly stored = new Map<string, StoredSnapshot>();
+  private readonly snapshotsByFile = new Map<string, StoredSnapshot>();
   /** Unusable files found so far. */
   readonly refused: RefusedSnapshot[] = [];
 
@@ -80,7 +80,7 @@ export class SnapshotStore {
 
   /** Returns the snapshots in ascending order of index, then term. */
   list(): readonly StoredSnapshot[] {
-    return [...this.stored.values()].sort((a, b) => a.meta.index - b.meta.index || a.meta.term - b.meta.term);
+    return [...this.snapshotsByFile.values()].sort((a, b) => a.meta.index - b.meta.index || a.meta.term - b.meta.term);
   }
 
   get newest(): StoredSnapshot | undefined {
@@ -116,7 +116,7 @@ export class SnapshotStore {
    * renamed.
    */
   async quarantine(file: string, error: SnapshotError): Promise<void> {
-    this.stored.delete(file);
+    this.snapshotsByFile.delete(file);
     this.refused.push({ file, error });
     if (error.code !== 'DAMAGED') return;
     const { files, directory } = this.options;
@@ -137,13 +137,15 @@ export class SnapshotStore {
   async write(meta: SnapshotFileMeta, chunks: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<StoredSnapshot> {
     const { files } = this.options;
     const name = nameOf(meta);
-    const temporary = this.pathOf(name + TEMPORARY_SUFFIX);
+    const temporaryPath = this.pathOf(name + TEMPORARY_SUFFIX);
     try {
-      const bytes = await withFile(files, temporary, 'create', (file) => writeSnapshot(file, this.owner, meta, chunks));
-      await this.publish(temporary, name);
+      const bytes = await withFile(files, temporaryPath, 'create', (file) =>
+        writeSnapshot(file, this.owner, meta, chunks),
+      );
+      await this.publish(temporaryPath, name);
       return this.add({ meta, file: name, bytes });
     } catch (error) {
-      if (!isBeingWritten(error)) await this.removeIfExists(temporary);
+      if (!isBeingWritten(error)) await this.removeIfExists(temporaryPath);
       throw asSnapshotError(error);
     }
   }
@@ -173,17 +175,17 @@ export class SnapshotStore {
     const partialName = `${name}-${totalBytes}${PARTIAL_SUFFIX}`;
     const path = this.pathOf(partialName);
     try {
-      await this.removeOtherParts(partialName);
+      await this.removeOtherPartialFiles(partialName);
       const file = await files.open(path, (await files.exists(path)) ? 'update' : 'create');
-      const received = Math.min(await file.size(), totalBytes);
-      if (!this.hasSpaceFor(totalBytes - received)) {
+      const receivedBytes = Math.min(await file.size(), totalBytes);
+      if (!this.hasSpaceFor(totalBytes - receivedBytes)) {
         await file.close();
         throw new SnapshotError(
           'DISK_FULL',
-          `There is not enough disk space for the rest of a snapshot: ${received} of ${totalBytes} bytes have arrived.`,
+          `There is not enough disk space for the rest of a snapshot: ${receivedBytes} of ${totalBytes} bytes have arrived.`,
         );
       }
-      return new IncomingSnapshot(file, received, totalBytes, {
+      return new IncomingSnapshot(file, receivedBytes, totalBytes, {
         finish: () => this.finishReceive(path, meta, accept),
         abort: () => this.removeIfExists(path),
       });
@@ -197,7 +199,7 @@ export class SnapshotStore {
     if (!Number.isInteger(keep) || keep < 1) throw new RangeError(`At least one snapshot must be kept, not ${keep}.`);
     const old = this.list().slice(0, -keep);
     for (const { file } of old) {
-      this.stored.delete(file);
+      this.snapshotsByFile.delete(file);
       await this.removeIfExists(this.pathOf(file));
     }
     if (old.length > 0) await this.options.files.syncDirectory(this.options.directory);
@@ -214,7 +216,7 @@ export class SnapshotStore {
     return !space || space.freeBytes - bytes >= INSTALL_RESERVE_BYTES;
   }
 
-  private async removeOtherParts(kept: string): Promise<void> {
+  private async removeOtherPartialFiles(kept: string): Promise<void> {
     const { files, directory } = this.options;
     for (const file of await files.list(directory)) {
       if (file.endsWith(PARTIAL_SUFFIX) && file !== kept) await files.unlink(join(directory, file));
@@ -279,13 +281,13 @@ export class SnapshotStore {
     }
   }
 
-  private async publish(temporary: string, name: string): Promise<void> {
-    await this.options.files.rename(temporary, this.pathOf(name));
+  private async publish(temporaryPath: string, name: string): Promise<void> {
+    await this.options.files.rename(temporaryPath, this.pathOf(name));
     await this.options.files.syncDirectory(this.options.directory);
   }
 
   private add(snapshot: StoredSnapshot): StoredSnapshot {
-    this.stored.set(snapshot.file, snapshot);
+    this.snapshotsByFile.set(snapshot.file, snapshot);
     return snapshot;
   }
 

@@ -28,15 +28,15 @@ export async function writeSnapshot(
   const append = async (parts: readonly Buffer[]): Promise<void> => {
     for (const part of parts) hash.update(part);
     await file.write(parts, at);
-    const written = parts.reduce((sum, part) => sum + part.length, 0);
-    at += written;
-    unsyncedBytes += written;
+    const writtenBytes = parts.reduce((sum, part) => sum + part.length, 0);
+    at += writtenBytes;
+    unsyncedBytes += writtenBytes;
     if (unsyncedBytes < SYNC_EVERY_BYTES) return;
     await file.datasync();
     unsyncedBytes = 0;
   };
   await append([encodeHeader(owner, meta)]);
-  let count = 0;
+  let chunkCount = 0;
   let bytes = 0;
   for await (const chunk of chunks) {
     if (chunk.length === 0) continue;
@@ -44,10 +44,10 @@ export async function writeSnapshot(
       throw new RangeError(`A snapshot chunk has ${chunk.length} bytes; at most ${MAX_CHUNK_BYTES} are allowed.`);
     }
     await append([encodeChunkHeader(chunk), chunk]);
-    count += 1;
+    chunkCount += 1;
     bytes += chunk.length;
   }
-  const trailer = encodeTrailer({ chunks: count, bytes, hash: hash.digest() });
+  const trailer = encodeTrailer({ chunks: chunkCount, bytes, hash: hash.digest() });
   await file.write([trailer], at);
   await file.sync();
   return at + trailer.length;

@@ -6,9 +6,9 @@ import { tryParseJson } from '../../platform/values';
 import { systemProcesses, type ProcessTable } from './process-table';
 
 const LOCK_FILE = 'lock';
-const ATTEMPTS = 5;
+const MAX_LOCK_ATTEMPTS = 5;
 
-interface Holder {
+interface LockHolder {
   readonly pid: number;
   readonly start: string | undefined;
 }
@@ -46,17 +46,20 @@ export class DataDirLock {
   static acquire(dataDir: string, processes: ProcessTable = systemProcesses): DataDirLock {
     makeDirectorySync(dataDir);
     const path = join(dataDir, LOCK_FILE);
-    const holder: Holder = { pid: processes.ownPid, start: processes.startOf(processes.ownPid) };
+    const holder: LockHolder = { pid: processes.ownPid, start: processes.startOf(processes.ownPid) };
     const content = JSON.stringify(holder);
-    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    for (let attempt = 0; attempt < MAX_LOCK_ATTEMPTS; attempt++) {
       if (createAtomically(path, content, processes.ownPid)) return new DataDirLock(path, content);
-      const found = readIfExists(path);
-      if (found === undefined) continue;
-      const other = parseHolder(found);
-      if (other && isHeldBy(other, processes)) throw new DataDirInUseError(dataDir, other.pid);
-      removeStale(path, found, processes.ownPid);
+      const existingContent = readIfExists(path);
+      if (existingContent === undefined) continue;
+      const existingHolder = parseHolder(existingContent);
+      if (existingHolder && isHeldBy(existingHolder, processes))
+        throw new DataDirInUseError(dataDir, existingHolder.pid);
+      removeStale(path, existingContent, processes.ownPid);
     }
-    throw new Error(`Could not take the lock ${path}: other processes took it ${ATTEMPTS} times meanwhile. Try again.`);
+    throw new Error(
+      `Could not take the lock ${path}: other processes took it ${MAX_LOCK_ATTEMPTS} times meanwhile. Try again.`,
+    );
   }
 
   /** Releases the lock. Does nothing if another process has taken it over. */
@@ -70,16 +73,16 @@ export class DataDirLock {
  * exists.
  */
 function createAtomically(path: string, content: string, pid: number): boolean {
-  const temporary = `${path}.${pid}`;
-  writeFileSync(temporary, content, { mode: 0o600 });
+  const temporaryPath = `${path}.${pid}`;
+  writeFileSync(temporaryPath, content, { mode: 0o600 });
   try {
-    linkSync(temporary, path);
+    linkSync(temporaryPath, path);
     return true;
   } catch (error) {
     if (errorCode(error) === 'EEXIST') return false;
     throw error;
   } finally {
-    rmSync(temporary, { force: true });
+    rmSync(temporaryPath, { force: true });
   }
 }
 
@@ -88,15 +91,15 @@ function createAtomically(path: string, content: string, pid: number): boolean {
  * then checked again, and only then deleted.
  */
 function removeStale(path: string, stale: string, pid: number): void {
-  const renamed = `${path}.stale.${pid}`;
+  const renamedPath = `${path}.stale.${pid}`;
   try {
-    renameSync(path, renamed);
+    renameSync(path, renamedPath);
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return;
     throw error;
   }
-  if (readFileSync(renamed, 'utf8') === stale) rmSync(renamed, { force: true });
-  else renameSync(renamed, path);
+  if (readFileSync(renamedPath, 'utf8') === stale) rmSync(renamedPath, { force: true });
+  else renameSync(renamedPath, path);
 }
 
 function readIfExists(path: string): string | undefined {
@@ -112,14 +115,14 @@ function readIfExists(path: string): string | undefined {
  * Parses a lock file. Returns undefined if the content is invalid. Lock files are created atomically, so invalid
  * content means that no process holds the lock.
  */
-function parseHolder(content: string): Holder | undefined {
+function parseHolder(content: string): LockHolder | undefined {
   const { pid, start } = (tryParseJson(content) ?? {}) as { pid?: unknown; start?: unknown };
   if (typeof pid !== 'number' || !Number.isInteger(pid) || pid <= 0) return undefined;
   return { pid, start: typeof start === 'string' ? start : undefined };
 }
 
 /** Whether the lock's holder is still running. If the system does not report start times, only the pid is checked. */
-function isHeldBy(holder: Holder, processes: ProcessTable): boolean {
+function isHeldBy(holder: LockHolder, processes: ProcessTable): boolean {
   if (!processes.isAlive(holder.pid)) return false;
   const start = processes.startOf(holder.pid);
   return start === undefined || holder.start === undefined || start === holder.start;

@@ -41,21 +41,26 @@ export class GroupVotes {
    */
   static async create(storage: VoteStorage, hardState: HardState): Promise<GroupVotes> {
     await storage.files.makeDirectory(storage.directory);
-    const first: RecoveredVote = { kind: 'ok', hardState, sequence: 1, levelSequence: 1, finish: 'nothing' };
-    const file = await VoteFile.create(storage.files, join(storage.directory, FILE_NAME), slotRecord(storage, first));
-    return new GroupVotes(storage, file, first, undefined);
+    const initialVote: RecoveredVote = { kind: 'ok', hardState, sequence: 1, levelSequence: 1, finish: 'nothing' };
+    const file = await VoteFile.create(
+      storage.files,
+      join(storage.directory, FILE_NAME),
+      slotRecord(storage, initialVote),
+    );
+    return new GroupVotes(storage, file, initialVote, undefined);
   }
 
   /** Recovers the vote from disk and completes a write that a crash interrupted. */
   static async open(storage: VoteStorage, level: VoteCopies['level']): Promise<GroupVotes> {
-    const opened = await VoteFile.open(storage.files, join(storage.directory, FILE_NAME));
-    const recovery = recoverVote({ owner: storage.owner(), slots: opened?.slots ?? 'missing', level });
+    const openedFile = await VoteFile.open(storage.files, join(storage.directory, FILE_NAME));
+    const recovery = recoverVote({ owner: storage.owner(), slots: openedFile?.slots ?? 'missing', level });
     if (recovery.kind === 'ok' && recovery.finish === 'file') {
-      await opened?.file.close();
+      await openedFile?.file.close();
       return GroupVotes.create(storage, recovery.hardState);
     }
-    if (recovery.kind === 'ok' && recovery.finish === 'slot') await opened?.file.write(slotRecord(storage, recovery));
-    return new GroupVotes(storage, opened?.file, recovery, opened?.slots);
+    if (recovery.kind === 'ok' && recovery.finish === 'slot')
+      await openedFile?.file.write(slotRecord(storage, recovery));
+    return new GroupVotes(storage, openedFile?.file, recovery, openedFile?.slots);
   }
 
   get state(): VoteState {
@@ -70,9 +75,9 @@ export class GroupVotes {
    * when the vote file alone is durable.
    */
   save(hardState: HardState): Promise<void> {
-    const save = this.lastSave.then(() => this.saveNow(hardState));
-    this.lastSave = save.catch(() => undefined);
-    return save;
+    const pendingSave = this.lastSave.then(() => this.saveNow(hardState));
+    this.lastSave = pendingSave.catch(() => undefined);
+    return pendingSave;
   }
 
   async close(): Promise<void> {
@@ -91,7 +96,7 @@ export class GroupVotes {
         `This node must not vote: ${explanation}. It needs a new incarnation.`,
       );
     }
-    assertFollows(recovery.hardState, hardState);
+    assertValidTransition(recovery.hardState, hardState);
     if (hardState.term === recovery.hardState.term && hardState.vote === recovery.hardState.vote) return;
     const sequence = recovery.sequence + 1;
     const key = groupKey(storage.owner().group, 'vote');
@@ -99,9 +104,9 @@ export class GroupVotes {
     try {
       const outcome = await storage.database.write([[key, encodeRecord(key, record)]]);
       const levelSequence = outcome === 'durable' ? sequence : recovery.levelSequence;
-      const next: RecoveredVote = { kind: 'ok', hardState, sequence, levelSequence, finish: 'nothing' };
-      await file.write(slotRecord(storage, next));
-      this.recovery = next;
+      const savedVote: RecoveredVote = { kind: 'ok', hardState, sequence, levelSequence, finish: 'nothing' };
+      await file.write(slotRecord(storage, savedVote));
+      this.recovery = savedVote;
     } catch (error) {
       this.failure = error instanceof StableStoreError ? error : writeFailedError(error);
       throw this.failure;
@@ -117,7 +122,7 @@ function slotRecord(storage: VoteStorage, { hardState, sequence, levelSequence }
  * Throws if the new state lowers the term or changes a vote. Either would violate Raft's safety (figure 2 of the
  * paper), so the process must exit instead.
  */
-function assertFollows(before: HardState, after: HardState): void {
+function assertValidTransition(before: HardState, after: HardState): void {
   const isVoteChanged = after.term === before.term && before.vote !== '' && after.vote !== before.vote;
   if (after.term < before.term || isVoteChanged) {
     throw new RangeError(

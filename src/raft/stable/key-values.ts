@@ -29,7 +29,7 @@ export class KeyValuesError extends Error {
 }
 
 /** Options of the database. Compression is off, so that level-audit.ts can verify every block without LevelDB. */
-const OPTIONS = { keyEncoding: 'utf8', valueEncoding: 'buffer', compression: false } as const;
+const LEVEL_OPTIONS = { keyEncoding: 'utf8', valueEncoding: 'buffer', compression: false } as const;
 
 /**
  * A key-value store that uses the `level` package. LevelDB's own lock keeps other processes from opening the database.
@@ -38,7 +38,7 @@ export class LevelKeyValues implements KeyValues {
   private constructor(private readonly db: Level<string, Buffer>) {}
 
   static async open(directory: string): Promise<LevelKeyValues> {
-    const db = new Level<string, Buffer>(directory, OPTIONS);
+    const db = new Level<string, Buffer>(directory, LEVEL_OPTIONS);
     await db.open().catch(throwWithContext(`the database in ${directory} could not be opened`));
     return new LevelKeyValues(db);
   }
@@ -90,8 +90,8 @@ const throwWithContext =
   (context: string) =>
   (error: unknown): never => {
     // `open` wraps the underlying error in a second error, so look at `cause` first.
-    const outer = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
-    const reason = outer.cause?.code === undefined ? outer : outer.cause;
+    const outerError = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
+    const reason = outerError.cause?.code === undefined ? outerError : outerError.cause;
     throw new KeyValuesError(errorKindOf(reason), `${context}: ${reason.message ?? 'unknown reason'}`, {
       cause: error,
     });

@@ -12,7 +12,7 @@
 import { join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
 import { listIfExists, readFileStart } from '../../platform/files';
-import { crc32c, masked } from './crc32c';
+import { crc32c, maskCrc } from './crc32c';
 
 export interface LevelProblem {
   /**
@@ -68,10 +68,10 @@ type FileProblem = Omit<LevelProblem, 'file'>;
 function checkCurrentFile(bytes: Buffer, names: readonly string[]): FileProblem | undefined {
   const manifest = /^(MANIFEST-\d+)\n$/.exec(bytes.toString('latin1'))?.[1];
   if (manifest !== undefined && names.includes(manifest)) return undefined;
-  return damage(0, 'It does not name an existing manifest.');
+  return damageProblem(0, 'It does not name an existing manifest.');
 }
 
-function damage(position: number, description: string): FileProblem {
+function damageProblem(position: number, description: string): FileProblem {
   return { kind: 'damage', position, description };
 }
 
@@ -89,7 +89,7 @@ function checkLogFile(bytes: Buffer): FileProblem | undefined {
         description: 'The last record is incomplete, or its checksum does not match.',
       };
     }
-    return damage(at, 'The checksum of a record does not match, so LevelDB skips it.');
+    return damageProblem(at, 'The checksum of a record does not match, so LevelDB skips it.');
   }
   return undefined;
 }
@@ -108,7 +108,7 @@ function recordEnd(bytes: Buffer, at: number): number | undefined {
   const end = at + HEADER_BYTES + bytes.readUInt16LE(at + 4);
   const type = bytes[at + 6]!;
   if (type === 0 || type > LAST_FRAGMENT || end > Math.min(blockEnd, bytes.length)) return undefined;
-  return bytes.readUInt32LE(at) === masked(crc32c(bytes, at + 6, end)) ? end : undefined;
+  return bytes.readUInt32LE(at) === maskCrc(crc32c(bytes, at + 6, end)) ? end : undefined;
 }
 
 /** Whether another write begins after `at`. The remaining parts of a write that was cut off don't count. */
@@ -133,23 +133,23 @@ function beginsWrite(bytes: Buffer, at: number): boolean {
  * explain a mismatch.
  */
 function checkTableFile(table: Buffer): FileProblem | undefined {
-  const footer = table.length - FOOTER_BYTES;
-  if (footer < 0 || table.readBigUInt64LE(table.length - 8) !== TABLE_MAGIC) {
-    return damage(Math.max(0, footer), 'The table does not end with a valid footer.');
+  const footerOffset = table.length - FOOTER_BYTES;
+  if (footerOffset < 0 || table.readBigUInt64LE(table.length - 8) !== TABLE_MAGIC) {
+    return damageProblem(Math.max(0, footerOffset), 'The table does not end with a valid footer.');
   }
   try {
-    const meta = readHandle(table, footer);
-    const index = readHandle(table, meta.next);
-    const problem = checkBlock(table, meta, footer) ?? checkBlock(table, index, footer);
+    const metaIndexHandle = readHandle(table, footerOffset);
+    const index = readHandle(table, metaIndexHandle.next);
+    const problem = checkBlock(table, metaIndexHandle, footerOffset) ?? checkBlock(table, index, footerOffset);
     if (problem) return problem;
     for (const block of dataBlocks(table, index)) {
-      const found = checkBlock(table, block, footer);
-      if (found) return found;
+      const blockProblem = checkBlock(table, block, footerOffset);
+      if (blockProblem) return blockProblem;
     }
     return undefined;
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    return damage(footer, 'The index of the table is unreadable.');
+    return damageProblem(footerOffset, 'The index of the table is unreadable.');
   }
 }
 
@@ -159,10 +159,10 @@ interface BlockHandle {
 }
 
 function checkBlock(table: Buffer, { offset, size }: BlockHandle, end: number): FileProblem | undefined {
-  const trailer = offset + size;
-  if (trailer + TRAILER_BYTES > end) return damage(end, 'A block lies beyond the end of the table.');
-  if (table.readUInt32LE(trailer + 1) === masked(crc32c(table, offset, trailer + 1))) return undefined;
-  return damage(offset, 'The checksum of a block in the table does not match.');
+  const trailerOffset = offset + size;
+  if (trailerOffset + TRAILER_BYTES > end) return damageProblem(end, 'A block lies beyond the end of the table.');
+  if (table.readUInt32LE(trailerOffset + 1) === maskCrc(crc32c(table, offset, trailerOffset + 1))) return undefined;
+  return damageProblem(offset, 'The checksum of a block in the table does not match.');
 }
 
 /**
@@ -171,13 +171,13 @@ function checkBlock(table: Buffer, { offset, size }: BlockHandle, end: number): 
  */
 function* dataBlocks(table: Buffer, { offset, size }: BlockHandle): Generator<BlockHandle> {
   if (table[offset + size] !== UNCOMPRESSED) return;
-  const restarts = table.readUInt32LE(offset + size - 4);
-  const end = offset + size - 4 * (restarts + 1);
+  const restartCount = table.readUInt32LE(offset + size - 4);
+  const end = offset + size - 4 * (restartCount + 1);
   for (let at = offset; at < end;) {
-    const shared = readVarint(table, at);
-    const unshared = readVarint(table, shared.next);
-    const length = readVarint(table, unshared.next);
-    const value = length.next + unshared.value;
+    const sharedKeyLength = readVarint(table, at);
+    const unsharedKeyLength = readVarint(table, sharedKeyLength.next);
+    const length = readVarint(table, unsharedKeyLength.next);
+    const value = length.next + unsharedKeyLength.value;
     yield readHandle(table, value);
     at = value + length.value;
   }

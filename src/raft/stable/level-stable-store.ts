@@ -63,7 +63,7 @@ export class LevelStableStore {
       const store = new LevelStableStore(options, database, contents);
       for (const group of contents.deleted) await store.removeFolder(group);
       const folders = await groupFolders(files, dataDir);
-      if (contents.identity === undefined) store.refuseOrphans(folders.length);
+      if (contents.identity === undefined) store.refuseOrphanedFolders(folders.length);
       // A group is always created in the database before its folder. So if a folder has no database record, the record
       // was lost.
       await store.openVotes([...new Set([...contents.votes.keys(), ...folders])]);
@@ -250,10 +250,10 @@ export class LevelStableStore {
   private async openVotes(groups: readonly number[]): Promise<void> {
     for (let from = 0; from < groups.length; from += OPEN_CONCURRENCY) {
       const batch = groups.slice(from, from + OPEN_CONCURRENCY);
-      const opened = await Promise.allSettled(
+      const openResults = await Promise.allSettled(
         batch.map((group) => GroupVotes.open(this.storageOf(group), this.contents.votes.get(group) ?? 'missing')),
       );
-      for (const [i, result] of opened.entries()) {
+      for (const [i, result] of openResults.entries()) {
         if (result.status === 'rejected') throw result.reason;
         this.votes.set(batch[i]!, result.value);
       }
@@ -313,7 +313,7 @@ export class LevelStableStore {
    * Throws if groups exist although the database has no node identity. That means that the database has lost records,
    * not that the directory is new.
    */
-  private refuseOrphans(folders: number): void {
+  private refuseOrphanedFolders(folders: number): void {
     if (folders === 0 && this.contents.votes.size === 0) return;
     const message =
       `${this.options.dataDir} holds ${folders} groups, but its database does not say which node they belong to.` +

@@ -20,21 +20,21 @@ export const systemProcesses: ProcessTable = {
       return (error as NodeJS.ErrnoException).code === 'EPERM';
     }
   },
-  startOf: (pid) => startOnLinux(pid) ?? startByPs(pid),
+  startOf: (pid) => startTimeOnLinux(pid) ?? startTimeFromPs(pid),
 };
 
 /**
  * Returns the process's start time in ticks since boot, prefixed with the boot id. The boot id is needed because, after
  * a reboot, another process can have the same pid and the same start time.
  */
-function startOnLinux(pid: number): string | undefined {
+function startTimeOnLinux(pid: number): string | undefined {
   try {
     const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     // The process name, in parentheses, may contain spaces, but the later fields don't. The first field after the name
     // is field 3, and the start time is field 22.
-    const ticks = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[22 - 3];
-    return ticks === undefined ? undefined : `${bootId}/${ticks}`;
+    const startTicks = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[22 - 3];
+    return startTicks === undefined ? undefined : `${bootId}/${startTicks}`;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ESRCH' || code === 'EACCES') return undefined;
@@ -42,7 +42,7 @@ function startOnLinux(pid: number): string | undefined {
   }
 }
 
-function startByPs(pid: number): string | undefined {
+function startTimeFromPs(pid: number): string | undefined {
   const { status, stdout } = spawnSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8' });
   return status === 0 && stdout.trim() !== '' ? stdout.trim() : undefined;
 }

@@ -49,33 +49,33 @@ export class StableContents {
 
   private addRecord(key: string, value: Buffer): void {
     if (key === IDENTITY_KEY) {
-      this.identity = this.required(key, value, identitySchema);
-      this.refuseNewer(this.identity.formatVersion);
+      this.identity = this.decodeRequired(key, value, identitySchema);
+      this.refuseNewerFormat(this.identity.formatVersion);
       return;
     }
     if (key === PEERS_KEY) {
-      this.peers = this.optional(key, value, peersSchema) ?? [];
+      this.peers = this.decodeOptional(key, value, peersSchema) ?? [];
       return;
     }
     const groupRecord = parseGroupKey(key);
     if (groupRecord?.name === 'vote') {
       this.votes.set(groupRecord.group, decodeRecord(key, value, voteSchema) ?? 'damaged');
     } else if (groupRecord?.name === 'snapshot') {
-      const pointer = this.optional(key, value, snapshotSchema);
+      const pointer = this.decodeOptional(key, value, snapshotSchema);
       if (pointer) this.snapshots.set(groupRecord.group, pointer);
     } else if (groupRecord?.name === 'loss') {
       const loss = decodeRecord(key, value, positionSchema);
       if (loss) this.losses.set(groupRecord.group, loss);
       else this.damagedLosses.add(groupRecord.group);
     } else if (groupRecord?.name === 'end') {
-      const end = this.optional(key, value, positionSchema);
+      const end = this.decodeOptional(key, value, positionSchema);
       if (end) this.ends.set(groupRecord.group, end);
     } else if (groupRecord?.name === 'deleted') {
       this.deleted.add(groupRecord.group);
     } else this.damage.push(`the key "${key}" is unknown`);
   }
 
-  private required<T>(key: string, value: Buffer, schema: z.ZodType<T>): T {
+  private decodeRequired<T>(key: string, value: Buffer, schema: z.ZodType<T>): T {
     const record = decodeRecord(key, value, schema);
     if (record !== undefined) return record;
     const message =
@@ -88,13 +88,13 @@ export class StableContents {
    * Decodes a record that may be skipped if it is corrupt, because its information is available elsewhere. Snapshots
    * can be found from their files, and peers can be found through gossip.
    */
-  private optional<T>(key: string, value: Buffer, schema: z.ZodType<T>): T | undefined {
+  private decodeOptional<T>(key: string, value: Buffer, schema: z.ZodType<T>): T | undefined {
     const record = decodeRecord(key, value, schema);
     if (record === undefined) this.damage.push(`the record "${key}" is damaged and was skipped`);
     return record;
   }
 
-  private refuseNewer(version: number): void {
+  private refuseNewerFormat(version: number): void {
     if (version <= STABLE_FORMAT_VERSION) return;
     const message =
       `This data directory was written in format ${version}; this program knows formats up to ${STABLE_FORMAT_VERSION}.` +

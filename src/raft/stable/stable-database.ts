@@ -20,24 +20,24 @@ interface NextWrite {
  */
 export class StableDatabase {
   private lastWrite: Promise<unknown> = Promise.resolve();
-  private next: NextWrite | undefined;
+  private nextWrite: NextWrite | undefined;
   private failure: StableStoreError | undefined;
 
   private constructor(
     private readonly openKeyValues: OpenKeyValues,
-    private current: KeyValues | undefined,
+    private keyValuesInUse: KeyValues | undefined,
   ) {}
 
   static async open(openKeyValues: OpenKeyValues): Promise<{
     readonly database: StableDatabase;
     readonly entries: readonly (readonly [key: string, value: Buffer])[];
   }> {
-    let current: KeyValues | undefined;
+    let keyValuesInUse: KeyValues | undefined;
     try {
-      current = await openKeyValues();
-      return { database: new StableDatabase(openKeyValues, current), entries: await current.entries() };
+      keyValuesInUse = await openKeyValues();
+      return { database: new StableDatabase(openKeyValues, keyValuesInUse), entries: await keyValuesInUse.entries() };
     } catch (error) {
-      await current?.close();
+      await keyValuesInUse?.close();
       throw openFailedError(error);
     }
   }
@@ -47,21 +47,21 @@ export class StableDatabase {
    * FAILED, all later writes fail too.
    */
   write(changes: readonly Change[]): Promise<'durable' | 'full'> {
-    this.next ??= this.begin();
-    this.next.changes.push(...changes);
-    return this.next.result;
+    this.nextWrite ??= this.beginNextWrite();
+    this.nextWrite.changes.push(...changes);
+    return this.nextWrite.result;
   }
 
   async close(): Promise<void> {
     await this.lastWrite;
-    await this.current?.close();
-    this.current = undefined;
+    await this.keyValuesInUse?.close();
+    this.keyValuesInUse = undefined;
   }
 
-  private begin(): NextWrite {
+  private beginNextWrite(): NextWrite {
     const changes: Change[] = [];
     const result = this.lastWrite.then(() => {
-      this.next = undefined;
+      this.nextWrite = undefined;
       return this.writeNow(changes);
     });
     this.lastWrite = result.catch(() => undefined);
@@ -71,12 +71,12 @@ export class StableDatabase {
   private async writeNow(changes: readonly Change[]): Promise<'durable' | 'full'> {
     if (this.failure) throw this.failure;
     try {
-      this.current ??= await this.openKeyValues();
-      await this.current.write(changes);
+      this.keyValuesInUse ??= await this.openKeyValues();
+      await this.keyValuesInUse.write(changes);
       return 'durable';
     } catch (error) {
       if (error instanceof KeyValuesError && error.kind === 'full') {
-        await this.abandon();
+        await this.closeBrokenDatabase();
         return 'full';
       }
       this.failure = writeFailedError(error);
@@ -84,10 +84,10 @@ export class StableDatabase {
     }
   }
 
-  private async abandon(): Promise<void> {
-    const broken = this.current;
-    this.current = undefined;
-    await broken?.close();
+  private async closeBrokenDatabase(): Promise<void> {
+    const brokenKeyValues = this.keyValuesInUse;
+    this.keyValuesInUse = undefined;
+    await brokenKeyValues?.close();
   }
 }
 

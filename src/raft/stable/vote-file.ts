@@ -15,9 +15,9 @@ export class VoteFile {
 
   /** Durably creates the vote file, with `first` as its only record. An existing file is replaced. */
   static async create(files: FileSystem, path: string, first: SlotRecord): Promise<VoteFile> {
-    const temporary = path + TEMPORARY_SUFFIX;
-    if (await files.exists(temporary)) await files.unlink(temporary);
-    const file = await files.open(temporary, 'create');
+    const temporaryPath = path + TEMPORARY_SUFFIX;
+    if (await files.exists(temporaryPath)) await files.unlink(temporaryPath);
+    const file = await files.open(temporaryPath, 'create');
     try {
       await file.write([Buffer.alloc(2 * SLOT_BYTES)], 0);
       await file.write([encodeSlot(first)], positionOf(first.sequence));
@@ -25,7 +25,7 @@ export class VoteFile {
     } finally {
       await file.close();
     }
-    await files.rename(temporary, path);
+    await files.rename(temporaryPath, path);
     await files.syncDirectory(dirname(path));
     return new VoteFile(await files.open(path, 'update'));
   }
@@ -35,14 +35,14 @@ export class VoteFile {
     files: FileSystem,
     path: string,
   ): Promise<{ readonly file: VoteFile; readonly slots: Slots } | undefined> {
-    const opened = await files.open(path, 'update').catch(undefinedIfMissing);
-    if (!opened) return undefined;
+    const openedFile = await files.open(path, 'update').catch(undefinedIfMissing);
+    if (!openedFile) return undefined;
     // After the process was killed or a sync failed, the slots may be readable but not durable, so write and sync the
     // slots again. Do this one slot at a time, so that the other slot stays intact if this write is torn.
-    for (const slot of [0, 1]) await rewrite(opened, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
+    for (const slot of [0, 1]) await rewrite(openedFile, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
     await files.syncDirectory(dirname(path));
-    const slots: Slots = [await readSlot(opened, 0), await readSlot(opened, 1)];
-    return { file: new VoteFile(opened), slots };
+    const slots: Slots = [await readSlot(openedFile, 0), await readSlot(openedFile, 1)];
+    return { file: new VoteFile(openedFile), slots };
   }
 
   /** Writes a record to the next slot, and resolves when it is durable. */
@@ -61,7 +61,7 @@ function positionOf(sequence: number): number {
 }
 
 async function readSlot(file: RandomAccessFile, slot: number): Promise<Slot> {
-  const found = decodeSlot(await readBytes(file, slot * SLOT_BYTES, SLOT_BYTES));
-  if (found.kind !== 'valid' || found.record.sequence % 2 === slot) return found;
-  return { kind: 'damaged', reason: `it holds vote ${found.record.sequence}, which belongs in the other slot` };
+  const decodedSlot = decodeSlot(await readBytes(file, slot * SLOT_BYTES, SLOT_BYTES));
+  if (decodedSlot.kind !== 'valid' || decodedSlot.record.sequence % 2 === slot) return decodedSlot;
+  return { kind: 'damaged', reason: `it holds vote ${decodedSlot.record.sequence}, which belongs in the other slot` };
 }

@@ -23,17 +23,17 @@ export async function ownerFromVoteFiles(files: FileSystem, dataDir: string): Pr
   const records: SlotRecord[] = [];
   const groups = await groupFolders(files, dataDir);
   for (const group of groups) {
-    records.push(...(await recordsIn(files, join(groupFolder(dataDir, group), 'vote'))));
+    records.push(...(await readSlotRecords(files, join(groupFolder(dataDir, group), 'vote'))));
   }
-  const clusters = new Set(records.map(({ clusterId }) => clusterId).filter((id) => id !== ''));
-  const [clusterId] = clusters;
+  const clusterIds = new Set(records.map(({ clusterId }) => clusterId).filter((id) => id !== ''));
+  const [clusterId] = clusterIds;
   const newest = records.sort((a, b) => a.incarnation - b.incarnation || a.sequence - b.sequence).at(-1);
-  if (clusters.size !== 1 || clusterId === undefined || !newest) return undefined;
+  if (clusterIds.size !== 1 || clusterId === undefined || !newest) return undefined;
   const term = Math.max(...records.map(({ hardState }) => hardState.term));
   return { clusterId, nodeId: newest.nodeId, incarnation: newest.incarnation, term, groups };
 }
 
-async function recordsIn(files: FileSystem, path: string): Promise<SlotRecord[]> {
+async function readSlotRecords(files: FileSystem, path: string): Promise<SlotRecord[]> {
   const bytes = await readFileStart(files, path, 2 * SLOT_BYTES).catch(undefinedIfMissing);
   const slots = bytes ? [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))] : [];
   return slots.flatMap((slot) => (slot.kind === 'valid' ? [slot.record] : []));

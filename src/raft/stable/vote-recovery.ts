@@ -44,28 +44,31 @@ export type Recovery =
  * latest.
  */
 export function recoverVote({ owner, slots, level }: VoteCopies): Recovery {
-  const doubtful = (reason: string): Recovery => ({
+  const doubtfulRecovery = (reason: string): Recovery => ({
     kind: 'doubtful',
     reason,
     highestTermSeen: highestTerm(slots, level),
   });
-  if (level === 'missing') return doubtful('the database has no record of this group’s votes');
-  if (level === 'damaged') return doubtful('the record of this group’s votes in the database is damaged');
+  if (level === 'missing') return doubtfulRecovery('the database has no record of this group’s votes');
+  if (level === 'damaged') return doubtfulRecovery('the record of this group’s votes in the database is damaged');
   if (slots === 'missing' || isFromEarlierIncarnation(slots, owner)) {
-    if (level.sequence === 1) return fromLevel(level, 'file');
-    return doubtful(slots === 'missing' ? 'the vote file is missing' : 'the vote file is from an earlier incarnation');
-  }
-  const foreign = validRecords(slots).find((record) => !belongsToOwner(record, owner));
-  if (foreign) {
-    return doubtful(
-      `the vote file belongs to node ${foreign.nodeId}, incarnation ${foreign.incarnation}, group ${foreign.group}`,
+    if (level.sequence === 1) return recoverFromLevelDb(level, 'file');
+    return doubtfulRecovery(
+      slots === 'missing' ? 'the vote file is missing' : 'the vote file is from an earlier incarnation',
     );
   }
-  const [newest, older] = newestAndOther(slots);
-  if (newest === undefined) return doubtful(`both slots of the vote file are unreadable: ${describeDamage(slots)}`);
-  const problem = disagreement(newest, older, level);
-  if (problem !== undefined) return doubtful(problem);
-  if (level.sequence === newest.sequence + 1) return fromLevel(level, 'slot');
+  const foreignRecord = validRecords(slots).find((record) => !belongsToOwner(record, owner));
+  if (foreignRecord) {
+    return doubtfulRecovery(
+      `the vote file belongs to node ${foreignRecord.nodeId}, incarnation ${foreignRecord.incarnation}, group ${foreignRecord.group}`,
+    );
+  }
+  const [newest, older] = newestRecordAndOtherSlot(slots);
+  if (newest === undefined)
+    return doubtfulRecovery(`both slots of the vote file are unreadable: ${describeDamage(slots)}`);
+  const problem = describeDisagreement(newest, older, level);
+  if (problem !== undefined) return doubtfulRecovery(problem);
+  if (level.sequence === newest.sequence + 1) return recoverFromLevelDb(level, 'slot');
   return {
     kind: 'ok',
     hardState: newest.hardState,
@@ -75,7 +78,7 @@ export function recoverVote({ owner, slots, level }: VoteCopies): Recovery {
   };
 }
 
-function fromLevel(level: LevelVote, finish: 'slot' | 'file'): Recovery {
+function recoverFromLevelDb(level: LevelVote, finish: 'slot' | 'file'): Recovery {
   const { hardState, sequence } = level;
   return { kind: 'ok', hardState, sequence, levelSequence: sequence, finish };
 }
@@ -84,7 +87,7 @@ function fromLevel(level: LevelVote, finish: 'slot' | 'file'): Recovery {
  * Describes a difference between the copies of the vote that a crash cannot explain. Returns undefined if there is no
  * such difference.
  */
-function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string | undefined {
+function describeDisagreement(newest: SlotRecord, older: Slot, level: LevelVote): string | undefined {
   const { sequence, levelSequence } = newest;
   if (level.sequence < levelSequence) {
     return `the database is at vote ${level.sequence}, but had recorded vote ${levelSequence}: it has lost durable data`;
@@ -119,13 +122,13 @@ function validRecords(slots: Slots): SlotRecord[] {
 /**
  * Returns the newest readable record of the two slots (undefined if neither is readable), together with the other slot.
  */
-function newestAndOther(slots: Slots): [SlotRecord | undefined, Slot] {
+function newestRecordAndOtherSlot(slots: Slots): [SlotRecord | undefined, Slot] {
   const [first, second] = slots;
-  const [a, b] = [recordIn(first), recordIn(second)];
+  const [a, b] = [recordOfSlot(first), recordOfSlot(second)];
   return (a?.sequence ?? 0) > (b?.sequence ?? 0) ? [a, second] : [b, first];
 }
 
-function recordIn(slot: Slot): SlotRecord | undefined {
+function recordOfSlot(slot: Slot): SlotRecord | undefined {
   return slot.kind === 'valid' ? slot.record : undefined;
 }
 

@@ -26,7 +26,7 @@ export const SLOT_BYTES = 4096;
 
 const MAGIC = 0x54564e4c;
 const FORMAT_VERSION = 1;
-const CRC_AT = 4;
+const CRC_OFFSET = 4;
 
 export interface SlotRecord {
   readonly group: number;
@@ -50,7 +50,7 @@ export type Slot =
   | { readonly kind: 'valid'; readonly record: SlotRecord }
   | { readonly kind: 'damaged'; readonly reason: string };
 
-const SLOT = new FixedLayout(SLOT_BYTES, {
+const SLOT_LAYOUT = new FixedLayout(SLOT_BYTES, {
   group: u32(12),
   sequence: u64(16),
   levelSequence: u64(24),
@@ -62,10 +62,10 @@ const SLOT = new FixedLayout(SLOT_BYTES, {
 });
 
 export function encodeSlot(record: SlotRecord): Buffer {
-  const slot = SLOT.encode({ ...record, ...record.hardState });
+  const slot = SLOT_LAYOUT.encode({ ...record, ...record.hardState });
   slot.writeUInt32LE(MAGIC, 0);
   slot.writeUInt16LE(FORMAT_VERSION, 8);
-  slot.writeUInt32LE(checksum(slot), CRC_AT);
+  slot.writeUInt32LE(checksum(slot), CRC_OFFSET);
   return slot;
 }
 
@@ -74,10 +74,11 @@ export function decodeSlot(slot: Buffer): Slot {
   if (slot.length !== SLOT_BYTES) return { kind: 'damaged', reason: `it ends after ${slot.length} bytes` };
   if (slot.every((byte) => byte === 0)) return { kind: 'empty' };
   if (slot.readUInt32LE(0) !== MAGIC) return { kind: 'damaged', reason: 'it is not a vote record' };
-  if (slot.readUInt32LE(CRC_AT) !== checksum(slot)) return { kind: 'damaged', reason: 'its checksum does not match' };
+  if (slot.readUInt32LE(CRC_OFFSET) !== checksum(slot))
+    return { kind: 'damaged', reason: 'its checksum does not match' };
   const version = slot.readUInt16LE(8);
   if (version !== FORMAT_VERSION) return { kind: 'damaged', reason: `it has format version ${version}` };
-  const { term, vote, ...stored } = SLOT.decode(slot);
+  const { term, vote, ...stored } = SLOT_LAYOUT.decode(slot);
   const record = { ...stored, hardState: { term, vote } };
   return isValid(record) ? { kind: 'valid', record } : { kind: 'damaged', reason: 'its fields are invalid' };
 }

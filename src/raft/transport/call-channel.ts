@@ -38,8 +38,8 @@ export class CallChannel {
     private readonly limits: TransportLimits,
   ) {
     this.link = new PeerLink({ peerId, address, channel: 'bulk', keepConnected: false }, environment, limits, {
-      onConnected: (connection) => this.pump(connection),
-      onDrain: () => this.pump(this.link.connection),
+      onConnected: (connection) => this.sendQueuedCalls(connection),
+      onDrain: () => this.sendQueuedCalls(this.link.connection),
       onFrame: (frame) => this.onFrame(frame),
       onLost: (cause) => this.rejectAll((sent) => connectionLostError(sent, cause)),
     });
@@ -75,7 +75,7 @@ export class CallChannel {
       this.pending.set(call.callId, call);
       this.queue.add(call);
       this.queuedBytes += body.length;
-      this.pump(this.link.connection);
+      this.sendQueuedCalls(this.link.connection);
     });
   }
 
@@ -116,7 +116,7 @@ export class CallChannel {
    * Writes only enough calls to keep the connection busy. If the connection breaks, calls that are still queued are
    * then known to be unsent.
    */
-  private pump(connection: FrameConnection | undefined): void {
+  private sendQueuedCalls(connection: FrameConnection | undefined): void {
     if (connection === undefined) return;
     for (const call of this.queue) {
       if (connection.isFull || connection.isClosed) return;

@@ -29,7 +29,7 @@ type Handlers = Map<number, CallHandler>;
  */
 export class CallServer {
   private readonly handlers: Handlers = new Map();
-  private readonly groups = new Map<number, Handlers>();
+  private readonly handlersByGroup = new Map<number, Handlers>();
 
   constructor(
     private readonly environment: Pick<TransportEnvironment, 'clock' | 'log'>,
@@ -48,48 +48,48 @@ export class CallServer {
    * group.
    */
   handleInGroup(group: number, method: number, handler: CallHandler): void {
-    const handlers = this.groups.get(group) ?? new Map<number, CallHandler>();
+    const handlers = this.handlersByGroup.get(group) ?? new Map<number, CallHandler>();
     register(handlers, method, handler);
-    this.groups.set(group, handlers);
+    this.handlersByGroup.set(group, handlers);
   }
 
   /** Removes the handlers of this group, so that further calls to the group are refused. */
   closeGroup(group: number): void {
-    this.groups.delete(group);
+    this.handlersByGroup.delete(group);
   }
 
   /** Returns the frame handler for a connection on the bulk channel. */
   session(connection: FrameConnection, peer: Hello): (frame: Frame) => void {
-    let running = 0;
+    let runningCalls = 0;
     return (frame) => {
       if (frame.type !== FrameType.request) {
         throw new WireFormatError('unexpected', `a frame of type ${frame.type} where calls were expected`);
       }
       const { callId, method, timeoutMs, body } = decodeRequest(frame.body);
-      const handler = this.handlers.get(method) ?? this.groups.get(frame.group)?.get(method);
+      const handler = this.handlers.get(method) ?? this.handlersByGroup.get(frame.group)?.get(method);
       if (handler === undefined) {
-        fail(connection, callId, this.noHandlerError(frame.group, method));
+        sendFailure(connection, callId, this.noHandlerError(frame.group, method));
         return;
       }
       if (connection.bufferedBytes > this.limits.maxQueueBytes) {
         throw new WireFormatError('unexpected', 'the peer keeps sending calls but does not read the responses');
       }
-      if (running >= this.limits.maxServedCalls) {
-        fail(connection, callId, overloaded(running));
+      if (runningCalls >= this.limits.maxServedCalls) {
+        sendFailure(connection, callId, overloadedError(runningCalls));
         return;
       }
       const deadline = this.environment.clock.monotonicMs() + timeoutMs;
-      running += 1;
+      runningCalls += 1;
       void this.run(handler, { from: peer.nodeId, peer, group: frame.group, body, deadline }).then((outcome) => {
-        running -= 1;
+        runningCalls -= 1;
         this.respond(connection, frame.group, callId, outcome);
       });
     };
   }
 
   private noHandlerError(group: number, method: number): CallError {
-    const isKnown = [...this.groups.values()].some((handlers) => handlers.has(method));
-    if (!isKnown) return unknownMethod(method);
+    const isKnownMethod = [...this.handlersByGroup.values()].some((handlers) => handlers.has(method));
+    if (!isKnownMethod) return unknownMethodError(method);
     return new CallError('NOT_FOUND', 'GROUP_UNKNOWN', `this node does not hold group ${group}`, { sent: true });
   }
 
@@ -106,13 +106,13 @@ export class CallServer {
 
   private respond(connection: FrameConnection, group: number, callId: number, outcome: Buffer | CallError): void {
     if (outcome instanceof CallError) {
-      fail(connection, callId, outcome);
+      sendFailure(connection, callId, outcome);
       return;
     }
     const bytes = FRAME_HEADER_BYTES + RESPONSE_PREFIX_BYTES + outcome.length;
     if (bytes > this.limits.maxFrameBytes) {
       const message = `the answer has ${outcome.length} bytes, more than a frame holds`;
-      fail(connection, callId, new CallError('INTERNAL', 'HANDLER_FAILED', message, { sent: true }));
+      sendFailure(connection, callId, new CallError('INTERNAL', 'HANDLER_FAILED', message, { sent: true }));
       return;
     }
     connection.send(FrameType.response, group, [encodeResponsePrefix(callId), outcome]);
@@ -127,15 +127,15 @@ function register(handlers: Handlers, method: number, handler: CallHandler): voi
   handlers.set(method, handler);
 }
 
-function fail(connection: FrameConnection, callId: number, error: CallError): void {
+function sendFailure(connection: FrameConnection, callId: number, error: CallError): void {
   connection.send(FrameType.failure, 0, [encodeFailure(callId, error)]);
 }
 
-function unknownMethod(method: number): CallError {
+function unknownMethodError(method: number): CallError {
   return new CallError('UNIMPLEMENTED', 'METHOD_UNKNOWN', `this node does not know method ${method}`, { sent: true });
 }
 
-function overloaded(running: number): CallError {
-  const message = `${running} calls from this peer are in progress, which is the limit`;
+function overloadedError(runningCalls: number): CallError {
+  const message = `${runningCalls} calls from this peer are in progress, which is the limit`;
   return new CallError('RESOURCE_EXHAUSTED', 'PEER_OVERLOADED', message, { sent: true });
 }

@@ -9,10 +9,10 @@ const EMPTY_BUFFER: Buffer = Buffer.alloc(0);
  */
 export class FrameReader {
   private readonly headerBytes = Buffer.alloc(FRAME_HEADER_BYTES);
-  private headerFilled = 0;
+  private headerBytesFilled = 0;
   private header: FrameHeader | undefined;
   private body = EMPTY_BUFFER;
-  private bodyFilled = 0;
+  private bodyBytesFilled = 0;
   private chunk = EMPTY_BUFFER;
   private at = 0;
 
@@ -37,38 +37,38 @@ export class FrameReader {
     this.header ??= this.readHeader();
     const header = this.header;
     if (header === undefined) return undefined;
-    if (this.bodyFilled < header.bodyBytes) this.fillBody(header.bodyBytes);
-    if (this.bodyFilled < header.bodyBytes) return undefined;
+    if (this.bodyBytesFilled < header.bodyBytes) this.fillBody(header.bodyBytes);
+    if (this.bodyBytesFilled < header.bodyBytes) return undefined;
     const body = this.body;
     this.header = undefined;
     this.body = EMPTY_BUFFER;
-    this.bodyFilled = 0;
+    this.bodyBytesFilled = 0;
     verifyFrame(header, body);
     return { type: header.type, group: header.group, body };
   }
 
   private readHeader(): FrameHeader | undefined {
-    const available = this.chunk.length - this.at;
-    if (this.headerFilled === 0 && available >= FRAME_HEADER_BYTES) {
+    const availableBytes = this.chunk.length - this.at;
+    if (this.headerBytesFilled === 0 && availableBytes >= FRAME_HEADER_BYTES) {
       const header = decodeFrameHeader(this.chunk, this.at, this.maxFrameBytes);
       this.at += FRAME_HEADER_BYTES;
       return header;
     }
-    const count = Math.min(available, FRAME_HEADER_BYTES - this.headerFilled);
-    this.chunk.copy(this.headerBytes, this.headerFilled, this.at, this.at + count);
+    const count = Math.min(availableBytes, FRAME_HEADER_BYTES - this.headerBytesFilled);
+    this.chunk.copy(this.headerBytes, this.headerBytesFilled, this.at, this.at + count);
     this.at += count;
-    this.headerFilled += count;
-    if (this.headerFilled < FRAME_HEADER_BYTES) return undefined;
-    this.headerFilled = 0;
+    this.headerBytesFilled += count;
+    if (this.headerBytesFilled < FRAME_HEADER_BYTES) return undefined;
+    this.headerBytesFilled = 0;
     return decodeFrameHeader(this.headerBytes, 0, this.maxFrameBytes);
   }
 
   private fillBody(bodyBytes: number): void {
     // Node.js aligns such buffers to 8 bytes, so that packed rows can be read in place.
     if (this.body.length !== bodyBytes) this.body = rarelyCountedBuffer(bodyBytes);
-    const count = Math.min(this.chunk.length - this.at, bodyBytes - this.bodyFilled);
-    copyInto(this.body, this.bodyFilled, this.chunk.subarray(this.at, this.at + count));
+    const count = Math.min(this.chunk.length - this.at, bodyBytes - this.bodyBytesFilled);
+    copyInto(this.body, this.bodyBytesFilled, this.chunk.subarray(this.at, this.at + count));
     this.at += count;
-    this.bodyFilled += count;
+    this.bodyBytesFilled += count;
   }
 }

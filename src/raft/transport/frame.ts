@@ -55,7 +55,7 @@ export interface FrameHeader {
 export const MAX_U32 = 0xffff_ffff;
 
 /** Leading parts up to this size are copied into the header's buffer, since one small write is cheaper than two. */
-const COPIED_PART_BYTES = 1024;
+const MAX_COPIED_PART_BYTES = 1024;
 
 /**
  * Returns the buffers to write for a frame whose body consists of `parts`. The checksum covers only the first
@@ -72,7 +72,7 @@ export function encodeFrame(type: FrameType, group: number, parts: readonly Buff
   parts.forEach((part, ordinal) => {
     bytes += part.length;
     if (ordinal < checkedParts) checksummedBytes += part.length;
-    if (copiedParts === ordinal && part.length <= COPIED_PART_BYTES) {
+    if (copiedParts === ordinal && part.length <= MAX_COPIED_PART_BYTES) {
       copiedParts += 1;
       headBytes += part.length;
     }
@@ -84,25 +84,26 @@ export function encodeFrame(type: FrameType, group: number, parts: readonly Buff
   head.writeUInt32LE(checksummedBytes, 12);
   let at = FRAME_HEADER_BYTES;
   for (let i = 0; i < copiedParts; i++) at += parts[i]?.copy(head, at) ?? 0;
-  const rest = parts.slice(copiedParts);
-  head.writeUInt32LE(frameChecksum(head, checksummedBytes, rest), 16);
-  rest.unshift(head);
-  return rest;
+  const uncopiedParts = parts.slice(copiedParts);
+  head.writeUInt32LE(frameChecksum(head, checksummedBytes, uncopiedParts), 16);
+  uncopiedParts.unshift(head);
+  return uncopiedParts;
 }
 
 /**
  * Computes the CRC over the first 16 bytes of the header and `checksummedBytes` bytes of the body. The body begins in
  * `head` and continues in `rest`.
  */
-function frameChecksum(head: Buffer, checksummedBytes: number, rest: readonly Buffer[]): number {
+function frameChecksum(head: Buffer, checksummedBytes: number, uncopiedParts: readonly Buffer[]): number {
   let crc = crc32(head.subarray(0, 16));
-  const inHead = Math.min(checksummedBytes, head.length - FRAME_HEADER_BYTES);
-  if (inHead > 0) crc = crc32(head.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + inHead), crc);
-  let left = checksummedBytes - inHead;
-  for (const part of rest) {
-    if (left <= 0) break;
+  const checksummedHeadBytes = Math.min(checksummedBytes, head.length - FRAME_HEADER_BYTES);
+  if (checksummedHeadBytes > 0)
+    crc = crc32(head.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + checksummedHeadBytes), crc);
+  let remainingBytes = checksummedBytes - checksummedHeadBytes;
+  for (const part of uncopiedParts) {
+    if (remainingBytes <= 0) break;
     crc = crc32(part, crc);
-    left -= part.length;
+    remainingBytes -= part.length;
   }
   return crc;
 }
@@ -138,12 +139,12 @@ export function decodeFrameHeader(bytes: Buffer, at: number, maxFrameBytes: numb
 
 /** Throws WireFormatError if the checksum does not match. */
 export function verifyFrame(header: FrameHeader, body: Buffer): void {
-  const found =
+  const actualCrc =
     header.checkedBytes === 0 ? header.headerCrc : crc32(body.subarray(0, header.checkedBytes), header.headerCrc);
-  if (found !== header.crc) {
+  if (actualCrc !== header.crc) {
     throw new WireFormatError(
       'checksum',
-      `a frame of type ${header.type} has checksum ${found}, expected ${header.crc}`,
+      `a frame of type ${header.type} has checksum ${actualCrc}, expected ${header.crc}`,
     );
   }
 }

@@ -45,7 +45,7 @@ async function withTimeout<T>(
   abandon: () => void,
 ): Promise<T> {
   let stop: () => void = () => undefined;
-  const timedOut = new Promise<never>((_resolve, reject) => {
+  const timeoutPromise = new Promise<never>((_resolve, reject) => {
     const onAbort = () => reject(new Error('the connection is no longer needed'));
     signal?.addEventListener('abort', onAbort);
     const cancel = environment.timers.after(timeoutMs, () => reject(new Error(`no connection within ${timeoutMs} ms`)));
@@ -55,7 +55,7 @@ async function withTimeout<T>(
     };
   });
   try {
-    return await Promise.race([work, timedOut]);
+    return await Promise.race([work, timeoutPromise]);
   } catch (error) {
     abandon();
     throw error;
@@ -89,14 +89,16 @@ export async function dialPeer(
   signal?: AbortSignal,
 ): Promise<EstablishedConnection> {
   let stream: Duplex | undefined;
-  const attempt = new AbortController();
+  const dialController = new AbortController();
   const work = async (): Promise<EstablishedConnection> => {
-    const dialed = environment.dial(address, attempt.signal).then((socket) => {
+    const pendingSocket = environment.dial(address, dialController.signal).then((socket) => {
       stream = socket;
-      if (attempt.signal.aborted) socket.destroy();
+      if (dialController.signal.aborted) socket.destroy();
       return socket;
     });
-    const socket = await withTimeout(environment, limits.connectMs, undefined, dialed, () => attempt.abort());
+    const socket = await withTimeout(environment, limits.connectMs, undefined, pendingSocket, () =>
+      dialController.abort(),
+    );
     // Without a listener, an error event would crash the process. The next read or write reports the error.
     socket.on('error', () => undefined);
     socket.write(Buffer.of(PEER_PREFACE));
@@ -110,7 +112,7 @@ export async function dialPeer(
     return { connection, peer };
   };
   return withTimeout(environment, limits.handshakeMs, signal, work(), () => {
-    attempt.abort();
+    dialController.abort();
     stream?.destroy();
   });
 }

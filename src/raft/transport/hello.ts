@@ -60,7 +60,7 @@ function nameOnWire({ nodeName, clusterName = '' }: Identity): string {
   return clusterName === '' ? nodeName : `${nodeName}${NAME_SEPARATOR}${clusterName}`;
 }
 
-function namesOf(onWire: string): Pick<Identity, 'nodeName' | 'clusterName'> {
+function parseWireName(onWire: string): Pick<Identity, 'nodeName' | 'clusterName'> {
   const at = onWire.lastIndexOf(NAME_SEPARATOR);
   return at < 0 ? { nodeName: onWire } : { nodeName: onWire.slice(0, at), clusterName: onWire.slice(at + 1) };
 }
@@ -97,7 +97,7 @@ export function decodeHello(body: Buffer): Hello {
     channel,
     clusterId: reader.text(MAX_CLUSTER_ID_BYTES, 'cluster id'),
     nodeId: reader.text(16, 'node id'),
-    ...namesOf(reader.text(MAX_NODE_NAME_BYTES, 'node name')),
+    ...parseWireName(reader.text(MAX_NODE_NAME_BYTES, 'node name')),
   };
   reader.end('a hello');
   try {

@@ -67,7 +67,7 @@ export class InboundPeers {
 
   /** Whether the given node has an open inbound connection for Raft messages. */
   hasRaftConnection(nodeId: NodeId): boolean {
-    return this.raftConnectionFrom(nodeId) !== undefined;
+    return this.findRaftConnection(nodeId) !== undefined;
   }
 
   /** Closes all connections from the given node. That node may reconnect if it is still admitted. */
@@ -104,7 +104,7 @@ export class InboundPeers {
     this.established.set(connection, { peer, sequence });
     this.onConnection(peer.nodeId);
     connection.start({
-      onFrame: peer.channel === 'raft' ? this.messageSession(peer) : this.calls.session(connection, peer),
+      onFrame: peer.channel === 'raft' ? this.createFrameHandler(peer) : this.calls.session(connection, peer),
       onClosed: (cause) => {
         this.established.delete(connection);
         this.onConnection(peer.nodeId);
@@ -127,13 +127,13 @@ export class InboundPeers {
    * @returns false if the given connection is itself the older connection, which happens if its handshake took longer
    */
   private supersedes(nodeId: NodeId, sequence: number): boolean {
-    const other = this.raftConnectionFrom(nodeId);
-    if (other && other.sequence > sequence) return false;
-    other?.connection.close();
+    const existingConnection = this.findRaftConnection(nodeId);
+    if (existingConnection && existingConnection.sequence > sequence) return false;
+    existingConnection?.connection.close();
     return true;
   }
 
-  private raftConnectionFrom(
+  private findRaftConnection(
     nodeId: NodeId,
   ): { readonly connection: FrameConnection; readonly sequence: number } | undefined {
     for (const [connection, { peer, sequence }] of this.established) {
@@ -142,7 +142,7 @@ export class InboundPeers {
     return undefined;
   }
 
-  private messageSession(peer: Hello): (frame: Frame) => void {
+  private createFrameHandler(peer: Hello): (frame: Frame) => void {
     const ownId = this.environment.identity().nodeId;
     return (frame) => {
       if (frame.type !== FrameType.message) {

@@ -8,8 +8,10 @@ import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS } fr
 import { hasNodeId } from './node-id-numbers';
 import { WireFormatError } from './wire-format-error';
 
-const TYPES = new Map(Object.entries(MESSAGE_NUMBERS).map(([type, number]) => [number, type as MessageType]));
-const REFUSALS = new Map(
+const MESSAGE_TYPE_BY_NUMBER = new Map(
+  Object.entries(MESSAGE_NUMBERS).map(([type, number]) => [number, type as MessageType]),
+);
+const REFUSAL_BY_NUMBER = new Map(
   Object.entries(REFUSAL_NUMBERS).map(([reason, number]) => [number, reason as ReadRefusalReason | '']),
 );
 
@@ -34,20 +36,20 @@ export function decodeMessage(frame: Frame, from: NodeId, to: NodeId): Message {
   if (body.length < MESSAGE_FIXED_BYTES) {
     throw new WireFormatError('truncated', `a message of ${body.length} bytes is shorter than its fixed part`);
   }
-  const type = TYPES.get(body.readUInt8(Offset.type));
+  const type = MESSAGE_TYPE_BY_NUMBER.get(body.readUInt8(Offset.type));
   if (type === undefined)
     throw new WireFormatError('malformed', `message type ${body.readUInt8(Offset.type)} is unknown`);
   if (!hasNodeId(body, from, Offset.from) || !hasNodeId(body, to, Offset.to)) {
     throw new WireFormatError('unexpected', `a ${type} on the connection from ${from} to ${to} names other nodes`);
   }
-  const fixed = readFixed(body);
-  if (type !== 'append' && type !== 'snapshot' && fixed.rest.length > 0) {
-    throw new WireFormatError('malformed', `${fixed.rest.length} bytes too many in a ${type}`);
+  const fixedFields = readFixedFields(body);
+  if (type !== 'append' && type !== 'snapshot' && fixedFields.rest.length > 0) {
+    throw new WireFormatError('malformed', `${fixedFields.rest.length} bytes too many in a ${type}`);
   }
-  return build(type, { group: frame.group, from, to, term: readNumber(body, Offset.term) }, fixed);
+  return buildMessage(type, { group: frame.group, from, to, term: readNumber(body, Offset.term) }, fixedFields);
 }
 
-function readFixed(body: Buffer): FixedFields {
+function readFixedFields(body: Buffer): FixedFields {
   return {
     bits: body.readUInt8(Offset.bits),
     small: body.readUInt32LE(Offset.small),
@@ -65,9 +67,13 @@ type GroupEnvelope = Required<Envelope>;
  * Builds a message from its decoded fields. Appends and their responses are on the write path, so their fields are
  * listed explicitly. An object spread would take longer than the rest of the decoding.
  */
-function build(type: MessageType, envelope: GroupEnvelope, fixed: FixedFields): Message & { readonly group: number } {
+function buildMessage(
+  type: MessageType,
+  envelope: GroupEnvelope,
+  fixedFields: FixedFields,
+): Message & { readonly group: number } {
   const { group, from, to, term } = envelope;
-  const { a, b, c, bits, clock } = fixed;
+  const { a, b, c, bits, clock } = fixedFields;
   switch (type) {
     case 'preVote':
       return { type, ...envelope, lastIndex: a, lastTerm: b };
@@ -78,7 +84,17 @@ function build(type: MessageType, envelope: GroupEnvelope, fixed: FixedFields): 
     case 'voteResp':
       return { type, ...envelope, ...clockOf(clock), reject: (bits & Bit.reject) !== 0 };
     case 'append':
-      return { type, group, from, to, term, prevIndex: a, prevTerm: b, commit: c, entries: readEntries(fixed, a) };
+      return {
+        type,
+        group,
+        from,
+        to,
+        term,
+        prevIndex: a,
+        prevTerm: b,
+        commit: c,
+        entries: readEntries(fixedFields, a),
+      };
     case 'appendResp': {
       const reject = (bits & Bit.reject) !== 0;
       const lost = (bits & Bit.lost) !== 0;
@@ -94,9 +110,9 @@ function build(type: MessageType, envelope: GroupEnvelope, fixed: FixedFields): 
     case 'readIndex':
       return { type, ...envelope, context: a };
     case 'readIndexResp':
-      return { type, ...envelope, context: a, index: b, refusal: readRefusal(fixed.small) };
+      return { type, ...envelope, context: a, index: b, refusal: readRefusal(fixedFields.small) };
     case 'snapshot':
-      return { type, ...envelope, meta: { index: a, term: b, configuration: readConfiguration(fixed.rest) } };
+      return { type, ...envelope, meta: { index: a, term: b, configuration: readConfiguration(fixedFields.rest) } };
   }
 }
 
@@ -109,8 +125,8 @@ function quiesceFlagOf(bits: number): { rest?: true } {
 }
 
 /** Reads consecutive sealed batches. Each batch's own header gives the length of that batch. */
-function readEntries(fixed: FixedFields, prevIndex: number): Entry[] {
-  const { rest, small: count } = fixed;
+function readEntries(fixedFields: FixedFields, prevIndex: number): Entry[] {
+  const { rest, small: count } = fixedFields;
   const entries: Entry[] = [];
   let at = 0;
   for (let i = 0; i < count; i++) {
@@ -150,7 +166,7 @@ function readConfiguration(bytes: Buffer): Configuration {
 }
 
 function readRefusal(number: number): ReadRefusalReason | '' {
-  const refusal = REFUSALS.get(number);
+  const refusal = REFUSAL_BY_NUMBER.get(number);
   if (refusal === undefined) throw new WireFormatError('malformed', `refusal ${number} of a read is unknown`);
   return refusal;
 }

@@ -1,6 +1,13 @@
 import { encodeConfiguration } from '../core/membership/configuration';
 import type { Message } from '../core/messages';
-import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS, type Numbers } from './message-layout';
+import {
+  Offset,
+  Bit,
+  MESSAGE_FIXED_BYTES,
+  MESSAGE_NUMBERS,
+  REFUSAL_NUMBERS,
+  type NumericFields,
+} from './message-layout';
 import { writeNodeId } from './node-id-numbers';
 
 /**
@@ -15,10 +22,10 @@ export interface EncodedMessage {
 
 /** Encodes a message without copying its batches. Throws RangeError for invalid ids and numbers. */
 export function encodeMessage(message: Message): EncodedMessage {
-  const fixed = encodeFixed(message);
+  const fixedFields = encodeFixedFields(message);
   if (message.type === 'append') {
-    const parts = [fixed];
-    let bytes = fixed.length;
+    const parts = [fixedFields];
+    let bytes = fixedFields.length;
     for (const entry of message.entries) {
       parts.push(entry.data);
       bytes += entry.data.length;
@@ -27,30 +34,30 @@ export function encodeMessage(message: Message): EncodedMessage {
   }
   if (message.type === 'snapshot') {
     const configuration = encodeConfiguration(message.meta.configuration);
-    return { parts: [fixed, configuration], checkedParts: 2, bytes: fixed.length + configuration.length };
+    return { parts: [fixedFields, configuration], checkedParts: 2, bytes: fixedFields.length + configuration.length };
   }
-  return { parts: [fixed], checkedParts: 1, bytes: fixed.length };
+  return { parts: [fixedFields], checkedParts: 1, bytes: fixedFields.length };
 }
 
-function encodeFixed(message: Message): Buffer {
-  const fixed = Buffer.allocUnsafe(MESSAGE_FIXED_BYTES);
-  fixed.writeUInt8(MESSAGE_NUMBERS[message.type], Offset.type);
-  fixed.writeUInt8(bitsOf(message), Offset.bits);
-  fixed.writeUInt16LE(0, Offset.reserved);
-  fixed.writeUInt32LE(smallFieldOf(message), Offset.small);
-  writeNodeId(fixed, message.from, Offset.from);
-  writeNodeId(fixed, message.to, Offset.to);
-  writeNumber(fixed, message.term, Offset.term);
-  writeNumber(fixed, 'clock' in message ? (message.clock ?? 0) : 0, Offset.clock);
-  const [a, b, c, d] = numbersOf(message);
-  writeNumber(fixed, a, Offset.a);
-  writeNumber(fixed, b, Offset.b);
-  writeNumber(fixed, c, Offset.c);
-  writeNumber(fixed, d, Offset.d);
-  return fixed;
+function encodeFixedFields(message: Message): Buffer {
+  const fixedFields = Buffer.allocUnsafe(MESSAGE_FIXED_BYTES);
+  fixedFields.writeUInt8(MESSAGE_NUMBERS[message.type], Offset.type);
+  fixedFields.writeUInt8(flagBitsOf(message), Offset.bits);
+  fixedFields.writeUInt16LE(0, Offset.reserved);
+  fixedFields.writeUInt32LE(smallFieldOf(message), Offset.small);
+  writeNodeId(fixedFields, message.from, Offset.from);
+  writeNodeId(fixedFields, message.to, Offset.to);
+  writeNumber(fixedFields, message.term, Offset.term);
+  writeNumber(fixedFields, 'clock' in message ? (message.clock ?? 0) : 0, Offset.clock);
+  const [a, b, c, d] = numericFieldsOf(message);
+  writeNumber(fixedFields, a, Offset.a);
+  writeNumber(fixedFields, b, Offset.b);
+  writeNumber(fixedFields, c, Offset.c);
+  writeNumber(fixedFields, d, Offset.d);
+  return fixedFields;
 }
 
-function numbersOf(message: Message): Numbers {
+function numericFieldsOf(message: Message): NumericFields {
   switch (message.type) {
     case 'preVote':
     case 'vote':
@@ -75,7 +82,7 @@ function numbersOf(message: Message): Numbers {
   }
 }
 
-function bitsOf(message: Message): number {
+function flagBitsOf(message: Message): number {
   switch (message.type) {
     case 'preVoteResp':
     case 'voteResp':
@@ -98,10 +105,10 @@ function smallFieldOf(message: Message): number {
   return 0;
 }
 
-function writeNumber(fixed: Buffer, value: number, at: number): void {
+function writeNumber(fixedFields: Buffer, value: number, at: number): void {
   if (!Number.isSafeInteger(value) || value < 0) {
     throw new RangeError(`A number in a message must be a non-negative safe integer, but it is ${value}.`);
   }
-  fixed.writeUInt32LE(value % 0x1_0000_0000, at);
-  fixed.writeUInt32LE(Math.floor(value / 0x1_0000_0000), at + 4);
+  fixedFields.writeUInt32LE(value % 0x1_0000_0000, at);
+  fixedFields.writeUInt32LE(Math.floor(value / 0x1_0000_0000), at + 4);
 }

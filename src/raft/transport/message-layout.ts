@@ -65,4 +65,4 @@ export const Bit = {
 } as const;
 
 /** The four u64 fields of a message, named `a` to `d` in the layout above. Unused fields are zero. */
-export type Numbers = readonly [a: number, b: number, c: number, d: number];
+export type NumericFields = readonly [a: number, b: number, c: number, d: number];

@@ -17,8 +17,8 @@ const cache = new Map<NodeId, NodeIdNumbers>();
 
 /** Converts a node id to two numbers. Throws RangeError for an invalid id. */
 function numbersOf(id: NodeId): NodeIdNumbers {
-  const found = cache.get(id);
-  if (found !== undefined) return found;
+  const cachedNumbers = cache.get(id);
+  if (cachedNumbers !== undefined) return cachedNumbers;
   if (!isNodeId(id)) throw new RangeError(`A node id must be 16 lower-case hex digits, but it is "${String(id)}".`);
   if (cache.size >= MAX_CACHED_IDS) cache.clear();
   const numbers = { high: Number.parseInt(id.slice(0, 8), 16), low: Number.parseInt(id.slice(8), 16) };

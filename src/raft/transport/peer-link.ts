@@ -100,9 +100,9 @@ export class PeerLink {
     const { attempt } = this;
     const abort = new AbortController();
     this.state = { kind: 'connecting', abort, isSlow: false };
-    const dialed = dialPeer(this.address, this.options.channel, this.environment, this.limits, abort.signal);
+    const pendingConnection = dialPeer(this.address, this.options.channel, this.environment, this.limits, abort.signal);
     const cancel = this.environment.timers.after(this.limits.connectMs, () => this.markSlow());
-    dialed.then(
+    pendingConnection.then(
       (established) => {
         cancel();
         if (attempt === this.attempt) this.connected(established);
@@ -110,7 +110,7 @@ export class PeerLink {
       },
       (error: Error) => {
         cancel();
-        if (attempt === this.attempt) this.failed(error);
+        if (attempt === this.attempt) this.onFailed(error);
       },
     );
   }
@@ -128,7 +128,7 @@ export class PeerLink {
   private connected({ connection, peer }: EstablishedConnection): void {
     if (peer.nodeId !== this.options.peerId) {
       connection.close();
-      this.failed(new RefusedError(wrongNodeMessage(this.options.peerId, this.address, peer)));
+      this.onFailed(new RefusedError(wrongNodeMessage(this.options.peerId, this.address, peer)));
       return;
     }
     this.state = { kind: 'connected', connection, since: this.environment.clock.monotonicMs() };
@@ -139,12 +139,12 @@ export class PeerLink {
       onFrame: (frame) => this.owner.onFrame(frame),
       onDrain: () => this.owner.onDrain(),
       onClosed: (cause) => {
-        if (attempt === this.attempt) this.failed(cause ?? new Error('the connection was closed'));
+        if (attempt === this.attempt) this.onFailed(cause ?? new Error('the connection was closed'));
       },
     });
   }
 
-  private failed(cause: Error): void {
+  private onFailed(cause: Error): void {
     const { state } = this;
     // Reset the backoff only if the connection lasted for a while. A connection that breaks at once must not be retried
     // without a pause.

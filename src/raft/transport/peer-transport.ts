@@ -57,9 +57,9 @@ export class PeerTransport {
   private readonly peers = new Map<NodeId, Peer>();
   private readonly server: CallServer;
   private readonly inbound: InboundPeers;
-  private readonly linked = new Set<NodeId>();
+  private readonly linkedPeers = new Set<NodeId>();
   /** Peers whose processes have exited, as far as this node knows. */
-  private readonly exited = new Set<NodeId>();
+  private readonly exitedPeers = new Set<NodeId>();
   private closed = false;
 
   constructor(private readonly options: PeerTransportOptions) {
@@ -111,7 +111,7 @@ export class PeerTransport {
    * to this node.
    */
   isLinked(id: NodeId): boolean {
-    return this.linked.has(id);
+    return this.linkedPeers.has(id);
   }
 
   /**
@@ -174,9 +174,9 @@ export class PeerTransport {
 
   /** Takes over a connection from a peer, after its preface byte was read; see PortMultiplexer. */
   accept(socket: Duplex): void {
-    const tcp = socket as Partial<Socket>;
-    if (typeof tcp.setNoDelay === 'function') tuneSocket(socket as Socket);
-    this.inbound.accept(socket, `${tcp.remoteAddress ?? 'unknown'}:${tcp.remotePort ?? 0}`);
+    const tcpSocket = socket as Partial<Socket>;
+    if (typeof tcpSocket.setNoDelay === 'function') tuneSocket(socket as Socket);
+    this.inbound.accept(socket, `${tcpSocket.remoteAddress ?? 'unknown'}:${tcpSocket.remotePort ?? 0}`);
   }
 
   statistics(id: NodeId): PeerStatistics | undefined {
@@ -186,21 +186,22 @@ export class PeerTransport {
 
   /** Whether the peer's process has exited and there has been no connection to or from the peer since. */
   hasExited(id: NodeId): boolean {
-    return this.exited.has(id);
+    return this.exitedPeers.has(id);
   }
 
   private gone(id: NodeId): void {
     if (this.inbound.hasRaftConnection(id)) return;
-    this.exited.add(id);
+    this.exitedPeers.add(id);
     this.options.onGone(id);
   }
 
   private updateLinkState(id: NodeId): void {
-    if (this.peers.get(id)?.messages.isConnected === true || this.inbound.hasRaftConnection(id)) this.exited.delete(id);
+    if (this.peers.get(id)?.messages.isConnected === true || this.inbound.hasRaftConnection(id))
+      this.exitedPeers.delete(id);
     const isLinked = this.peers.get(id)?.messages.isConnected === true && this.inbound.hasRaftConnection(id);
-    if (this.closed || isLinked === this.linked.has(id)) return;
-    if (isLinked) this.linked.add(id);
-    else this.linked.delete(id);
+    if (this.closed || isLinked === this.linkedPeers.has(id)) return;
+    if (isLinked) this.linkedPeers.add(id);
+    else this.linkedPeers.delete(id);
     this.options.onLink?.(id);
   }
 

@@ -23,7 +23,7 @@ export interface PortMultiplexerOptions {
 }
 
 const DEFAULT_FIRST_BYTE_MS = 10_000;
-const DEFAULT_MAX_SILENT = 512;
+const DEFAULT_MAX_SILENT_SOCKETS = 512;
 
 /**
  * Shares one port between peers and clients. The first byte distinguishes them, since neither HTTP/2 nor TLS begins
@@ -49,8 +49,10 @@ export class PortMultiplexer {
     const { host, port } = address.endsWith(':0') ? { host: hostOf(address), port: 0 } : splitAddress(address);
     await once(this.server.listen({ host, port }), 'listening');
     this.server.on('error', (error) => this.options.log.error({ err: error }, 'the RPC port failed'));
-    const bound = this.server.address() as AddressInfo;
-    return bound.family === 'IPv6' ? `[${bound.address}]:${bound.port}` : `${bound.address}:${bound.port}`;
+    const boundAddress = this.server.address() as AddressInfo;
+    return boundAddress.family === 'IPv6'
+      ? `[${boundAddress.address}]:${boundAddress.port}`
+      : `${boundAddress.address}:${boundAddress.port}`;
   }
 
   /** Closes the port and all its connections. */
@@ -72,7 +74,7 @@ export class PortMultiplexer {
     });
     // Without a listener, an error event before the socket has an owner would crash the process.
     socket.on('error', () => undefined);
-    if (this.silentSockets.size >= (this.options.maxSilent ?? DEFAULT_MAX_SILENT)) this.dropOldest();
+    if (this.silentSockets.size >= (this.options.maxSilent ?? DEFAULT_MAX_SILENT_SOCKETS)) this.dropOldest();
     const cancel = this.options.timers.after(this.options.firstByteMs ?? DEFAULT_FIRST_BYTE_MS, () => socket.destroy());
     this.silentSockets.set(socket, cancel);
     socket.once('readable', () => this.onReadable(socket));
@@ -80,14 +82,14 @@ export class PortMultiplexer {
 
   private onReadable(socket: Socket): void {
     this.cancelFirstByteTimeout(socket);
-    const first = socket.read() as Buffer | null;
+    const firstChunk = socket.read() as Buffer | null;
     // If the socket is readable but has no data, the other side has closed the connection.
-    if (first === null || first.length === 0) {
+    if (firstChunk === null || firstChunk.length === 0) {
       socket.destroy();
       return;
     }
-    const isPeer = first[0] === PEER_PREFACE;
-    const rest = isPeer ? first.subarray(1) : first;
+    const isPeer = firstChunk[0] === PEER_PREFACE;
+    const rest = isPeer ? firstChunk.subarray(1) : firstChunk;
     if (rest.length > 0) socket.unshift(rest);
     if (isPeer) this.options.onPeer(socket);
     else this.options.onClient(socket);

@@ -28,7 +28,7 @@ interface QueuedMessage {
 export class RaftChannel {
   private readonly link: PeerLink;
   /** Messages that are queued during the handshake, so that the first vote request is not lost. */
-  private waiting: QueuedMessage[] = [];
+  private waitingMessages: QueuedMessage[] = [];
   private waitingBytes = 0;
   private reportPending = false;
   private closed = false;
@@ -84,31 +84,31 @@ export class RaftChannel {
     if (isFull || (connection === undefined && !this.link.isConnecting)) this.drop(1);
     else if (connection !== undefined) connection.send(FrameType.message, group, encoded.parts, encoded.checkedParts);
     else {
-      this.waiting.push({ group, message: encoded });
+      this.waitingMessages.push({ group, message: encoded });
       this.waitingBytes += bytes;
     }
   }
 
   close(): void {
     this.closed = true;
-    this.waiting = [];
+    this.waitingMessages = [];
     this.waitingBytes = 0;
     this.link.close();
   }
 
   private flush(connection: FrameConnection): void {
-    for (const { group, message } of this.waiting) {
+    for (const { group, message } of this.waitingMessages) {
       connection.send(FrameType.message, group, message.parts, message.checkedParts);
     }
-    this.waiting = [];
+    this.waitingMessages = [];
     this.waitingBytes = 0;
   }
 
   private connectionLost(cause: Error): void {
     this.owner.onConnection();
     if (isConnectionRefused(cause)) this.owner.onGone();
-    const dropped = this.waiting.length;
-    this.waiting = [];
+    const dropped = this.waitingMessages.length;
+    this.waitingMessages = [];
     this.waitingBytes = 0;
     this.drop(dropped);
   }

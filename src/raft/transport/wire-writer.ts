@@ -3,11 +3,11 @@ export class WireWriter {
   private readonly parts: Buffer[] = [];
 
   u16(value: number): this {
-    return this.uint(value, 2);
+    return this.writeUint(value, 2);
   }
 
   u32(value: number): this {
-    return this.uint(value, 4);
+    return this.writeUint(value, 4);
   }
 
   /** Writes a UTF-8 string prefixed with its length in bytes (u16). Throws RangeError if it exceeds `maxBytes`. */
@@ -24,7 +24,7 @@ export class WireWriter {
     return Buffer.concat(this.parts);
   }
 
-  private uint(value: number, length: number): this {
+  private writeUint(value: number, length: number): this {
     const bytes = Buffer.allocUnsafe(length);
     bytes.writeUIntLE(value, 0, length);
     this.parts.push(bytes);

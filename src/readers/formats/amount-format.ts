@@ -40,7 +40,7 @@ interface SignedText {
  * Converts the full-width digits and signs of East Asian input methods to their usual forms. Other characters are left
  * alone, because normalising would also turn ² into a digit.
  */
-function withNarrowForms(text: string): string {
+function toHalfWidthCharacters(text: string): string {
   return text.replace(/[\uff01-\uff5e\uffe5]+/g, (wide) => wide.normalize('NFKC'));
 }
 
@@ -62,9 +62,9 @@ function withoutExponent(input: string): string {
 
 /** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */
 export function splitSign(input: string): SignedText {
-  const text = withoutExponent(withNarrowForms(input).trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
-  const inner = /^\((.+)\)$/.exec(text)?.[1];
-  if (inner !== undefined) return { isNegative: true, text: inner.trim() };
+  const text = withoutExponent(toHalfWidthCharacters(input).trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
+  const textInParentheses = /^\((.+)\)$/.exec(text)?.[1];
+  if (textInParentheses !== undefined) return { isNegative: true, text: textInParentheses.trim() };
   if (MINUS_PATTERN.test(text)) return { isNegative: true, text: text.replace(MINUS_PATTERN, '').trim() };
   return { isNegative: false, text: text.startsWith('+') ? text.slice(1).trim() : text };
 }
@@ -93,8 +93,8 @@ export interface Amount {
  */
 export class AmountFormat {
   private point: Example | undefined;
-  private comma: Example | undefined;
-  private ambiguous: Example | undefined;
+  private commaExample: Example | undefined;
+  private ambiguousExample: Example | undefined;
   private lastAmbiguousLine = 0;
   private hasAmbiguousComma = false;
   private readonly owners = new Map<string, AmountOwner>();
@@ -108,10 +108,10 @@ export class AmountFormat {
       : (AMOUNT_WITH_CURRENCY_PATTERN.exec(splitSign(input).text)?.[2] ?? '').trim();
     if (!/[.,]/.test(text)) return;
     if (AMBIGUOUS_NUMBER_PATTERN.test(text)) {
-      this.ambiguous ??= { line, text };
+      this.ambiguousExample ??= { line, text };
       this.lastAmbiguousLine = line;
       this.hasAmbiguousComma ||= text.includes(',');
-    } else if (DECIMAL_COMMA_PATTERN.test(text)) this.comma ??= { line, text };
+    } else if (DECIMAL_COMMA_PATTERN.test(text)) this.commaExample ??= { line, text };
     else if (DECIMAL_POINT_PATTERN.test(text)) this.point ??= { line, text };
   }
 
@@ -129,7 +129,7 @@ export class AmountFormat {
    * something else in the file determines the decimal mark.
    */
   get ambiguousOwners(): readonly AmountOwner[] {
-    return this.mark || this.point || this.comma || this.hasAmbiguousComma ? [] : [...this.owners.values()];
+    return this.mark || this.point || this.commaExample || this.hasAmbiguousComma ? [] : [...this.owners.values()];
   }
 
   /**
@@ -138,26 +138,26 @@ export class AmountFormat {
    */
   decide(implied?: DecimalMark): void {
     this.mark ??= implied;
-    const { point, comma, ambiguous } = this;
+    const { point, commaExample, ambiguousExample } = this;
     if (this.mark !== undefined) return;
     const advice = 'add --decimal point or --decimal comma';
-    if (point && comma) {
-      const examples = `line ${point.line} has ${point.text}, line ${comma.line} has ${comma.text}`;
+    if (point && commaExample) {
+      const examples = `line ${point.line} has ${point.text}, line ${commaExample.line} has ${commaExample.text}`;
       throw new UsageError(`import: amounts are written in two ways: ${examples}; ${advice}`);
     }
-    if (ambiguous && !point && !comma) {
-      const digits = ambiguous.text.replace(/[.,]/, '');
-      const withDecimalPoint = ambiguous.text.replace(',', '.');
+    if (ambiguousExample && !point && !commaExample) {
+      const digits = ambiguousExample.text.replace(/[.,]/, '');
+      const withDecimalPoint = ambiguousExample.text.replace(',', '.');
       throw new UsageError(
-        `import: line ${ambiguous.line}: ${ambiguous.text} could be ${digits} or ${withDecimalPoint}; ${advice}`,
+        `import: line ${ambiguousExample.line}: ${ambiguousExample.text} could be ${digits} or ${withDecimalPoint}; ${advice}`,
       );
     }
-    this.mark = comma ? 'comma' : 'point';
+    this.mark = commaExample ? 'comma' : 'point';
   }
 
   /** The `--decimal` option that was inferred from other rows. Undefined if the file has no ambiguous amounts. */
   get inferredOption(): string | undefined {
-    return this.ambiguous && `--decimal ${this.mark ?? 'point'}`;
+    return this.ambiguousExample && `--decimal ${this.mark ?? 'point'}`;
   }
 
   read(input: string): Amount {
@@ -196,7 +196,7 @@ function normalizeDecimal(text: string): string {
   return withLeadingZero.endsWith('.') ? withLeadingZero.slice(0, -1) : withLeadingZero;
 }
 
-const symbols = new Map<string, string>();
+const symbolByLedger = new Map<string, string>();
 
 /**
  * Returns whether the currency next to an amount matches the ledger. For example, both `$` and `CAD` match the ledger
@@ -205,7 +205,7 @@ const symbols = new Map<string, string>();
 export function isCurrencyOf(ledger: string, currency: string): boolean {
   if (currencyCode(currency) === ledger) return true;
   if (!/^[A-Z]{3}$/.test(ledger)) return false;
-  let symbol = symbols.get(ledger);
+  let symbol = symbolByLedger.get(ledger);
   if (symbol === undefined) {
     const parts = new Intl.NumberFormat('en', {
       style: 'currency',
@@ -213,7 +213,7 @@ export function isCurrencyOf(ledger: string, currency: string): boolean {
       currencyDisplay: 'narrowSymbol',
     }).formatToParts(1);
     symbol = parts.find(({ type }) => type === 'currency')?.value ?? '';
-    symbols.set(ledger, symbol);
+    symbolByLedger.set(ledger, symbol);
   }
   return symbol === currency;
 }

@@ -1,7 +1,7 @@
 /** Parses the dates of a CSV file, which may put either the day or the month first. */
 import { calendarMicros, readTime } from '../../text/time-text';
 import { UsageError } from '../../errors/command-errors';
-import { monthNamed } from './month-names';
+import { monthNumberOf } from './month-names';
 import { splitZone, type TimeZone } from './time-zone';
 
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
@@ -28,14 +28,14 @@ interface Example {
 
 /** Uses all dates in a file to detect whether the day or the month comes first, then parses the dates. */
 export class DateFormat {
-  private dayFirst: Example | undefined;
-  private monthFirst: Example | undefined;
-  private ambiguous: Example | undefined;
+  private dayFirstExample: Example | undefined;
+  private monthFirstExample: Example | undefined;
+  private ambiguousExample: Example | undefined;
   /** Whether any row has a date. */
   hasDates = false;
   /** Caches the last result, because consecutive rows often have the same date. */
-  private lastRead: { readonly dateText: string; readonly time: number | string } | undefined;
-  private lastLocal: { readonly dateText: string; readonly time: number } | undefined;
+  private lastParsedDate: { readonly dateText: string; readonly time: number | string } | undefined;
+  private lastLocalTime: { readonly dateText: string; readonly time: number } | undefined;
 
   /**
    * @param order the value of `--dates`
@@ -56,39 +56,41 @@ export class DateFormat {
     if (separator === undefined) return;
     const mayBeginWithYear = year.length === 2 && Number(year) <= 31 && separator !== '.' && Number(second) <= 12;
     if (mayBeginWithYear) {
-      this.ambiguous ??= { line, text };
+      this.ambiguousExample ??= { line, text };
       return;
     }
     // A date with dots has the day first, because no country uses dots with the month first.
-    if (separator === '.' || Number(first) > 12) this.dayFirst ??= { line, text };
-    else if (Number(second) > 12) this.monthFirst ??= { line, text };
-    else if (first !== second) this.ambiguous ??= { line, text };
+    if (separator === '.' || Number(first) > 12) this.dayFirstExample ??= { line, text };
+    else if (Number(second) > 12) this.monthFirstExample ??= { line, text };
+    else if (first !== second) this.ambiguousExample ??= { line, text };
   }
 
   /** Chooses the date order. Throws a UsageError if the file is ambiguous. */
   decide(): void {
-    const { dayFirst, monthFirst, ambiguous } = this;
+    const { dayFirstExample, monthFirstExample, ambiguousExample } = this;
     if (this.order !== undefined) return;
     const advice = 'add --dates dmy (day first) or --dates mdy (month first)';
-    if (dayFirst && monthFirst) {
-      const examples = `line ${dayFirst.line} has ${dayFirst.text}, line ${monthFirst.line} has ${monthFirst.text}`;
+    if (dayFirstExample && monthFirstExample) {
+      const examples = `line ${dayFirstExample.line} has ${dayFirstExample.text}, line ${monthFirstExample.line} has ${monthFirstExample.text}`;
       throw new UsageError(`import: dates are written in two ways: ${examples}; ${advice}`);
     }
-    if (ambiguous && !dayFirst && !monthFirst) {
-      throw new UsageError(`import: line ${ambiguous.line}: ${ambiguous.text} is an ambiguous date; ${advice}`);
+    if (ambiguousExample && !dayFirstExample && !monthFirstExample) {
+      throw new UsageError(
+        `import: line ${ambiguousExample.line}: ${ambiguousExample.text} is an ambiguous date; ${advice}`,
+      );
     }
-    this.order = monthFirst ? 'mdy' : 'dmy';
+    this.order = monthFirstExample ? 'mdy' : 'dmy';
   }
 
   /** The `--dates` option that was inferred from other rows. Undefined if the file has no ambiguous dates. */
   get inferredOption(): string | undefined {
-    return this.ambiguous && `--dates ${this.order ?? 'dmy'}`;
+    return this.ambiguousExample && `--dates ${this.order ?? 'dmy'}`;
   }
 
   /** Parses a date. Returns microseconds since the Unix epoch, or an error message. */
   read(dateText: string): number | string {
-    if (this.lastRead?.dateText !== dateText) this.lastRead = { dateText, time: this.parse(dateText) };
-    return this.lastRead.time;
+    if (this.lastParsedDate?.dateText !== dateText) this.lastParsedDate = { dateText, time: this.parse(dateText) };
+    return this.lastParsedDate.time;
   }
 
   private parse(dateText: string): number | string {
@@ -102,11 +104,11 @@ export class DateFormat {
 
   /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
   localTime(dateText: string): number {
-    if (this.lastLocal?.dateText === dateText) return this.lastLocal.time;
+    if (this.lastLocalTime?.dateText === dateText) return this.lastLocalTime.time;
     const { text } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''));
     const micros = readTime(this.iso(text) ?? text);
-    this.lastLocal = { dateText, time: typeof micros === 'number' ? micros : 0 };
-    return this.lastLocal.time;
+    this.lastLocalTime = { dateText, time: typeof micros === 'number' ? micros : 0 };
+    return this.lastLocalTime.time;
   }
 
   private iso(text: string): string | undefined {
@@ -114,19 +116,19 @@ export class DateFormat {
     if (digits && (this.order === 'ymd' || this.acceptsCompactDates || text.includes('.'))) {
       return toIsoText(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
     }
-    const numbers = NUMERIC_DATE.exec(text);
-    if (numbers) {
-      const [, first = '', , second, last = '', clock] = numbers;
+    const numericDateMatch = NUMERIC_DATE.exec(text);
+    if (numericDateMatch) {
+      const [, first = '', , second, last = '', clock] = numericDateMatch;
       if (this.order === 'ymd') return last.length === 2 ? toIsoText(fullYear(first), second, last, clock) : undefined;
       const year = fullYear(last);
       return this.order === 'mdy' ? toIsoText(year, first, second, clock) : toIsoText(year, second, first, clock);
     }
     const [, day, month, otherMonth, otherDay, year = '', clock] = DATE_WITH_MONTH_NAME.exec(text) ?? [];
-    const number = year === '' ? undefined : monthNamed(month ?? otherMonth ?? '');
-    if (number === undefined) return undefined;
+    const monthNumber = year === '' ? undefined : monthNumberOf(month ?? otherMonth ?? '');
+    if (monthNumber === undefined) return undefined;
     if (this.order === 'ymd' && day !== undefined && year.length === 2)
-      return toIsoText(fullYear(day), String(number), year, clock);
-    return toIsoText(fullYear(year), String(number), day ?? otherDay, clock);
+      return toIsoText(fullYear(day), String(monthNumber), year, clock);
+    return toIsoText(fullYear(year), String(monthNumber), day ?? otherDay, clock);
   }
 }
 

@@ -45,10 +45,10 @@ export function headerOf(
   }
   const implicitColumns = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
   const isStatement = statement && kind === 'transfers';
-  const byName = isStatement
+  const columnsByName = isStatement
     ? new Map([...implicitColumns].filter(([name]) => !PARTY_FIELDS.has(name)))
     : implicitColumns;
-  const header = new HeaderMapping(titles, byName, isStatement ? withDefaultColumns(mapping) : mapping);
+  const header = new HeaderMapping(titles, columnsByName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };
 }

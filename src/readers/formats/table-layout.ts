@@ -24,7 +24,7 @@ const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.ke
 const FORMAT_LINE_PATTERN = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
 
 /** Returns the line that `FORMAT_LINE_PATTERN` matches, or an empty string if no such line is needed. */
-export function formatLine({ amounts, dates }: TableOptions): string {
+export function describeInferredFormats({ amounts, dates }: TableOptions): string {
   const options = [amounts.inferredOption, dates.inferredOption].filter((option) => option !== undefined);
   return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
 }
@@ -39,9 +39,9 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
   const zone = profile['time-zone'];
   const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
   // A column that has a number but no name cannot be recognized, so such a column is ignored unless it is mapped.
-  const isNumbered = layout.names !== undefined && profile.columns === undefined;
+  const hasNumberedColumns = layout.names !== undefined && profile.columns === undefined;
   const mapping =
-    isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head)
+    hasNumberedColumns || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head)
       ? { ...explicitMapping, ignoresColumns: true }
       : explicitMapping;
   const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
@@ -83,9 +83,9 @@ function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: strin
     return { separator: lines[refusedHeaderIndex]?.[4] ?? ',', headerLine: refusedHeaderIndex + 1 };
   const declaredSeparator = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
   const separators = declaredSeparator === undefined ? SEPARATORS : [declaredSeparator];
-  const header = headerIn(lines, separators, mappedNames);
-  const hasNumbers = [...mappedNames].some((name) => /^\d+$/.test(name));
-  if (columns !== undefined || (hasNumbers && (!header || header.looksLikeData))) {
+  const header = findHeader(lines, separators, mappedNames);
+  const hasColumnNumbers = [...mappedNames].some((name) => /^\d+$/.test(name));
+  if (columns !== undefined || (hasColumnNumbers && (!header || header.looksLikeData))) {
     return headerlessLayout(lines, declaredSeparator === undefined ? first : 1, separators, columns?.split(','));
   }
   if (header && !(header.looksLikeData && header.knownColumnCount === 1)) return header;
@@ -105,24 +105,24 @@ interface Header extends TableLayout {
   readonly looksLikeData: boolean;
 }
 
-function headerIn(
+function findHeader(
   lines: readonly string[],
   separators: readonly string[],
   mappedNames: ReadonlySet<string>,
 ): Header | undefined {
-  const isKnown = (name: string): boolean =>
+  const isKnownColumn = (name: string): boolean =>
     KNOWN_COLUMNS.has(name) || mappedNames.has(name) || mappedNames.has(splitCurrency(name)?.name ?? '');
-  let best: Header | undefined;
+  let bestHeader: Header | undefined;
   for (const [i, line] of lines.entries()) {
     for (const separator of separators) {
       const fields = csvFields(line, separator);
       if (typeof fields === 'string') continue;
-      const knownColumnCount = fields.map(columnName).filter(isKnown).length;
-      if (knownColumnCount > (best?.knownColumnCount ?? 0))
-        best = { separator, headerLine: i + 1, knownColumnCount, looksLikeData: fields.some(isFigure) };
+      const knownColumnCount = fields.map(columnName).filter(isKnownColumn).length;
+      if (knownColumnCount > (bestHeader?.knownColumnCount ?? 0))
+        bestHeader = { separator, headerLine: i + 1, knownColumnCount, looksLikeData: fields.some(isFigure) };
     }
   }
-  return best;
+  return bestHeader;
 }
 
 function isFigure(cell: string): boolean {
@@ -152,13 +152,13 @@ function headerlessLayout(
       count: rows.filter(({ length }) => length === width).length,
     }));
   });
-  const [best] = candidates.sort((a, b) => b.count - a.count);
-  if (!best) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
-  const { separator, rows, width } = best;
+  const [bestHeader] = candidates.sort((a, b) => b.count - a.count);
+  if (!bestHeader) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
+  const { separator, rows, width } = bestHeader;
   const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));
   // Column numbers can also be used with a file whose header has no recognized names.
   const hasHeader = !/\d/.test(lines[start] ?? '') && /\d/.test(lines[start + 1] ?? '');
   if (hasHeader && names === undefined) return { separator, headerLine: start + 1 };
-  const numbers = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));
-  return { separator, headerLine: start + 1, names: numbers };
+  const columnNames = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));
+  return { separator, headerLine: start + 1, names: columnNames };
 }

@@ -41,12 +41,13 @@ export async function detectEncoding(file: string, requested: string | undefined
   const isGzip = head[0] === 0x1f && head[1] === 0x8b;
   const firstBytes = isGzip ? await beginningOf(file, true) : head;
   const hex = firstBytes.subarray(0, 8).toString('hex');
-  const unsupported = BINARY_SIGNATURES.find(([magic]) => hex.startsWith(magic));
-  if (unsupported) throw new UsageError(`import: ${file} ${unsupported[1]}`);
-  if (requested !== undefined) return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : labelOf(requested) };
+  const binarySignature = BINARY_SIGNATURES.find(([magic]) => hex.startsWith(magic));
+  if (binarySignature) throw new UsageError(`import: ${file} ${binarySignature[1]}`);
+  if (requested !== undefined)
+    return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : canonicalEncodingName(requested) };
   const utf16Encoding = detectUtf16(firstBytes);
   if (utf16Encoding !== undefined) return { isGzip, encoding: utf16Encoding };
-  return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredEncodingOf(firstBytes)) };
+  return { isGzip, encoding: await detectUtf8OrWindows1252(file, isGzip, declaredEncodingOf(firstBytes)) };
 }
 
 /** Returns the encoding named by an XML declaration or an OFX header, unless it is UTF-8. */
@@ -54,8 +55,8 @@ function declaredEncodingOf(firstBytes: Buffer): string | undefined {
   const head = firstBytes.subarray(0, 512).toString('latin1');
   const [, xml, ofx] = /^<\?xml[^>]*encoding=["']([\w-]+)|^\s*OFXHEADER[^<]*CHARSET:\s*([\w-]+)/i.exec(head) ?? [];
   const [, page, part] = /^(?:windows-|cp)?(125\d)$|8859-(\d+)$/i.exec(xml ?? ofx ?? '') ?? [];
-  if (page !== undefined) return labelOf(`windows-${page}`);
-  return part === undefined ? undefined : labelOf(`iso-8859-${part}`);
+  if (page !== undefined) return canonicalEncodingName(`windows-${page}`);
+  return part === undefined ? undefined : canonicalEncodingName(`iso-8859-${part}`);
 }
 
 async function beginningOf(file: string, isGzip: boolean): Promise<Buffer> {
@@ -63,7 +64,7 @@ async function beginningOf(file: string, isGzip: boolean): Promise<Buffer> {
   return Buffer.alloc(0);
 }
 
-function labelOf(name: string): string {
+function canonicalEncodingName(name: string): string {
   try {
     return new TextDecoder(name).encoding;
   } catch {
@@ -73,13 +74,13 @@ function labelOf(name: string): string {
 
 /** Detects UTF-16 by its byte-order mark, or by a zero byte in each of the first characters. */
 function detectUtf16(firstBytes: Buffer): string | undefined {
-  const mark = firstBytes.subarray(0, 2).toString('hex');
-  if (mark === 'fffe') return 'utf-16le';
-  if (mark === 'feff') return 'utf-16be';
-  const pairs = Math.min(8, Math.floor(firstBytes.length / 2));
-  if (pairs < 4) return undefined;
+  const byteOrderMark = firstBytes.subarray(0, 2).toString('hex');
+  if (byteOrderMark === 'fffe') return 'utf-16le';
+  if (byteOrderMark === 'feff') return 'utf-16be';
+  const bytePairCount = Math.min(8, Math.floor(firstBytes.length / 2));
+  if (bytePairCount < 4) return undefined;
   const hasZerosAt = (odd: 0 | 1): boolean =>
-    Array.from({ length: pairs }).every((_, i) => firstBytes[2 * i + odd] === 0);
+    Array.from({ length: bytePairCount }).every((_, i) => firstBytes[2 * i + odd] === 0);
   if (hasZerosAt(1) && !hasZerosAt(0)) return 'utf-16le';
   return hasZerosAt(0) && !hasZerosAt(1) ? 'utf-16be' : undefined;
 }
@@ -90,17 +91,17 @@ function detectUtf16(firstBytes: Buffer): string | undefined {
  */
 const COMMON_LATIN_BYTES = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
 
-async function utf8OrWindows(file: string, isGzip: boolean, declared: string | undefined): Promise<string> {
-  const utf8 = new TextDecoder(UTF8, { fatal: true });
+async function detectUtf8OrWindows1252(file: string, isGzip: boolean, declared: string | undefined): Promise<string> {
+  const utf8Decoder = new TextDecoder(UTF8, { fatal: true });
   let isUtf8 = true;
   let isCommonLatin = true;
-  let last = 0;
+  let previousByte = 0;
   let line = 1;
   let firstNonAscii: { line: number; text: string } | undefined;
   for await (const part of rawBytes(file, isGzip) as AsyncIterable<Buffer>) {
     if (isUtf8) {
       try {
-        utf8.decode(part, { stream: true });
+        utf8Decoder.decode(part, { stream: true });
       } catch {
         isUtf8 = false;
       }
@@ -110,14 +111,14 @@ async function utf8OrWindows(file: string, isGzip: boolean, declared: string | u
       if (byte === 0x0a) line++;
       if (byte >= 0x80) {
         const next = part[i + 1] ?? 0;
-        isCommonLatin &&= COMMON_LATIN_BYTES.has(byte) && (isLetter(last) || isLetter(next));
+        isCommonLatin &&= COMMON_LATIN_BYTES.has(byte) && (isLetter(previousByte) || isLetter(next));
         firstNonAscii ??= { line, text: wordAround(part, i) };
       }
-      last = byte;
+      previousByte = byte;
     }
   }
   try {
-    if (isUtf8) utf8.decode();
+    if (isUtf8) utf8Decoder.decode();
   } catch {
     isUtf8 = false;
   }
@@ -129,15 +130,15 @@ async function utf8OrWindows(file: string, isGzip: boolean, declared: string | u
 }
 
 function isLetter(byte: number): boolean {
-  const lower = byte | 0x20;
-  return lower >= 0x61 && lower <= 0x7a;
+  const lowerCaseByte = byte | 0x20;
+  return lowerCaseByte >= 0x61 && lowerCaseByte <= 0x7a;
 }
 
 function wordAround(bytes: Buffer, at: number): string {
-  const isWord = (byte: number | undefined): boolean => byte !== undefined && (byte >= 0x80 || isLetter(byte));
+  const isWordByte = (byte: number | undefined): boolean => byte !== undefined && (byte >= 0x80 || isLetter(byte));
   let [from, to] = [at, at];
-  while (isWord(bytes[from - 1]) && at - from < 30) from--;
-  while (isWord(bytes[to]) && to - at < 30) to++;
+  while (isWordByte(bytes[from - 1]) && at - from < 30) from--;
+  while (isWordByte(bytes[to]) && to - at < 30) to++;
   // Without `stream`, Node 20 decodes Windows-1252 as Latin-1.
   return new TextDecoder('windows-1252').decode(bytes.subarray(from, to), { stream: true });
 }

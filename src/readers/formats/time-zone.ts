@@ -60,11 +60,11 @@ export interface ZonedText {
 
 /** Separates a trailing zone name from a time, as in `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
 export function splitZone(text: string): ZonedText {
-  const found = TRAILING_ZONE.exec(text);
-  const name = found?.[1];
-  if (!found || name === undefined) return { text };
+  const zoneMatch = TRAILING_ZONE.exec(text);
+  const name = zoneMatch?.[1];
+  if (!zoneMatch || name === undefined) return { text };
   if (!zones.has(name) && zones.size < MAX_ZONES) zones.set(name, zoneNamed(name));
-  return { text: text.slice(0, found.index), name, zone: zones.get(name) };
+  return { text: text.slice(0, zoneMatch.index), name, zone: zones.get(name) };
 }
 
 function zoneNamed(name: string): TimeZone | undefined {
@@ -84,7 +84,7 @@ export class TimeZone {
   private readonly fixedOffset: string | undefined;
   private readonly offsetFormat: Intl.DateTimeFormat | undefined;
   /** Caches the offset of the most recently used hour, because consecutive rows have similar times. */
-  private last = { hour: Number.NaN, offset: '' };
+  private lastOffsetLookup = { hour: Number.NaN, offset: '' };
 
   constructor(name: string) {
     const [, sign, hours = '', minutes = '00'] = FIXED_OFFSET_PATTERN.exec(name.trim()) ?? [];
@@ -104,29 +104,29 @@ export class TimeZone {
    * `readTime` accepts.
    */
   withOffset(text: string): string {
-    let local: number | undefined;
-    calendarMicros(text, (clock) => (local = clock) * 0);
-    if (local === undefined) return text;
-    return `${/\d[T ] *\d/i.test(text) ? text : `${text} 00:00`}${this.offsetAt(local)}`;
+    let localTime: number | undefined;
+    calendarMicros(text, (clock) => (localTime = clock) * 0);
+    if (localTime === undefined) return text;
+    return `${/\d[T ] *\d/i.test(text) ? text : `${text} 00:00`}${this.offsetAtLocalTime(localTime)}`;
   }
 
   /**
    * Returns the zone's UTC offset at a local time.
-   * @param local the local wall-clock time, in milliseconds as if it were UTC
+   * @param localTime the local wall-clock time, in milliseconds as if it were UTC
    */
-  private offsetAt(local: number): string {
+  private offsetAtLocalTime(localTime: number): string {
     if (this.fixedOffset !== undefined) return this.fixedOffset;
-    const hour = Math.floor(local / MS_PER_HOUR);
-    if (hour !== this.last.hour) {
+    const hour = Math.floor(localTime / MS_PER_HOUR);
+    if (hour !== this.lastOffsetLookup.hour) {
       // Look up the offset twice: near a daylight saving change, the first guess may be from the wrong side of the
       // change.
-      const guess = this.offsetOf(local);
-      this.last = { hour, offset: this.offsetOf(local - offsetToMs(guess)) };
+      const guessedOffset = this.offsetAtInstant(localTime);
+      this.lastOffsetLookup = { hour, offset: this.offsetAtInstant(localTime - offsetToMs(guessedOffset)) };
     }
-    return this.last.offset;
+    return this.lastOffsetLookup.offset;
   }
 
-  private offsetOf(instant: number): string {
+  private offsetAtInstant(instant: number): string {
     const parts = this.offsetFormat?.formatToParts(instant) ?? [];
     const name = parts.find(({ type }) => type === 'timeZoneName')?.value ?? '';
     return name.replace('GMT', '') || '+00:00';

@@ -11,12 +11,12 @@ export const ID_COLUMNS: ReadonlyMap<string, keyof VerbatimIds> = new Map([
   ['transaction', 'transaction'],
 ]);
 
-export function verbatimIdsIn(entries: Iterable<readonly [string, unknown]>): VerbatimIds | undefined {
-  let found: VerbatimIds | undefined;
+export function extractVerbatimIds(entries: Iterable<readonly [string, unknown]>): VerbatimIds | undefined {
+  let verbatimIds: VerbatimIds | undefined;
   for (const [name, text] of entries) {
     const field = ID_COLUMNS.get(name);
     if (field === undefined || typeof text !== 'string' || unescapeFormula(text).trim() === text) continue;
-    found = { ...found, [field]: text };
+    verbatimIds = { ...verbatimIds, [field]: text };
   }
-  return found;
+  return verbatimIds;
 }

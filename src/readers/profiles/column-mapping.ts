@@ -215,38 +215,40 @@ export class HeaderMapping {
   }
 
   private addSource(field: string, columns: readonly string[]): void {
-    let found = [...new Set(columns)].filter((name) => this.indexOf(name) >= 0);
-    if (found.length === 0 && MONEY_FIELDS.has(field)) {
-      found = this.names.filter((name) => columns.includes(splitCurrency(name)?.name ?? ''));
+    let presentColumns = [...new Set(columns)].filter((name) => this.indexOf(name) >= 0);
+    if (presentColumns.length === 0 && MONEY_FIELDS.has(field)) {
+      presentColumns = this.names.filter((name) => columns.includes(splitCurrency(name)?.name ?? ''));
     }
-    const [first] = found;
+    const [first] = presentColumns;
     if (first === undefined) {
       if (this.rules.optional.has(field)) return;
       throw new UsageError(
         `import: the file has no column ${columns.join(' or ')} for ${field}; ${this.describeColumns()}`,
       );
     }
-    if (found.length > 1 && NEVER_GUESSED_FIELDS.has(field)) {
-      const names = found.map((name) => this.given[this.indexOf(name)]?.trim()).join(' or ');
+    if (presentColumns.length > 1 && NEVER_GUESSED_FIELDS.has(field)) {
+      const names = presentColumns.map((name) => this.given[this.indexOf(name)]?.trim()).join(' or ');
       throw new UsageError(`import: ${field} could be in column ${names}: say which with --map ${field}=COLUMN`);
     }
     if (['amount', 'debit', 'credit'].includes(field)) this.currency ??= splitCurrency(first)?.currency;
     // Some banks have two currency columns with the same name, one after the balance and one after the amount. Use the
     // column after the amount.
-    const afterAmount = (this.columnOf('amount') ?? -2) + 1;
-    const isAfterAmount = field === 'currency' && this.names[afterAmount] === first;
-    this.sources.push({ field, column: isAfterAmount ? afterAmount : this.uniqueIndexOf(first) });
+    const columnAfterAmount = (this.columnOf('amount') ?? -2) + 1;
+    const isAfterAmount = field === 'currency' && this.names[columnAfterAmount] === first;
+    this.sources.push({ field, column: isAfterAmount ? columnAfterAmount : this.uniqueIndexOf(first) });
   }
 
   private addTemplate(field: string, text: string): void {
     if (text === '') return;
     const column = this.columnOf(field) ?? -1;
-    const parts = text.split(/\{([^{}]*)\}/).map((part, i) => (i % 2 === 0 ? part : this.placeholder(field, part)));
+    const parts = text
+      .split(/\{([^{}]*)\}/)
+      .map((part, i) => (i % 2 === 0 ? part : this.columnOfPlaceholder(field, part)));
     this.templates.push({ field, column, parts });
   }
 
   /** Resolves a placeholder such as `{Type|Description}` to the first of these columns that exists in the file. */
-  private placeholder(field: string, text: string): number {
+  private columnOfPlaceholder(field: string, text: string): number {
     const name = text
       .split('|')
       .map(columnName)

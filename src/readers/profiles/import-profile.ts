@@ -40,7 +40,7 @@ export const PROFILE_SCHEMA = z.strictObject({
 });
 
 export type ImportProfile = Readonly<z.infer<typeof PROFILE_SCHEMA>>;
-type Texts = NonNullable<ImportProfile['map']>;
+type TextsByKey = NonNullable<ImportProfile['map']>;
 
 /**
  * Fields that express the same information in different ways. If a flag maps one of these fields, the profile's
@@ -56,17 +56,20 @@ const ALTERNATIVE_FIELDS: Readonly<Record<string, readonly string[]>> = {
 
 /** Returns the fields of the profile that the flags override. */
 function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlySet<string> {
-  const mapped = new Map(
+  const mappedColumnsByField = new Map(
     Object.entries(flags.map ?? {}).map(([field, names]) => [columnName(field), listOf(names).map(columnName)]),
   );
-  const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVE_FIELDS[field] ?? [])]);
+  const replacedFieldNames = [...mappedColumnsByField.keys()].flatMap((field) => [
+    field,
+    ...(ALTERNATIVE_FIELDS[field] ?? []),
+  ]);
   // If the amount is mapped to the net column, the fee has already been deducted from the amount.
   const isAmountNet = listOf(profile.map?.['net'] ?? []).some((name) =>
-    mapped.get('amount')?.includes(columnName(name)),
+    mappedColumnsByField.get('amount')?.includes(columnName(name)),
   );
   const ownAccountFields = flags['own-account'] === undefined ? [] : ['own_account'];
   return new Set([
-    ...replaced,
+    ...replacedFieldNames,
     ...Object.keys(flags.set ?? {}).map(columnName),
     ...(isAmountNet ? ['fee'] : []),
     ...ownAccountFields,
@@ -78,12 +81,12 @@ function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlyS
  * they override it column by column.
  */
 export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportProfile {
-  const replaced = replacedFields(profile, flags);
-  const withoutReplaced = <T>(record: Readonly<Record<string, T>> = {}): Record<string, T> =>
-    Object.fromEntries(Object.entries(record).filter(([field]) => !replaced.has(columnName(field))));
+  const replacedFieldNames = replacedFields(profile, flags);
+  const withoutReplacedFields = <T>(record: Readonly<Record<string, T>> = {}): Record<string, T> =>
+    Object.fromEntries(Object.entries(record).filter(([field]) => !replacedFieldNames.has(columnName(field))));
   // The same column cannot provide both the debits and the credits.
   const claimedColumns = ['debit', 'credit'].flatMap((field) => listOf(flags.map?.[field] ?? [])).map(columnName);
-  const map = Object.entries(withoutReplaced(profile.map)).map(([field, names]) => {
+  const map = Object.entries(withoutReplacedFields(profile.map)).map(([field, names]) => {
     const mayConflict = (field === 'debit' || field === 'credit') && claimedColumns.length > 0;
     return [
       field,
@@ -93,9 +96,9 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
   const merged = {
     ...profile,
     ...flags,
-    'own-account': flags['own-account'] ?? (replaced.has('own_account') ? undefined : profile['own-account']),
+    'own-account': flags['own-account'] ?? (replacedFieldNames.has('own_account') ? undefined : profile['own-account']),
     map: { ...Object.fromEntries(map), ...flags.map },
-    set: { ...withoutReplaced(profile.set), ...flags.set },
+    set: { ...withoutReplacedFields(profile.set), ...flags.set },
     direction: { ...profile.direction, ...flags.direction },
     status: { ...profile.status, ...flags.status },
     only: { ...profile.only, ...flags.only },
@@ -176,7 +179,7 @@ export function namedColumns({ map, set, only, skip }: MappingRules): ReadonlySe
   return new Set([...[...map.values()].flat(), ...only.keys(), ...skip.keys(), ...named]);
 }
 
-function conditionsOf(texts: Texts = {}): ReadonlyMap<string, readonly string[]> {
+function conditionsOf(texts: TextsByKey = {}): ReadonlyMap<string, readonly string[]> {
   return new Map(Object.entries(texts).map(([column, values]) => [columnName(column), listOf(values)]));
 }
 

@@ -17,35 +17,35 @@ const ARRAY_END = 0x5d;
  * number of lines.
  */
 export class JsonDocuments implements RecordSource {
-  private rest: Buffer = Buffer.alloc(0);
+  private unconsumedBytes: Buffer = Buffer.alloc(0);
   /** Number of bytes of `rest` that have been scanned. */
-  private scanned = 0;
+  private scannedBytes = 0;
   private line = 1;
   /** Start of the object that is being read. */
   private start = { at: -1, line: 0 };
   private depth = 0;
   private stringState: 'none' | 'open' | 'escaped' = 'none';
-  private array: 'none' | 'open' | 'closed' = 'none';
+  private arrayState: 'none' | 'open' | 'closed' = 'none';
 
   push(part: Buffer): InputRecord[] {
-    this.rest = this.rest.length === 0 ? part : Buffer.concat([this.rest, part]);
+    this.unconsumedBytes = this.unconsumedBytes.length === 0 ? part : Buffer.concat([this.unconsumedBytes, part]);
     const records: InputRecord[] = [];
-    const { rest } = this;
-    let consumed = 0;
-    for (let i = this.scanned; i < rest.length; i++) {
-      const byte = rest[i] as number;
+    const { unconsumedBytes } = this;
+    let consumedBytes = 0;
+    for (let i = this.scannedBytes; i < unconsumedBytes.length; i++) {
+      const byte = unconsumedBytes[i] as number;
       if (byte === LINE_FEED) this.line++;
       if (this.depth === 0) this.scanBetweenObjects(byte, i);
       else if (this.scanInsideObject(byte)) {
-        const bytes = rest.subarray(this.start.at, i + 1);
-        records.push({ line: this.start.line, bytes, raw: rest.subarray(consumed, i + 1) });
-        consumed = i + 1;
+        const bytes = unconsumedBytes.subarray(this.start.at, i + 1);
+        records.push({ line: this.start.line, bytes, raw: unconsumedBytes.subarray(consumedBytes, i + 1) });
+        consumedBytes = i + 1;
       }
     }
-    this.rest = rest.subarray(consumed);
-    this.scanned = this.rest.length;
-    this.start.at -= consumed;
-    if (this.rest.length > MAX_RECORD_BYTES) {
+    this.unconsumedBytes = unconsumedBytes.subarray(consumedBytes);
+    this.scannedBytes = this.unconsumedBytes.length;
+    this.start.at -= consumedBytes;
+    if (this.unconsumedBytes.length > MAX_RECORD_BYTES) {
       const line = this.depth > 0 ? this.start.line : this.line;
       const hint = 'maybe a quote or a brace is not closed';
       throw new UsageError(`import: the object at line ${line} has more than ${MAX_RECORD_BYTES} bytes: ${hint}`);
@@ -56,21 +56,24 @@ export class JsonDocuments implements RecordSource {
   end(): InputRecord[] {
     if (this.depth > 0)
       throw new UsageError(`import: the file ends within the object that begins in line ${this.start.line}`);
-    if (this.array === 'open') throw new UsageError('import: the file ends within the JSON array: it is not complete');
+    if (this.arrayState === 'open')
+      throw new UsageError('import: the file ends within the JSON array: it is not complete');
     // Any bytes after the last object are returned as an empty record. The bytes count as input, but are not a row.
-    return this.rest.length === 0 ? [] : [{ line: this.line, bytes: Buffer.alloc(0), raw: this.rest }];
+    return this.unconsumedBytes.length === 0
+      ? []
+      : [{ line: this.line, bytes: Buffer.alloc(0), raw: this.unconsumedBytes }];
   }
 
   private scanBetweenObjects(byte: number, at: number): void {
     if (SEPARATOR_BYTES.has(byte)) return;
-    if (byte === OPENING_BRACE && this.array !== 'closed') {
+    if (byte === OPENING_BRACE && this.arrayState !== 'closed') {
       this.start = { at, line: this.line };
       this.depth = 1;
-    } else if (byte === ARRAY_START && this.array === 'none') this.array = 'open';
-    else if (byte === ARRAY_END && this.array === 'open') this.array = 'closed';
+    } else if (byte === ARRAY_START && this.arrayState === 'none') this.arrayState = 'open';
+    else if (byte === ARRAY_END && this.arrayState === 'open') this.arrayState = 'closed';
     else {
-      const found = JSON.stringify(this.rest.subarray(at, at + 20).toString('utf8'));
-      throw new UsageError(`import: line ${this.line} has ${found} where a JSON object is expected`);
+      const unexpectedText = JSON.stringify(this.unconsumedBytes.subarray(at, at + 20).toString('utf8'));
+      throw new UsageError(`import: line ${this.line} has ${unexpectedText} where a JSON object is expected`);
     }
   }
 

@@ -7,18 +7,18 @@ import { type InputRecord, type RecordSource } from '../input-records';
 const PREFIX_BYTES = 8;
 
 export function encodeNumberedRecord(line: number, bytes: Buffer): Buffer {
-  const framed = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
-  framed.writeUInt32LE(line, 0);
-  framed.writeUInt32LE(bytes.length, 4);
-  bytes.copy(framed, PREFIX_BYTES);
-  return framed;
+  const framedRecord = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
+  framedRecord.writeUInt32LE(line, 0);
+  framedRecord.writeUInt32LE(bytes.length, 4);
+  bytes.copy(framedRecord, PREFIX_BYTES);
+  return framedRecord;
 }
 
 export class NumberedRecords implements RecordSource {
-  private rest: Buffer = Buffer.alloc(0);
+  private unconsumedBytes: Buffer = Buffer.alloc(0);
 
   push(part: Buffer): InputRecord[] {
-    const bytes = this.rest.length === 0 ? part : Buffer.concat([this.rest, part]);
+    const bytes = this.unconsumedBytes.length === 0 ? part : Buffer.concat([this.unconsumedBytes, part]);
     const records: InputRecord[] = [];
     let at = 0;
     while (at + PREFIX_BYTES <= bytes.length) {
@@ -28,12 +28,12 @@ export class NumberedRecords implements RecordSource {
       records.push({ line: raw.readUInt32LE(0), bytes: raw.subarray(PREFIX_BYTES), raw });
       at = end;
     }
-    this.rest = bytes.subarray(at);
+    this.unconsumedBytes = bytes.subarray(at);
     return records;
   }
 
   end(): InputRecord[] {
-    if (this.rest.length > 0) throw new Error('A temporary file of the import ends within a record.');
+    if (this.unconsumedBytes.length > 0) throw new Error('A temporary file of the import ends within a record.');
     return [];
   }
 }

@@ -23,7 +23,7 @@ interface StatedBalance {
 export class BalanceCheck {
   /** The sum of the rows so far. */
   private sum = ZERO;
-  private rows = 0;
+  private rowCount = 0;
   private impliedOpening: Decimal | undefined;
   /** Line of the most recent stated balance, and the sum of the rows at that point. */
   private anchor = { line: 0, sum: ZERO };
@@ -31,9 +31,9 @@ export class BalanceCheck {
    * Line numbers of the rows before the first running balance. These rows can only be verified if there is an opening
    * balance.
    */
-  private readonly unchecked = new Set<number>();
+  private readonly uncheckedLines = new Set<number>();
   private hasOpening = false;
-  private readonly deferred: StatedBalance[] = [];
+  private readonly deferredBalances: StatedBalance[] = [];
   /** The kinds of checks that were made. */
   readonly checks = new Set<string>();
 
@@ -49,13 +49,13 @@ export class BalanceCheck {
 
   /** Returns whether a wrong amount on this line would have been detected. */
   covers(line: number): boolean {
-    return this.checks.size > 0 && (this.hasOpening || !this.unchecked.has(line));
+    return this.checks.size > 0 && (this.hasOpening || !this.uncheckedLines.has(line));
   }
 
   entry({ line, net, balance, isCounted }: StatementEntry): void {
     if (isCounted) this.sum = this.sum.plus(net);
-    this.rows++;
-    if (this.impliedOpening === undefined && this.unchecked.size < MAX_DEFERRED) this.unchecked.add(line);
+    this.rowCount++;
+    if (this.impliedOpening === undefined && this.uncheckedLines.size < MAX_DEFERRED) this.uncheckedLines.add(line);
     if (balance) this.compare(line, balance, 'running balance');
   }
 
@@ -67,16 +67,21 @@ export class BalanceCheck {
       this.hasOpening = true;
       if (this.impliedOpening) this.compare(line, value.plus(this.sum), 'opening and closing balance', stated);
       else [this.impliedOpening, this.anchor] = [value, { line, sum: ZERO }];
-    } else if (kind !== 'opening' && this.rows === 0 && this.deferred.length < MAX_DEFERRED && !matchesCurrentBalance) {
-      this.deferred.push(stated);
+    } else if (
+      kind !== 'opening' &&
+      this.rowCount === 0 &&
+      this.deferredBalances.length < MAX_DEFERRED &&
+      !matchesCurrentBalance
+    ) {
+      this.deferredBalances.push(stated);
     } else {
-      this.hasOpening ||= kind === 'opening' && this.rows === 0;
+      this.hasOpening ||= kind === 'opening' && this.rowCount === 0;
       this.compare(line, value, 'opening and closing balance');
     }
   }
 
   finish(): void {
-    for (const { line, kind, value } of this.deferred) {
+    for (const { line, kind, value } of this.deferredBalances) {
       if (kind === 'balance' && this.impliedOpening === undefined) continue;
       if (kind === 'balance' && this.impliedOpening?.equals(value)) {
         this.hasOpening = true;
@@ -104,9 +109,9 @@ export class BalanceCheck {
       );
     }
     const balanceBefore = impliedOpening.plus(anchor.sum);
-    const moved = sum.minus(anchor.sum);
-    const sumsText = `${formatDecimal(balanceBefore)} in line ${anchor.line} and ${formatDecimal(moved)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
-    const hasOppositeSign = value.equals(balanceBefore.minus(moved));
+    const movedAmount = sum.minus(anchor.sum);
+    const sumsText = `${formatDecimal(balanceBefore)} in line ${anchor.line} and ${formatDecimal(movedAmount)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
+    const hasOppositeSign = value.equals(balanceBefore.minus(movedAmount));
     const hint = hasOppositeSign
       ? '. Either the direction is wrong, or the column has what you owe (--map owed=COLUMN)'
       : '';

@@ -148,7 +148,7 @@ export class ColumnSurvey {
 
   private directionAmbiguity({ name, title, words, isFreeText }: Column): Ambiguity | undefined {
     const wordsOfPositiveRows = [...words].filter(([text, { signs }]) => text !== '' && signs.has('plus'));
-    const isNamed = DIRECTION_NAME_PATTERN.test(name) || TYPE_NAME_PATTERN.test(name);
+    const hasDirectionOrTypeName = DIRECTION_NAME_PATTERN.test(name) || TYPE_NAME_PATTERN.test(name);
     if (this.hasMinus) {
       const hasOnlyDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
       const [text, word] = wordsOfPositiveRows.find(([candidate]) => this.isOutgoing(candidate)) ?? [];
@@ -159,7 +159,7 @@ export class ColumnSurvey {
     const isPairOfMarks = words.size === 2 && [...words.keys()].every((text) => /^\D{1,2}$/.test(text));
     const unknownWord = wordsOfPositiveRows.find(([candidate]) => this.directions.meaningOf(candidate) !== 'in');
     const outgoingWord = wordsOfPositiveRows.find(([candidate]) => candidate !== '-' && this.isOutgoing(candidate));
-    const [text, word] = outgoingWord ?? (isNamed || isPairOfMarks ? unknownWord : undefined) ?? [];
+    const [text, word] = outgoingWord ?? (hasDirectionOrTypeName || isPairOfMarks ? unknownWord : undefined) ?? [];
     if (!word) return undefined;
     const advice = `add --map 'direction=${title}', with --direction '${text}=out' or =in for each word, or --set direction=in if all money came in`;
     return { lines: word.lines, message: `no amount has a minus, and column ${title} says ${text}: ${advice}` };
@@ -191,11 +191,11 @@ export class ColumnSurvey {
   }
 
   private currencyAmbiguities(): Ambiguity[] {
-    const codes = new Set(Intl.supportedValuesOf('currency'));
+    const currencyCodes = new Set(Intl.supportedValuesOf('currency'));
     return this.columns.flatMap(({ name, title, words }) => {
       const [first, second, ...others] = [...words].filter(([text]) => text !== '');
       if (!first || !second || FOREIGN_NAME_PATTERN.test(name)) return [];
-      if (![first, second, ...others].every(([text]) => codes.has(text.toUpperCase()))) return [];
+      if (![first, second, ...others].every(([text]) => currencyCodes.has(text.toUpperCase()))) return [];
       const advice = `add --map 'currency=${title}', or --set currency= if all amounts are in one currency`;
       return { lines: second[1].lines, message: `column ${title} has ${first[0]} and ${second[0]}: ${advice}` };
     });
@@ -206,9 +206,11 @@ export class ColumnSurvey {
    * to move no money.
    */
   private missingColumnAmbiguities(header: HeaderMapping): Ambiguity[] {
-    const missing = ['debit', 'credit'].find((field) => !header.isDecided(field));
-    if (header.has('amount') || missing === undefined || this.zeroLine === undefined) return [];
-    const advice = `add --map ${missing}=COLUMN, or --set ${missing}= if there is none`;
-    return [{ lines: [this.zeroLine], message: `the row has no amount, and no column has the ${missing}s: ${advice}` }];
+    const missingField = ['debit', 'credit'].find((field) => !header.isDecided(field));
+    if (header.has('amount') || missingField === undefined || this.zeroLine === undefined) return [];
+    const advice = `add --map ${missingField}=COLUMN, or --set ${missingField}= if there is none`;
+    return [
+      { lines: [this.zeroLine], message: `the row has no amount, and no column has the ${missingField}s: ${advice}` },
+    ];
   }
 }

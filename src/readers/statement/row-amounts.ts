@@ -41,9 +41,9 @@ export function signOf(text: string | undefined): Sign | undefined {
 }
 
 function splitMarker(text: string): { readonly number: string; readonly marker: Direction | undefined } {
-  const found = DIRECTION_MARKER_PATTERN.exec(text);
-  if (!found) return { number: text, marker: undefined };
-  return { number: text.slice(0, found.index).trim(), marker: /^[CH]/i.test(found[0]) ? 'in' : 'out' };
+  const markerMatch = DIRECTION_MARKER_PATTERN.exec(text);
+  if (!markerMatch) return { number: text, marker: undefined };
+  return { number: text.slice(0, markerMatch.index).trim(), marker: /^[CH]/i.test(markerMatch[0]) ? 'in' : 'out' };
 }
 
 /** Detects the sign conventions from the whole file, then parses the amounts of each row. */
@@ -55,7 +55,7 @@ export class StatementAmounts {
    * The number of the first line with each kind of amount: `marked` as a credit, `negative`, or `bare` (with neither a
    * marker nor a direction).
    */
-  private readonly first: { marked?: number; negative?: number; bare?: number } = {};
+  private readonly firstLineByForm: { marked?: number; negative?: number; bare?: number } = {};
 
   constructor(
     private readonly format: AmountFormat,
@@ -74,9 +74,9 @@ export class StatementAmounts {
     if (!texts.has('net')) this.fees.learn(signOf(texts.get('fee')), line);
     const amount = texts.get('amount') ?? '';
     const sign = signOf(amount);
-    if (sign === 'minus') this.first.negative ??= line;
-    else if (splitMarker(amount).marker === 'in') this.first.marked ??= line;
-    else if (sign === 'plus' && !texts.has('direction')) this.first.bare ??= line;
+    if (sign === 'minus') this.firstLineByForm.negative ??= line;
+    else if (splitMarker(amount).marker === 'in') this.firstLineByForm.marked ??= line;
+    else if (sign === 'plus' && !texts.has('direction')) this.firstLineByForm.bare ??= line;
   }
 
   learnFigure(text: string | undefined, line: number): void {
@@ -86,7 +86,7 @@ export class StatementAmounts {
   /** Chooses the sign conventions. Throws a UsageError if the file is ambiguous. */
   decide(): void {
     for (const column of [this.debits, this.credits, this.fees]) column.decide();
-    const { marked, negative, bare } = this.first;
+    const { marked, negative, bare } = this.firstLineByForm;
     if (marked === undefined || bare === undefined || negative !== undefined) return;
     const problem = `the amount is marked as a credit in line ${marked} and has no mark in line ${bare}`;
     throw new UsageError(`import: ${problem}: add --set direction=out if amounts without a mark went out`);
@@ -137,8 +137,10 @@ export class StatementAmounts {
     if (debit?.value.isZero() === false && credit?.value.isZero() === false) {
       throw new RowError('debit and credit both have an amount');
     }
-    const received = credit?.marker ? credit.value : normalizeSign(credit?.value, this.credits);
-    return debit?.marker ? received.plus(debit.value) : received.minus(normalizeSign(debit?.value, this.debits));
+    const receivedAmount = credit?.marker ? credit.value : normalizeSign(credit?.value, this.credits);
+    return debit?.marker
+      ? receivedAmount.plus(debit.value)
+      : receivedAmount.minus(normalizeSign(debit?.value, this.debits));
   }
 
   private grossOf(

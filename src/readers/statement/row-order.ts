@@ -26,7 +26,7 @@ export class RowOrder implements StatementObserver {
    * the statements are in date order whatever the order of the rows within each statement.
    */
   private openingCount = 0;
-  private last: { readonly text: string; readonly time: number } | undefined;
+  private lastDate: { readonly text: string; readonly time: number } | undefined;
 
   constructor(private readonly dates: DateFormat) {}
 
@@ -35,7 +35,7 @@ export class RowOrder implements StatementObserver {
   }
 
   entry({ account, net, balance, isCounted, texts }: StatementEntry): void {
-    this.date(texts.get('effective_time'));
+    this.voteByDate(texts.get('effective_time'));
     const anchor = this.anchors.get(account);
     if (balance === undefined) {
       if (anchor && isCounted) anchor.sumSinceAnchor = anchor.sumSinceAnchor.plus(net);
@@ -53,11 +53,11 @@ export class RowOrder implements StatementObserver {
     if (kind === 'opening') this.openingCount++;
   }
 
-  private date(text: string | undefined): void {
-    if (text === undefined || text === this.last?.text) return;
+  private voteByDate(text: string | undefined): void {
+    if (text === undefined || text === this.lastDate?.text) return;
     const time = this.dates.read(text);
     if (typeof time === 'string') return;
-    if (this.last) this.dateVotes += Math.sign(time - this.last.time);
-    this.last = { text, time };
+    if (this.lastDate) this.dateVotes += Math.sign(time - this.lastDate.time);
+    this.lastDate = { text, time };
   }
 }

@@ -31,8 +31,8 @@ export function isBooked(evidence: StatusEvidence, statuses: Vocabulary<Status>)
   const word = texts.get('status');
   const status = word === undefined ? 'booked' : statuses.meaningOf(word);
   if (status === 'booked' || status === 'take' || net.isZero()) return true;
-  const isIncluded = isInBalance(evidence);
-  if (isIncluded !== undefined) return isIncluded;
+  const isCountedInBalance = isInBalance(evidence);
+  if (isCountedInBalance !== undefined) return isCountedInBalance;
   if (status === 'failed' || status === 'skip') return false;
   // Banks leave the balance empty until they book a row.
   return status === 'pending' && hasBalances && balance === undefined ? false : undefined;

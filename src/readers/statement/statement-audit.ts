@@ -12,7 +12,7 @@ import { Sums, TotalCheck } from './total-check';
 
 const MAX_ACCOUNTS = 200_000;
 const MAX_NAMED_LINES = 5;
-const MAX_UNASSIGNED = 100;
+const MAX_UNASSIGNED_SUMMARIES = 100;
 
 /** The totals and balances that a statement gives for one account. */
 export interface AccountFigures {
@@ -59,12 +59,12 @@ export class StatementAudit implements StatementObserver {
   private readonly accountAudits = new Map<string, AccountAudit>();
   private readonly firstRows = new Map<string, StatementEntry>();
   private readonly totals: TotalCheck;
-  private current: AccountAudit | undefined;
+  private currentAudit: AccountAudit | undefined;
   /** Balances that appear above the first row and do not name an account. */
-  private readonly unassigned: SummaryRow[] = [];
-  private readonly summaries = new LineList();
-  private readonly unbooked = new LineList();
-  private readonly filtered = new LineList();
+  private readonly unassignedSummaries: SummaryRow[] = [];
+  private readonly summaryLines = new LineList();
+  private readonly unbookedLines = new LineList();
+  private readonly filteredLines = new LineList();
   private hasNet = false;
   private isConsistent = true;
 
@@ -73,21 +73,21 @@ export class StatementAudit implements StatementObserver {
     private readonly errors: ValidationErrors,
     private readonly checksSums: boolean,
   ) {
-    this.totals = new TotalCheck((line, message) => this.mismatch(line, message));
+    this.totals = new TotalCheck((line, message) => this.reportMismatch(line, message));
   }
 
   entry(entry: StatementEntry): void {
     const { line, net, omission, isCounted, texts } = entry;
-    const audit = this.auditFor(entry.account);
-    for (const summary of this.unassigned.splice(0)) this.addStatedBalance(audit, summary);
+    const audit = this.auditOfAccount(entry.account);
+    for (const summary of this.unassignedSummaries.splice(0)) this.addStatedBalance(audit, summary);
     this.hasNet ||= texts.has('net');
     if (omission === undefined) this.addImportedRow(audit, entry);
-    else if (!isCounted) this.unbooked.add(line);
+    else if (!isCounted) this.unbookedLines.add(line);
     else if (!net.isZero()) {
       audit.isPartial = true;
-      this.filtered.add(line);
+      this.filteredLines.add(line);
       const reason = `its status is ${texts.get('status')}, but the balance counts it`;
-      if (omission === 'by-status') this.mismatch(line, `the options leave the row out because ${reason}`);
+      if (omission === 'by-status') this.reportMismatch(line, `the options leave the row out because ${reason}`);
     }
     audit.balances.entry(entry);
     if (isCounted) audit.sums.add(entry);
@@ -97,12 +97,12 @@ export class StatementAudit implements StatementObserver {
   summary(summary: SummaryRow): void {
     const { kind, line, account } = summary;
     // Don't report the balance rows of a bank file, because the user does not think of them as rows.
-    if (!account?.includes('\n')) this.summaries.add(line);
+    if (!account?.includes('\n')) this.summaryLines.add(line);
     if (kind.startsWith('total')) return this.totals.total(summary);
     if (summary.balance === undefined) return;
-    const audit = account === undefined ? this.current : this.auditFor(account);
+    const audit = account === undefined ? this.currentAudit : this.auditOfAccount(account);
     if (audit) this.addStatedBalance(audit, summary);
-    else if (this.unassigned.length < MAX_UNASSIGNED) this.unassigned.push(summary);
+    else if (this.unassignedSummaries.length < MAX_UNASSIGNED_SUMMARIES) this.unassignedSummaries.push(summary);
   }
 
   /** Runs the checks that need all rows. Throws a UsageError for an ambiguity that the balances don't resolve. */
@@ -112,8 +112,9 @@ export class StatementAudit implements StatementObserver {
     this.totals.finish(accountAudits.map(({ sums }) => sums));
     const isCovered = (line: number): boolean =>
       accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line));
-    const unresolved = ambiguities.find(({ lines }) => !this.isConsistent || !lines.some(isCovered));
-    if (unresolved) throw new UsageError(`import: line ${unresolved.lines[0]}: ${unresolved.message}`);
+    const unresolvedAmbiguity = ambiguities.find(({ lines }) => !this.isConsistent || !lines.some(isCovered));
+    if (unresolvedAmbiguity)
+      throw new UsageError(`import: line ${unresolvedAmbiguity.lines[0]}: ${unresolvedAmbiguity.message}`);
   }
 
   get figures(): AccountFigures[] {
@@ -133,13 +134,13 @@ export class StatementAudit implements StatementObserver {
 
   get notes(): string[] {
     return [
-      ...this.summaries.note('balances, totals and remarks are not imported'),
-      ...this.unbooked.note('rows that the statement does not count, such as pending ones, are left out'),
-      ...this.filtered.note('the options leave out rows that the statement counts'),
+      ...this.summaryLines.note('balances, totals and remarks are not imported'),
+      ...this.unbookedLines.note('rows that the statement does not count, such as pending ones, are left out'),
+      ...this.filteredLines.note('the options leave out rows that the statement counts'),
     ];
   }
 
-  private mismatch(line: number, message: string): void {
+  private reportMismatch(line: number, message: string): void {
     this.isConsistent = false;
     if (this.checksSums) this.errors.addMismatch(line, message);
   }
@@ -162,7 +163,7 @@ export class StatementAudit implements StatementObserver {
     const label = labelOf(texts.get('metadata_text') ?? '');
     if (label?.isWholeCell && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
       const advice = `add --skip 'metadata_text=${texts.get('metadata_text')}' if it is not a payment`;
-      this.mismatch(line, `${formatDecimal(gross)} is the sum of the rows before it; ${advice}`);
+      this.reportMismatch(line, `${formatDecimal(gross)} is the sum of the rows before it; ${advice}`);
     }
   }
 
@@ -179,15 +180,15 @@ export class StatementAudit implements StatementObserver {
     }
   }
 
-  private auditFor(account: string): AccountAudit {
+  private auditOfAccount(account: string): AccountAudit {
     let audit = this.accountAudits.get(account);
     if (!audit) {
       if (this.accountAudits.size >= MAX_ACCOUNTS) {
         throw new UsageError(`import: the statement covers more than ${MAX_ACCOUNTS} accounts; split the file`);
       }
-      audit = new AccountAudit(new BalanceCheck((line, message) => this.mismatch(line, message)));
+      audit = new AccountAudit(new BalanceCheck((line, message) => this.reportMismatch(line, message)));
       this.accountAudits.set(account, audit);
     }
-    return (this.current = audit);
+    return (this.currentAudit = audit);
   }
 }

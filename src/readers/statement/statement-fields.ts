@@ -70,12 +70,12 @@ const DEFAULT_COLUMNS: Readonly<Record<string, readonly string[]>> = {
 /** Adds default mappings for the balance and status columns, unless the rules already map or set these fields. */
 export function withDefaultColumns(rules: MappingRules): MappingRules {
   const isSpecified = (field: string): boolean => rules.map.has(field) || rules.set.has(field);
-  const added = Object.entries(DEFAULT_COLUMNS).filter(
+  const addedColumns = Object.entries(DEFAULT_COLUMNS).filter(
     ([field]) => !isSpecified(field) && !(field === 'balance' && isSpecified('owed')),
   );
   return {
     ...rules,
-    map: new Map([...rules.map, ...added.map(([field, names]) => [field, names.map(columnName)] as const)]),
-    optional: new Set([...rules.optional, ...added.map(([field]) => field)]),
+    map: new Map([...rules.map, ...addedColumns.map(([field, names]) => [field, names.map(columnName)] as const)]),
+    optional: new Set([...rules.optional, ...addedColumns.map(([field]) => field)]),
   };
 }

@@ -21,7 +21,7 @@ export function comparableText(text: string): string {
  * Use a new instance for each pass.
  */
 export class ContentIds {
-  private readonly seen = new SeenTexts();
+  private readonly seenContents = new SeenTexts();
 
   /**
    * Returns the id of the next row.
@@ -30,7 +30,7 @@ export class ContentIds {
   next(content: RowContent, known: number | undefined): { readonly id: string; readonly occurrence: number } {
     const { account, localTime, amount, text } = content;
     const key = JSON.stringify(['statement', account, localTime, amount, comparableText(text)]);
-    const occurrence = known ?? this.seen.count(key);
+    const occurrence = known ?? this.seenContents.count(key);
     return { id: hashedId(`${key}\n${occurrence}`), occurrence };
   }
 }

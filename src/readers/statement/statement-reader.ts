@@ -14,7 +14,7 @@ import { isBooked, isInBalance } from './row-status';
 import { type FieldTexts, INTERPRETED_FIELDS, MONEY_FIELDS } from './statement-fields';
 import { ContentIds } from './statement-ids';
 import { labelOf, type SummaryKind } from './summary-labels';
-import { balanceIn, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsIn } from './summary-rows';
+import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
 import { derivedId } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 
@@ -114,8 +114,8 @@ export class StatementReader {
     const entry = isIncluded ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
     if (this.options.observer?.isObserveOnly) return undefined;
     if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
-    const passedThrough = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
-    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, passedThrough, record.line, table));
+    const uninterpretedEntries = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
+    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, uninterpretedEntries, record.line, table));
   }
 
   private learn({ cells, texts }: TableRow, line: number): undefined {
@@ -134,8 +134,8 @@ export class StatementReader {
       return;
     }
     const isBalance = kind === 'opening' || kind === 'closing' || kind === 'balance';
-    const balance = isBalance ? balanceIn(row, rules.amounts, rules.directions) : undefined;
-    const totals = totalsIn(row, rules.amounts);
+    const balance = isBalance ? balanceOfRow(row, rules.amounts, rules.directions) : undefined;
+    const totals = totalsOfRow(row, rules.amounts);
     const account = texts.has('own_account') ? accountKey(texts) : undefined;
     if (kind === 'opening' && balance && account !== undefined) this.setBalance(account, balance);
     const hasAmount = Object.values(totals).some((figure) => !figure.isZero());
@@ -227,7 +227,7 @@ export class StatementReader {
     const { header } = this;
     const { texts, ownAccount, gross } = entry;
     const line = header.lineIn(cells) ?? record.line;
-    const ledger = this.ledgerFor(values, entry);
+    const ledger = this.resolveLedger(values, entry);
     const payment = movement(gross, ownAccount, texts, 'counter_account');
     const fee = movement(entry.fee.negated(), ownAccount, texts, 'fee_account');
     if (values['metadata'] && texts.has('metadata_text'))
@@ -246,7 +246,7 @@ export class StatementReader {
     return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
   }
 
-  private ledgerFor(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
+  private resolveLedger(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
     const { ledger, rules } = this.options;
     if (currency !== undefined) values['amountCurrency'] = currency;
     // A bank file or a column header may name a currency although the ledger code, such as "household", is not a
@@ -285,9 +285,9 @@ export class StatementReader {
       amount: gross.toFixed(),
       text,
     };
-    const derived = this.ids.next(content, this.header.occurrenceIn(cells));
+    const derivedContentId = this.ids.next(content, this.header.occurrenceIn(cells));
     const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
-    return { id: id ?? derived.id, occurrence: derived.occurrence, hasContentId: id === undefined };
+    return { id: id ?? derivedContentId.id, occurrence: derivedContentId.occurrence, hasContentId: id === undefined };
   }
 }
 

@@ -54,9 +54,9 @@ export function labelOf(cell: string): SummaryLabel | undefined {
   if (!KEYWORD_PATTERN.test(cell)) return undefined;
   const text = foldText(cell).replace(/^[*#=\- ]+/, '');
   for (const [kind, pattern] of LABELS) {
-    const found = pattern.exec(text);
-    if (!found) continue;
-    const rest = text.slice(found[0].length);
+    const labelMatch = pattern.exec(text);
+    if (!labelMatch) continue;
+    const rest = text.slice(labelMatch[0].length);
     return { kind: kind === 'total' ? kindOfTotal(rest) : kind, isWholeCell: DATE_ONLY_PATTERN.test(rest) };
   }
   return undefined;

@@ -65,7 +65,7 @@ export function soleFigure(cells: readonly string[]): string | undefined {
   return figures.length === 1 ? figures[0] : undefined;
 }
 
-export function balanceIn(
+export function balanceOfRow(
   { cells, texts, isFull }: TableRow,
   amounts: StatementAmounts,
   directions: Vocabulary<Direction>,
@@ -80,7 +80,7 @@ export function balanceIn(
   return amounts.number(texts.get('debit'))?.abs().negated() ?? credit ?? amounts.number(soleFigure(cells));
 }
 
-export function totalsIn({ texts }: TableRow, amounts: StatementAmounts): SummaryRow['totals'] {
+export function totalsOfRow({ texts }: TableRow, amounts: StatementAmounts): SummaryRow['totals'] {
   const figures = MONEY_FIELDS.map((field) => [field, amounts.number(texts.get(field))] as const);
   return Object.fromEntries(figures.filter(([, figure]) => figure !== undefined));
 }

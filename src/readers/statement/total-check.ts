@@ -6,7 +6,7 @@ import { type StatementEntry } from './statement-reader';
 import { type SummaryRow } from './summary-rows';
 
 /** Maximum number of unmatched totals to keep. A total may refer to rows further down. */
-const MAX_WAITING = 1000;
+const MAX_UNMATCHED_TOTALS = 1000;
 
 export class Sums {
   received = ZERO;
@@ -30,7 +30,7 @@ export class Sums {
 }
 
 /** Sums for a range of rows. A total may cover only the booked rows or all listed rows, so both are tracked. */
-class Scope {
+class ScopeSums {
   readonly counted = new Sums();
   readonly listed = new Sums();
 
@@ -41,10 +41,10 @@ class Scope {
 }
 
 export class TotalCheck {
-  private readonly fileTotals = new Scope();
-  private section = new Scope();
+  private readonly fileTotals = new ScopeSums();
+  private section = new ScopeSums();
   private isSectionClosed = false;
-  private waiting: SummaryRow[] = [];
+  private unmatchedTotals: SummaryRow[] = [];
   private isUnsigned = false;
   isUsed = false;
 
@@ -56,7 +56,7 @@ export class TotalCheck {
   }
 
   entry(entry: StatementEntry): void {
-    if (this.isSectionClosed) this.section = new Scope();
+    if (this.isSectionClosed) this.section = new ScopeSums();
     this.isSectionClosed = false;
     this.isUnsigned ||= entry.texts.has('direction');
     this.fileTotals.add(entry);
@@ -67,9 +67,9 @@ export class TotalCheck {
     if (Object.keys(total.totals).length === 0) return;
     this.isUsed = true;
     this.isSectionClosed = true;
-    this.waiting.push(total);
+    this.unmatchedTotals.push(total);
     if (this.section.listed.rows > 0) this.dropMatchedTotals([this.section, this.fileTotals]);
-    if (this.waiting.length > MAX_WAITING) this.finish([]);
+    if (this.unmatchedTotals.length > MAX_UNMATCHED_TOTALS) this.finish([]);
   }
 
   /**
@@ -79,19 +79,21 @@ export class TotalCheck {
    */
   finish(accounts: readonly Sums[]): void {
     this.dropMatchedTotals([this.section, this.fileTotals]);
-    for (const total of this.waiting) {
-      if (accounts.some((sums) => this.mismatch(total, sums) === undefined)) continue;
-      this.report(total.line, this.mismatch(total, this.fileTotals.counted) ?? '');
+    for (const total of this.unmatchedTotals) {
+      if (accounts.some((sums) => this.describeMismatch(total, sums) === undefined)) continue;
+      this.report(total.line, this.describeMismatch(total, this.fileTotals.counted) ?? '');
     }
-    this.waiting = [];
+    this.unmatchedTotals = [];
   }
 
-  private dropMatchedTotals(scopes: readonly Scope[]): void {
-    const all = scopes.flatMap(({ counted, listed }) => [counted, listed]);
-    this.waiting = this.waiting.filter((total) => all.every((sums) => this.mismatch(total, sums) !== undefined));
+  private dropMatchedTotals(scopes: readonly ScopeSums[]): void {
+    const candidateSums = scopes.flatMap(({ counted, listed }) => [counted, listed]);
+    this.unmatchedTotals = this.unmatchedTotals.filter((total) =>
+      candidateSums.every((sums) => this.describeMismatch(total, sums) !== undefined),
+    );
   }
 
-  private mismatch({ kind, totals }: SummaryRow, sums: Sums): string | undefined {
+  private describeMismatch({ kind, totals }: SummaryRow, sums: Sums): string | undefined {
     const statedTotals = Object.entries(totals) as [MoneyField, Decimal][];
     for (const [field, figure] of statedTotals) {
       const expected = this.expected(kind, field, sums, statedTotals.length === 1);

@@ -53,24 +53,24 @@ export const STATUS_WORDS = wordsOf<Status>({
 
 /** Looks up the meaning of a word, first among the user-defined words and then among the built-in ones. */
 export class Vocabulary<T extends string> {
-  private readonly userDefined: readonly (readonly [RegExp, T])[];
+  private readonly userDefinedMeanings: readonly (readonly [RegExp, T])[];
 
   constructor(
     private readonly builtIn: ReadonlyMap<string, T>,
-    userDefined: Readonly<Record<string, T>> = {},
+    userDefinedMeanings: Readonly<Record<string, T>> = {},
   ) {
     // Reverse the order, because words from flags come after those from a profile and must take precedence.
-    this.userDefined = Object.entries(userDefined)
+    this.userDefinedMeanings = Object.entries(userDefinedMeanings)
       .map(([word, meaning]) => [patternOf(word), meaning] as const)
       .reverse();
   }
 
   meaningOf(text: string): T | undefined {
     const word = text.trim();
-    return this.userDefined.find(([pattern]) => pattern.test(word))?.[1] ?? this.builtIn.get(foldText(word));
+    return this.userDefinedMeanings.find(([pattern]) => pattern.test(word))?.[1] ?? this.builtIn.get(foldText(word));
   }
 
   isUserDefined(text: string): boolean {
-    return this.userDefined.some(([pattern]) => pattern.test(text.trim()));
+    return this.userDefinedMeanings.some(([pattern]) => pattern.test(text.trim()));
   }
 }

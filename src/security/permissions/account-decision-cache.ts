@@ -6,8 +6,8 @@ const PAGE_SIZE = 4096;
 /**
  * Each operation has two bits: one says that a decision is cached, and the other says that the operation is allowed.
  */
-const DECIDED = 1;
-const ALLOWED = 2;
+const DECIDED_BIT = 1;
+const ALLOWED_BIT = 2;
 const BITS_PER_OPERATION = 2;
 
 /** Maximum number of pages in all caches together: 16 MiB. */
@@ -25,8 +25,8 @@ export class AccountDecisionCache {
    */
   get(handle: number, operation: number): boolean | undefined {
     const page = this.pages.get(Math.floor(handle / PAGE_SIZE));
-    const bits = ((page?.[handle % PAGE_SIZE] ?? 0) >> (BITS_PER_OPERATION * operation)) & (DECIDED | ALLOWED);
-    return bits === 0 ? undefined : (bits & ALLOWED) !== 0;
+    const bits = ((page?.[handle % PAGE_SIZE] ?? 0) >> (BITS_PER_OPERATION * operation)) & (DECIDED_BIT | ALLOWED_BIT);
+    return bits === 0 ? undefined : (bits & ALLOWED_BIT) !== 0;
   }
 
   set(handle: number, operation: number, isAllowed: boolean): void {
@@ -37,6 +37,6 @@ export class AccountDecisionCache {
       page = new Uint8Array(PAGE_SIZE);
       this.pages.set(pageNumber, page);
     }
-    page[handle % PAGE_SIZE]! |= (DECIDED | (isAllowed ? ALLOWED : 0)) << (BITS_PER_OPERATION * operation);
+    page[handle % PAGE_SIZE]! |= (DECIDED_BIT | (isAllowed ? ALLOWED_BIT : 0)) << (BITS_PER_OPERATION * operation);
   }
 }

@@ -19,37 +19,40 @@ export type CallPermission =
 
 export const NEEDS_NOTHING: CallPermission = { needs: 'nothing' };
 export const NEEDS_CREDENTIALS: CallPermission = { needs: 'credentials' };
-export const everything = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
-export const onObjects = (objects: string, ...actions: Action[]): CallPermission => ({
+export const needsOnAllObjects = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
+export const needsOnListedObjects = (objects: string, ...actions: Action[]): CallPermission => ({
   needs: 'objects',
   actions,
   objects,
 });
 
-export const CREATE_LEDGERS = onObjects('each ledger', 'open');
-export const OPEN_ACCOUNTS = onObjects('each account', 'open');
-export const TRANSFER_ON_BOTH_ACCOUNTS = onObjects('the debited and the credited account of each transfer', 'transfer');
-export const READ_ACCOUNTS = onObjects('each account', 'read');
-export const READ_EITHER_ACCOUNT = onObjects('one of the two accounts', 'read');
-export const READ_LIST = onObjects('lists only what the caller may read', 'read');
-export const RECONCILE = onObjects(
+export const CREATE_LEDGERS = needsOnListedObjects('each ledger', 'open');
+export const OPEN_ACCOUNTS = needsOnListedObjects('each account', 'open');
+export const TRANSFER_ON_BOTH_ACCOUNTS = needsOnListedObjects(
+  'the debited and the credited account of each transfer',
+  'transfer',
+);
+export const READ_ACCOUNTS = needsOnListedObjects('each account', 'read');
+export const READ_EITHER_ACCOUNT = needsOnListedObjects('one of the two accounts', 'read');
+export const READ_LIST = needsOnListedObjects('lists only what the caller may read', 'read');
+export const RECONCILE = needsOnListedObjects(
   'the account; `apply` also needs `transfer` on the accounts that it changes',
   'read',
 );
-export const CHANGE_STREAM = onObjects('the stream', 'admin');
-export const LIST_STREAMS = onObjects(
+export const CHANGE_STREAM = needsOnListedObjects('the stream', 'admin');
+export const LIST_STREAMS = needsOnListedObjects(
   'lists only the streams that the caller has a permission for',
   'consume',
   'produce',
   'admin',
 );
-const DRY_RUN = onObjects('the same as for the real write, and `read` on each account', 'transfer', 'open');
+const DRY_RUN = needsOnListedObjects('the same as for the real write, and `read` on each account', 'transfer', 'open');
 
 export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
-  'log.v1.Log/Produce': onObjects('the stream', 'produce'),
-  'log.v1.Log/ProduceStream': onObjects('the stream of each record', 'produce'),
-  'log.v1.Log/Consume': onObjects('the stream', 'consume'),
-  'log.v1.Log/ConsumeStream': onObjects('the stream', 'consume'),
+  'log.v1.Log/Produce': needsOnListedObjects('the stream', 'produce'),
+  'log.v1.Log/ProduceStream': needsOnListedObjects('the stream of each record', 'produce'),
+  'log.v1.Log/Consume': needsOnListedObjects('the stream', 'consume'),
+  'log.v1.Log/ConsumeStream': needsOnListedObjects('the stream', 'consume'),
   'log.v1.Log/GetServers': NEEDS_CREDENTIALS,
   'log.v1.Log/CreateStream': CHANGE_STREAM,
   'log.v1.Log/ListStreams': LIST_STREAMS,
@@ -57,16 +60,16 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/DeleteStream': CHANGE_STREAM,
   'log.v1.Log/ResetConsumer': CHANGE_STREAM,
   'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
-  'log.v1.Log/JoinConsumer': onObjects('the stream', 'consume'),
+  'log.v1.Log/JoinConsumer': needsOnListedObjects('the stream', 'consume'),
 
   // Webhooks need `admin`, because once a webhook exists, it sends the selected records without further permission
   // checks.
-  'log.v1.Log/CreateWebhook': everything('admin'),
-  'log.v1.Log/ListWebhooks': everything('admin'),
-  'log.v1.Log/DeleteWebhook': everything('admin'),
-  'log.v1.Log/PauseWebhook': everything('admin'),
-  'log.v1.Log/ResumeWebhook': everything('admin'),
-  'log.v1.Log/RotateWebhookSecret': everything('admin'),
+  'log.v1.Log/CreateWebhook': needsOnAllObjects('admin'),
+  'log.v1.Log/ListWebhooks': needsOnAllObjects('admin'),
+  'log.v1.Log/DeleteWebhook': needsOnAllObjects('admin'),
+  'log.v1.Log/PauseWebhook': needsOnAllObjects('admin'),
+  'log.v1.Log/ResumeWebhook': needsOnAllObjects('admin'),
+  'log.v1.Log/RotateWebhookSecret': needsOnAllObjects('admin'),
 
   'ledger.v1.Ledger/CreateLedgers': CREATE_LEDGERS,
   'ledger.v1.Ledger/OpenAccounts': OPEN_ACCOUNTS,
@@ -79,7 +82,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/ReverseTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
   'ledger.v1.Ledger/LabelTransfer': TRANSFER_ON_BOTH_ACCOUNTS,
   'ledger.v1.Ledger/GetTransaction': READ_EITHER_ACCOUNT,
-  'ledger.v1.Ledger/BatchCalls': onObjects(
+  'ledger.v1.Ledger/BatchCalls': needsOnListedObjects(
     'each call needs the permissions of its method',
     'transfer',
     'read',
@@ -88,7 +91,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   ),
   'ledger.v1.Ledger/DryRun': DRY_RUN,
   // These requests are decoded on another thread, which cannot check permissions per account.
-  'ledger.v1.Ledger/DryRunStream': everything('transfer', 'open', 'read'),
+  'ledger.v1.Ledger/DryRunStream': needsOnAllObjects('transfer', 'open', 'read'),
   'ledger.v1.Ledger/GetAccount': READ_ACCOUNTS,
   'ledger.v1.Ledger/GetBalance': READ_ACCOUNTS,
   'ledger.v1.Ledger/GetBalances': READ_ACCOUNTS,
@@ -97,7 +100,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/GetProof': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/ListTransfers': READ_LIST,
   'ledger.v1.Ledger/ListAccounts': READ_LIST,
-  'ledger.v1.Ledger/ListSagas': everything('read'),
+  'ledger.v1.Ledger/ListSagas': needsOnAllObjects('read'),
   'ledger.v1.Ledger/GetHead': NEEDS_CREDENTIALS,
   'ledger.v1.Ledger/GetCheckpoint': NEEDS_CREDENTIALS,
   'ledger.v1.Ledger/GetConsistencyProof': NEEDS_CREDENTIALS,
@@ -115,21 +118,21 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
 
   'cluster.v1.Cluster/Status': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/Members': NEEDS_CREDENTIALS,
-  'cluster.v1.Cluster/TransferLeadership': everything('admin'),
-  'cluster.v1.Cluster/AddMember': everything('admin'),
-  'cluster.v1.Cluster/RemoveMember': everything('admin'),
+  'cluster.v1.Cluster/TransferLeadership': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/AddMember': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/RemoveMember': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/ListPartitions': NEEDS_CREDENTIALS,
-  'cluster.v1.Cluster/SetPartitionReplicas': everything('admin'),
-  'cluster.v1.Cluster/TakeSnapshot': everything('admin'),
-  'cluster.v1.Cluster/Backup': everything('admin'),
-  'cluster.v1.Cluster/CreateAccessKey': everything('admin'),
-  'cluster.v1.Cluster/ListAccessKeys': everything('admin'),
-  'cluster.v1.Cluster/RevokeAccessKey': everything('admin'),
-  'cluster.v1.Cluster/GetPolicy': everything('admin'),
-  'cluster.v1.Cluster/SetPolicy': everything('admin'),
+  'cluster.v1.Cluster/SetPartitionReplicas': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/TakeSnapshot': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/Backup': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/CreateAccessKey': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/ListAccessKeys': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/RevokeAccessKey': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/GetPolicy': needsOnAllObjects('admin'),
+  'cluster.v1.Cluster/SetPolicy': needsOnAllObjects('admin'),
   // SQL can read everything that the node's database user can read, including other schemas and files on the database
   // server.
-  'cluster.v1.Cluster/Sql': everything('admin'),
+  'cluster.v1.Cluster/Sql': needsOnAllObjects('admin'),
 
   'grpc.health.v1.Health/Check': NEEDS_NOTHING,
   'grpc.health.v1.Health/Watch': NEEDS_NOTHING,

@@ -6,12 +6,12 @@ import { Permissions } from './permissions';
 
 export class ClusterPolicy {
   private text = '';
-  private current: Permissions | undefined;
-  private invalid: RefusedError | undefined;
+  private currentPermissions: Permissions | undefined;
+  private invalidPolicyError: RefusedError | undefined;
 
-  /** @param applied returns the text of the policy, or an empty string if there is none */
+  /** @param appliedPolicyText returns the text of the policy, or an empty string if there is none */
   constructor(
-    private readonly applied: () => string,
+    private readonly appliedPolicyText: () => string,
     private readonly events: Pick<EventLog, 'info' | 'warn'>,
   ) {}
 
@@ -20,13 +20,13 @@ export class ClusterPolicy {
    * it is applied.
    */
   permissions(): Permissions | undefined {
-    const text = this.applied();
+    const text = this.appliedPolicyText();
     if (text !== this.text) this.load(text);
     // Store the string even if its content is unchanged. After a snapshot is loaded, the text is a new string with the
     // same content, and comparing that with the old string would scan the whole text on every call.
     this.text = text;
-    if (this.invalid) throw this.invalid;
-    return this.current;
+    if (this.invalidPolicyError) throw this.invalidPolicyError;
+    return this.currentPermissions;
   }
 
   /**
@@ -35,8 +35,8 @@ export class ClusterPolicy {
    */
   private load(text: string): void {
     try {
-      this.current = text === '' ? undefined : new Permissions(Policy.parse(text));
-      this.invalid = undefined;
+      this.currentPermissions = text === '' ? undefined : new Permissions(Policy.parse(text));
+      this.invalidPolicyError = undefined;
       this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'loaded the new policy of the cluster');
     } catch (error) {
       if (!(error instanceof PolicyError)) throw error;
@@ -45,7 +45,7 @@ export class ClusterPolicy {
       // The error's message quotes a line of the policy, and callers may not read the policy, so that message is only
       // logged.
       const message = `The policy of the cluster cannot be used; the log of this node says why. ${advice}`;
-      this.invalid = new RefusedError('POLICY_INVALID', message, { code: 'UNAVAILABLE', cause: error });
+      this.invalidPolicyError = new RefusedError('POLICY_INVALID', message, { code: 'UNAVAILABLE', cause: error });
     }
   }
 }

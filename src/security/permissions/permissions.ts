@@ -52,28 +52,28 @@ export const ALL_GRANTS: Grants = {
 };
 
 export class Permissions {
-  private readonly subjects = new Map<string, Grants>();
-  private callersWithRoles = new WeakMap<Caller, Grants>();
-  private pages = 0;
+  private readonly grantsBySubject = new Map<string, Grants>();
+  private grantsByCallerWithRoles = new WeakMap<Caller, Grants>();
+  private cachedPageCount = 0;
 
-  constructor(private current: Policy) {}
+  constructor(private currentPolicy: Policy) {}
 
   get policy(): Policy {
-    return this.current;
+    return this.currentPolicy;
   }
 
   /** Replaces the policy. The new policy also applies to streams that are already open. */
   change(policy: Policy): void {
-    this.current = policy;
+    this.currentPolicy = policy;
     this.clearCache();
   }
 
   of(subject: string): Grants {
-    let grants = this.subjects.get(subject);
+    let grants = this.grantsBySubject.get(subject);
     if (!grants) {
-      if (this.subjects.size >= MAX_SUBJECTS) this.clearCache();
+      if (this.grantsBySubject.size >= MAX_SUBJECTS) this.clearCache();
       grants = this.grantsOf(subject, []);
-      this.subjects.set(subject, grants);
+      this.grantsBySubject.set(subject, grants);
     }
     return grants;
   }
@@ -81,30 +81,30 @@ export class Permissions {
   /** The permissions of the caller's subject and of the roles in the caller's token. */
   ofCaller(caller: Caller): Grants {
     const { subject, roles } = caller;
-    if (roles === undefined || this.current.tokenRoles.size === 0) return this.of(subject);
-    const grants = this.callersWithRoles.get(caller) ?? this.grantsOf(subject, roles);
-    this.callersWithRoles.set(caller, grants);
+    if (roles === undefined || this.currentPolicy.tokenRoles.size === 0) return this.of(subject);
+    const grants = this.grantsByCallerWithRoles.get(caller) ?? this.grantsOf(subject, roles);
+    this.grantsByCallerWithRoles.set(caller, grants);
     return grants;
   }
 
   private grantsOf(subject: string, roles: readonly string[]): Grants {
-    const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.current.tokenRoles.has(name));
+    const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.currentPolicy.tokenRoles.has(name));
     // A token, key or certificate must not gain a role's permissions by having the role's name as its subject.
     if (!subject.startsWith(ROLE_PREFIX)) names.push(subject);
-    return new SubjectGrants(names, this.current, () => this.addPage());
+    return new SubjectGrants(names, this.currentPolicy, () => this.addPage());
   }
 
   private addPage(): void {
     // Clearing is safe, because a call that is being authorized keeps its own reference to the old cache until the call
     // finishes.
-    if (this.pages >= MAX_PAGES) this.clearCache();
-    this.pages++;
+    if (this.cachedPageCount >= MAX_PAGES) this.clearCache();
+    this.cachedPageCount++;
   }
 
   private clearCache(): void {
-    this.subjects.clear();
-    this.callersWithRoles = new WeakMap();
-    this.pages = 0;
+    this.grantsBySubject.clear();
+    this.grantsByCallerWithRoles = new WeakMap();
+    this.cachedPageCount = 0;
   }
 }
 

@@ -54,7 +54,7 @@ export class Policy {
   /** The conditions of a matcher of the plain form `a && b && c`, or undefined for any other matcher. */
   private readonly conditions: ReadonlySet<string> | undefined;
 
-  private reserved: ReservedNames | undefined;
+  private cachedReservedNames: ReservedNames | undefined;
   /** The token roles that the policy mentions, including their prefix. */
   readonly tokenRoles: ReadonlySet<string>;
 
@@ -153,7 +153,7 @@ export class Policy {
    * recognised way, in which case no names are reserved.
    */
   get reservedNames(): ReservedNames | undefined {
-    return this.matchesObject && (this.reserved ??= new ReservedNames(this.lines));
+    return this.matchesObject && (this.cachedReservedNames ??= new ReservedNames(this.lines));
   }
 
   /**
@@ -241,11 +241,11 @@ export class SubjectPolicy {
 
   /** Whether a payment by the subject may open this account in a ledger with `auto_open`. */
   mayOpenByPaying(ledger: string, name: string): boolean {
-    const reserved = this.policy.reservedNames;
-    if (!reserved || this.allowsAll('transfer') || this.allows('open', accountObject('open', ledger, name)))
+    const cachedReservedNames = this.policy.reservedNames;
+    if (!cachedReservedNames || this.allowsAll('transfer') || this.allows('open', accountObject('open', ledger, name)))
       return true;
     const mayDebit = this.allows('transfer', accountObject('debit', ledger, name));
-    return reserved.mayOpen(ledger, name, this.actionRules('transfer').lines, mayDebit);
+    return cachedReservedNames.mayOpen(ledger, name, this.actionRules('transfer').lines, mayDebit);
   }
 
   private actionRules(action: Action): { readonly lines: readonly string[][]; readonly all: boolean } {
@@ -295,13 +295,13 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
   for (const [at, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const location = `Line ${at + 1} of the policy, ${JSON.stringify(line)}`;
-    const lengthsBefore = kinds.map(([, { policy }]) => policy.length);
+    const lineCountsBefore = kinds.map(([, { policy }]) => policy.length);
     try {
       Helper.loadPolicyLine(line, model);
     } catch (error) {
       throw new PolicyError(`${location}, cannot be read: ${clauseOf(error)}.`, { cause: error });
     }
-    const [kind, assertion] = kinds.find(([, { policy }], i) => policy.length > (lengthsBefore[i] ?? 0)) ?? [];
+    const [kind, assertion] = kinds.find(([, { policy }], i) => policy.length > (lineCountsBefore[i] ?? 0)) ?? [];
     if (kind === undefined || !assertion) {
       throw new PolicyError(`${location}, must begin with ${kinds.map(([name]) => name).join(' or ')}.`);
     }
@@ -315,11 +315,11 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
 }
 
 function checkPermissionLine([, object = '', action = '']: readonly string[], location: string): void {
-  const objects = (OBJECT_PATTERNS as Partial<Record<string, RegExp>>)[action];
-  if (!objects) {
+  const objectPattern = (OBJECT_PATTERNS as Partial<Record<string, RegExp>>)[action];
+  if (!objectPattern) {
     throw new PolicyError(`${location}, has the unknown action "${action}"; there are ${ACTIONS.join(', ')}.`);
   }
-  if (objects.test(object)) return;
+  if (objectPattern.test(object)) return;
   const examples: Partial<Record<string, string>> = {
     open: '*, ledger/EUR or account/USD/shop:*',
     transfer: '*, debit/USD/shop:* or credit/USD/*',
@@ -334,9 +334,9 @@ function checkPermissionLine([, object = '', action = '']: readonly string[], lo
 }
 
 function definition(model: Model, section: string): Assertion {
-  const found = model.model.get(section)?.get(section);
-  if (!found) throw new PolicyError(`The model has no definition of "${section}".`);
-  return found;
+  const sectionAssertion = model.model.get(section)?.get(section);
+  if (!sectionAssertion) throw new PolicyError(`The model has no definition of "${section}".`);
+  return sectionAssertion;
 }
 
 /**

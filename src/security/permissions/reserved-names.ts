@@ -20,17 +20,17 @@ export class ReservedNames {
   /**
    * The lines that let a subject open, read or debit accounts, keyed by the account name or name prefix in the line.
    */
-  private readonly owned = new Map<string, NameLine[]>();
+  private readonly ownedNameLines = new Map<string, NameLine[]>();
 
   /** @param lines policy lines, each with subject, object and action */
   constructor(lines: readonly (readonly string[])[]) {
-    const seen = new Set<string>();
+    const seenKeys = new Set<string>();
     for (const fields of lines) {
-      const line = nameLine(fields);
+      const line = parseNameLine(fields);
       const key = fields.slice(1).join(' ');
-      if (!line || line.kind === 'credit' || seen.has(key)) continue;
-      seen.add(key);
-      this.owned.set(line.start, [...(this.owned.get(line.start) ?? []), line]);
+      if (!line || line.kind === 'credit' || seenKeys.has(key)) continue;
+      seenKeys.add(key);
+      this.ownedNameLines.set(line.start, [...(this.ownedNameLines.get(line.start) ?? []), line]);
     }
   }
 
@@ -43,11 +43,11 @@ export class ReservedNames {
     // The name is reserved for another tenant only if that tenant's line matches the name more specifically than the
     // caller's own lines do.
     const lengths = callerLines
-      .map(nameLine)
+      .map(parseNameLine)
       .map((line) => (line?.ledger === ledger && matches(line, name) ? line.start.length : 0));
     const claims: NameLine[] = [];
     for (let length = Math.max(0, ...lengths) + 1; length <= name.length; length++) {
-      claims.push(...(this.owned.get(name.slice(0, length)) ?? []).filter((line) => matches(line, name)));
+      claims.push(...(this.ownedNameLines.get(name.slice(0, length)) ?? []).filter((line) => matches(line, name)));
     }
     if (claims.length === 0) return true;
     // The name's owner could never use the name if the account were opened in a ledger where that owner has no
@@ -57,7 +57,7 @@ export class ReservedNames {
   }
 }
 
-function nameLine([, object = '', action = '']: readonly string[]): NameLine | undefined {
+function parseNameLine([, object = '', action = '']: readonly string[]): NameLine | undefined {
   const [, kind, ledger = '', start = '', star] = ACCOUNT_OBJECT_PATTERN.exec(object) ?? [];
   return kind === undefined ? undefined : { kind, ledger, start, isPrefix: star === '*', action };
 }

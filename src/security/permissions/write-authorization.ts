@@ -43,8 +43,8 @@ export interface Writes {
 }
 
 /** Word offsets in a packed row. */
-const DEBIT_AT = 4;
-const CREDIT_AT = 6;
+const DEBIT_WORD_INDEX = 4;
+const CREDIT_WORD_INDEX = 6;
 
 /**
  * Rejects with a RefusedError unless the caller is permitted to make all of the writes.
@@ -81,25 +81,25 @@ export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerRe
 export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader, skipsTransfers: boolean): void {
   const touch = (ref: AccountRef | undefined): unknown =>
     ref && ('name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle));
-  const touchStored = (id: TransferId): void => {
+  const touchStoredTransfer = (id: TransferId): void => {
     const view = reader.transferById(id);
     if (view) for (const handle of [view.debitHandle, view.creditHandle]) touch({ handle });
   };
   for (const { account } of lookedUp) touch(account);
   for (const command of commands) {
     if (command.kind === 'update_account') touch(command.account);
-    else if (command.kind === 'split') for (const name of namesIn(command)) touch({ name });
-    else if (command.kind === 'label_transfer' && !skipsTransfers) touchStored(command.id);
+    else if (command.kind === 'split') for (const name of accountNamesOfSplit(command)) touch({ name });
+    else if (command.kind === 'label_transfer' && !skipsTransfers) touchStoredTransfer(command.id);
     if (command.kind !== 'transfer' && command.kind !== 'refer') continue;
     for (const { account } of command.conditions ?? []) touch({ name: account });
     if (skipsTransfers) continue;
     touch(command.debit);
     touch(command.credit);
-    if (command.kind === 'refer' && !(command.debit && command.credit)) touchStored(command.to);
+    if (command.kind === 'refer' && !(command.debit && command.credit)) touchStoredTransfer(command.to);
   }
 }
 
-function namesIn({ request }: SplitCommand): readonly string[] {
+function accountNamesOfSplit({ request }: SplitCommand): readonly string[] {
   if (request === undefined) return [];
   const { order, conditions } = request;
   const parties =
@@ -172,9 +172,9 @@ class WriteAuthorizer {
       if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
       if (command.conditions) this.conditions(command.conditions);
       if (mayTransferAll) return command;
-      if (command.kind === 'refer') return this.refer(command);
+      if (command.kind === 'refer') return this.authorizeReferringCommand(command);
       this.authorizeTransfer(command);
-      if (hasReferringCommand) this.remember(command, command);
+      if (hasReferringCommand) this.rememberParties(command, command);
       return command;
     });
   }
@@ -189,9 +189,9 @@ class WriteAuthorizer {
     if (grants.allowsAll('transfer')) return;
     const words = wordsOf(rows, rows.length);
     for (let at = 0; at < words.length; at += PACKED_ROW_WORDS) {
-      const debit = joinWords(word(words, at + DEBIT_AT), word(words, at + DEBIT_AT + 1));
+      const debit = joinWords(word(words, at + DEBIT_WORD_INDEX), word(words, at + DEBIT_WORD_INDEX + 1));
       if (grants.cachedDecision('debit', debit) !== true) visit('debit', debit);
-      const credit = joinWords(word(words, at + CREDIT_AT), word(words, at + CREDIT_AT + 1));
+      const credit = joinWords(word(words, at + CREDIT_WORD_INDEX), word(words, at + CREDIT_WORD_INDEX + 1));
       if (grants.cachedDecision('credit', credit) !== true) visit('credit', credit);
     }
   }
@@ -201,8 +201,8 @@ class WriteAuthorizer {
     else if (command.kind === 'update_account') this.account('open', command.account, '');
     else if (command.kind === 'open_account')
       this.authorize('open', accountObject('open', command.ledger, command.name));
-    else if (command.kind === 'split') this.split(command);
-    else if (command.kind === 'label_transfer') this.labelTransfer(command);
+    else if (command.kind === 'split') this.authorizeSplit(command);
+    else if (command.kind === 'label_transfer') this.authorizeLabelTransfer(command);
     // All other commands are written only by the node itself.
     else throw this.access.refusal('admin', EVERYTHING);
     return command;
@@ -220,7 +220,7 @@ class WriteAuthorizer {
    * Authorizes a split by checking every account that the state machine can choose. The state machine refuses a target
    * whose accounts differ from the accounts that were authorized.
    */
-  private split({ request }: SplitCommand): void {
+  private authorizeSplit({ request }: SplitCommand): void {
     if (request === undefined) return;
     const { order, ledger, conditions } = request;
     this.conditions(conditions);
@@ -242,7 +242,7 @@ class WriteAuthorizer {
    * Authorizes a change of a transfer's labels. The change is allowed if the caller may make that transfer. A refusal
    * names no account, because the request named no account.
    */
-  private labelTransfer({ id }: LabelTransferCommand): void {
+  private authorizeLabelTransfer({ id }: LabelTransferCommand): void {
     if (this.grants.allowsAll('transfer')) return;
     const view = this.reader.transferById(id);
     const payer = view && this.reader.accountByHandle(view.debitHandle);
@@ -252,10 +252,10 @@ class WriteAuthorizer {
   }
 
   private authorizeTransfer({ debit, credit, ledger }: TransferCommand): void {
-    const debited = this.account('debit', debit, ledger);
-    const credited = this.account('credit', credit, ledger);
-    if (!debited) this.authorizeAutoOpen(debit, ledger);
-    if (!credited) this.authorizeAutoOpen(credit, ledger);
+    const debitedAccount = this.account('debit', debit, ledger);
+    const creditedAccount = this.account('credit', credit, ledger);
+    if (!debitedAccount) this.authorizeAutoOpen(debit, ledger);
+    if (!creditedAccount) this.authorizeAutoOpen(credit, ledger);
   }
 
   /**
@@ -265,27 +265,28 @@ class WriteAuthorizer {
    * authorized accounts are therefore added to the returned command. The state machine refuses the command if the
    * referenced transfer has different accounts.
    */
-  private refer(command: ReferringCommand): ReferringCommand {
+  private authorizeReferringCommand(command: ReferringCommand): ReferringCommand {
     const { action, to, debit, credit, ledger } = command;
     if (debit) this.account('debit', debit, ledger);
     if (credit) this.account('credit', credit, ledger);
-    const claimed = this.partiesById.get(formatId(to));
-    const other = debit && credit ? { debit, credit, ledger } : (claimed ?? this.authorizeStored(command));
+    const claimedParties = this.partiesById.get(formatId(to));
+    const other =
+      debit && credit ? { debit, credit, ledger } : (claimedParties ?? this.authorizeStoredTransfer(command));
     const [from, into] = action === 'reverse' ? [other.credit, other.debit] : [other.debit, other.credit];
     const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
-    if (claimed && !debit) this.account('debit', from, parties.ledger);
-    if (claimed && !credit) this.account('credit', into, parties.ledger);
-    this.remember(command, parties);
+    if (claimedParties && !debit) this.account('debit', from, parties.ledger);
+    if (claimedParties && !credit) this.account('credit', into, parties.ledger);
+    this.rememberParties(command, parties);
     // A stored transfer never changes, so its accounts need not be added to the command. The exception is a command
     // that names an account, because that account could select a different transfer in another partition.
-    return claimed || debit || credit ? { ...command, ...parties } : command;
+    return claimedParties || debit || credit ? { ...command, ...parties } : command;
   }
 
   /**
    * Authorizes the accounts that the command omits. An unknown transfer and another tenant's transfer get the same
    * refusal.
    */
-  private authorizeStored({ action, to, debit, credit }: ReferringCommand): Parties {
+  private authorizeStoredTransfer({ action, to, debit, credit }: ReferringCommand): Parties {
     const view = this.reader.transferById(to);
     const payer = view && this.reader.accountByHandle(view.debitHandle);
     const payee = view && this.reader.accountByHandle(view.creditHandle);
@@ -304,7 +305,7 @@ class WriteAuthorizer {
    * Records a transfer's accounts for later commands of the call. If several transfers have the same id, the first
    * transfer is kept.
    */
-  private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
+  private rememberParties({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
     const key = formatId(id);
     if (!this.partiesById.has(key)) this.partiesById.set(key, { debit, credit, ledger });
   }
@@ -341,11 +342,11 @@ class WriteAuthorizer {
   private allowsMissing(operation: AccountOperation, ref: AccountRef, ledger: string): boolean {
     const action = actionOf(operation);
     if (this.grants.allowsAll(action)) return true;
-    const allowsIn = (code: string): boolean =>
+    const isAllowedInLedger = (code: string): boolean =>
       'name' in ref && this.grants.allows(action, accountObject(operation, code, ref.name));
-    if ('name' in ref && ledger !== '') return allowsIn(ledger);
+    if ('name' in ref && ledger !== '') return isAllowedInLedger(ledger);
     if (!this.options.isUpToDate) throw new StateMayBeStale();
-    return 'name' in ref && this.reader.ledgers().every(({ code }) => allowsIn(code));
+    return 'name' in ref && this.reader.ledgers().every(({ code }) => isAllowedInLedger(code));
   }
 
   /**

@@ -32,15 +32,19 @@ export async function readActivity(
     value: { scale },
   } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => existingLedger(reader, code));
   const query = { kind: 'activity', ledger: code, from } as const;
-  const parts = await withTimeout(queryEveryPartition(ledger, query, budget.workMs), budget.timeoutMs, 'read');
+  const partitionResults = await withTimeout(
+    queryEveryPartition(ledger, query, budget.workMs),
+    budget.timeoutMs,
+    'read',
+  );
   const countOf = (rows: readonly { count: number }[]): number => rows.reduce((total, { count }) => total + count, 0);
   const amountOf = (rows: readonly { amount: string }[]): string =>
     formatMinor(
       rows.reduce((total, { amount }) => total + parseMinorUnits(amount, scale), 0n),
       scale,
     );
-  const rows = parts.flatMap(({ days }) => days);
-  const holds = parts.map((part) => part.holds);
+  const rows = partitionResults.flatMap(({ days }) => days);
+  const holds = partitionResults.map((part) => part.holds);
   const days = sortedGroups(
     rows.filter(({ result }) => result === 'ok'),
     ({ day }) => day,
@@ -55,7 +59,7 @@ export async function readActivity(
       .map(([result, own]) => ({ result, transfers: countOf(own) }))
       .sort((a, b) => b.transfers - a.transfers),
     holds: { count: countOf(holds), amount: amountOf(holds) },
-    complete: parts.every(({ isComplete }) => isComplete),
+    complete: partitionResults.every(({ isComplete }) => isComplete),
   };
 }
 

@@ -13,7 +13,7 @@ export interface Sums {
   readonly credits: bigint;
 }
 
-export interface NamedSums extends Sums {
+export interface AccountSums extends Sums {
   readonly name: string;
   /** Index of the matching entry in the chart of accounts, or -1 if there is none. */
   readonly entry: number;
@@ -47,15 +47,15 @@ export async function partitionSums(
   query: Omit<SumsQuery, 'kind' | 'inTransitPrefix'>,
   scale: number,
   deadlineMs: number,
-): Promise<NamedSums[][]> {
+): Promise<AccountSums[][]> {
   const { partitionCount } = ledger;
   const sumsQuery: SumsQuery = {
     ...query,
     kind: 'sums',
     ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
   };
-  const parts = await queryEveryPartition(ledger, sumsQuery, deadlineMs);
-  return parts.map(({ sums }) =>
+  const partitionResults = await queryEveryPartition(ledger, sumsQuery, deadlineMs);
+  return partitionResults.map(({ sums }) =>
     sums.map(({ opening, debits, credits, ...rest }) => ({
       ...rest,
       opening: parseMinorUnits(opening, scale),

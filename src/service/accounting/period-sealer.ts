@@ -5,7 +5,7 @@ import { type LedgerView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { compareNames, SealTree } from '../../proof/period-seal';
 import { ApiError } from '../errors';
-import { closingOf, isInTransit, type NamedSums, partitionSums } from './partition-sums';
+import { closingOf, isInTransit, type AccountSums, partitionSums } from './partition-sums';
 
 const ACCOUNTS_PER_QUERY = 20_000;
 /** Number of accounts to hash before yielding to the event loop. Hashing them takes a few milliseconds. */
@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 20;
  * the most recently closed period.
  */
 export class PeriodSealer {
-  private last: { readonly key: string; readonly tree: Promise<SealTree>; hasFinished: boolean } | undefined;
+  private lastBuild: { readonly key: string; readonly tree: Promise<SealTree>; hasFinished: boolean } | undefined;
 
   constructor(private readonly ledger: Ledger) {}
 
@@ -28,19 +28,19 @@ export class PeriodSealer {
    */
   treeOf(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     const key = `${view.code} ${period.before}`;
-    if (this.last?.key === key) return this.last.tree;
-    if (this.last?.hasFinished === false) {
+    if (this.lastBuild?.key === key) return this.lastBuild.tree;
+    if (this.lastBuild?.hasFinished === false) {
       const message = 'This node is computing the closing balances of another period. Try again shortly.';
       return Promise.reject(new ApiError('SEAL_IN_PROGRESS', message));
     }
-    const current = { key, tree: this.build(view, period), hasFinished: false };
-    this.last = current;
+    const newBuild = { key, tree: this.build(view, period), hasFinished: false };
+    this.lastBuild = newBuild;
     // A failed build is removed from the cache. Its error reaches the callers through the returned promise.
-    current.tree.then(
-      () => (current.hasFinished = true),
-      () => (this.last = undefined),
+    newBuild.tree.then(
+      () => (newBuild.hasFinished = true),
+      () => (this.lastBuild = undefined),
     );
-    return current.tree;
+    return newBuild.tree;
   }
 
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
@@ -96,9 +96,9 @@ export class PeriodSealer {
  * Merges one page from each partition. The pages may end at different account names, so the merge stops at the last
  * name that all pages cover. `end` is that name, or undefined if no more pages follow.
  */
-function mergedPage(pages: readonly NamedSums[][]): { accounts: NamedSums[]; end: string | undefined } {
-  const ends = pages.flatMap((page) => page[ACCOUNTS_PER_QUERY - 1]?.name ?? []);
-  const [end] = ends.sort(compareNames);
+function mergedPage(pages: readonly AccountSums[][]): { accounts: AccountSums[]; end: string | undefined } {
+  const lastNamesOfFullPages = pages.flatMap((page) => page[ACCOUNTS_PER_QUERY - 1]?.name ?? []);
+  const [end] = lastNamesOfFullPages.sort(compareNames);
   const accounts = pages.flat().filter(({ name }) => end === undefined || compareNames(name, end) <= 0);
   return { accounts: accounts.sort((a, b) => compareNames(a.name, b.name)), end };
 }

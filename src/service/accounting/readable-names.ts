@@ -8,8 +8,8 @@ import { checkLedgerCode } from './ledger-lookup';
  */
 export function authorizeNames(access: Access, ledger: string, prefix: string): void {
   checkLedgerCode(ledger);
-  const start = accountObject('read', ledger, prefix);
-  access.require(`read ${start}*`, () => {
-    if (!access.grants.allowsPrefix('read', start)) throw access.refusal('read', `${start}*`);
+  const objectPrefix = accountObject('read', ledger, prefix);
+  access.require(`read ${objectPrefix}*`, () => {
+    if (!access.grants.allowsPrefix('read', objectPrefix)) throw access.refusal('read', `${objectPrefix}*`);
   });
 }

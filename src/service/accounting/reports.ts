@@ -13,7 +13,7 @@ import { withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type Read, readAt } from '../ledger/reads';
 import { existingLedger } from './ledger-lookup';
-import { addSums, closingOf, isInTransit, type NamedSums, NO_SUMS, partitionSums, type Sums } from './partition-sums';
+import { addSums, closingOf, isInTransit, type AccountSums, NO_SUMS, partitionSums, type Sums } from './partition-sums';
 import { authorizeNames } from './readable-names';
 
 export const REPORT_KINDS = ['trial-balance', 'balance-sheet', 'income'] as const;
@@ -87,13 +87,17 @@ export async function readReport(
     ...definedFields({ from, to }),
     ...(depth > 0 && { depth }),
   };
-  const parts = await withTimeout(partitionSums(ledger, query, value.scale, budget.workMs), budget.timeoutMs, 'read');
-  const sums = typedSums(ledger, parts.flat(), chart);
-  if (sums.length > MAX_REPORT_ROWS || parts.some((part) => part.length > MAX_REPORT_ROWS)) {
+  const partitionResults = await withTimeout(
+    partitionSums(ledger, query, value.scale, budget.workMs),
+    budget.timeoutMs,
+    'read',
+  );
+  const sums = typedSums(ledger, partitionResults.flat(), chart);
+  if (sums.length > MAX_REPORT_ROWS || partitionResults.some((part) => part.length > MAX_REPORT_ROWS)) {
     const message = `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth, or a prefix.`;
     throw invalid('depth', 'REPORT_TOO_LARGE', message);
   }
-  return { value: { ...report(request.kind, sums, value.scale), closed }, position };
+  return { value: { ...buildReport(request.kind, sums, value.scale), closed }, position };
 }
 
 function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string {
@@ -104,8 +108,8 @@ function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string
     throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
   }
   if (depth > MAX_REPORT_DEPTH) throw invalid('depth', 'FILTER_INVALID', `The depth is at most ${MAX_REPORT_DEPTH}.`);
-  const normalised = prefix === '' ? '' : normaliseName(prefix);
-  if (normalised !== undefined) return normalised;
+  const normalisedPrefix = prefix === '' ? '' : normaliseName(prefix);
+  if (normalisedPrefix !== undefined) return normalisedPrefix;
   throw invalid('prefix', 'FILTER_INVALID', 'The prefix is not the beginning of a valid account name.');
 }
 
@@ -119,17 +123,17 @@ function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart
 }
 
 /** Merges the sums of all partitions into one row per name and account type. */
-function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | undefined): TypedSums[] {
-  const withoutInTransit = sums.filter(({ name }) => !isInTransit(ledger, name));
+function typedSums(ledger: Ledger, sums: readonly AccountSums[], chart: Chart | undefined): TypedSums[] {
+  const ordinaryAccountSums = sums.filter(({ name }) => !isInTransit(ledger, name));
   const rows = mergeRows(
-    withoutInTransit.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
+    ordinaryAccountSums.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
     ({ name, type }) => `${type} ${name}`,
   );
   // Every cross-partition transfer passes through two in-transit accounts, so only the net amounts of those accounts
   // are meaningful.
   const { opening, debits, credits } = sums.filter(({ name }) => isInTransit(ledger, name)).reduce(addSums, NO_SUMS);
   const smallerSide = debits < credits ? debits : credits;
-  const inTransit = {
+  const inTransitSums = {
     name: IN_TRANSIT_ROW,
     type: undefined,
     accounts: 0,
@@ -137,7 +141,7 @@ function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | un
     debits: debits - smallerSide,
     credits: credits - smallerSide,
   };
-  if (opening !== 0n || debits !== credits) rows.push(inTransit);
+  if (opening !== 0n || debits !== credits) rows.push(inTransitSums);
   return rows.sort((a, b) => compareNames(a.name, b.name) || typeOrder(a) - typeOrder(b));
 }
 
@@ -145,32 +149,32 @@ function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | un
  * Adds up the rows that have the same key. A merged row has an account type only if all its parts have the same type.
  */
 function mergeRows(rows: readonly TypedSums[], keyOf: (row: TypedSums) => string): TypedSums[] {
-  const byKey = new Map<string, TypedSums>();
+  const sumsByKey = new Map<string, TypedSums>();
   for (const row of rows) {
-    const sum = byKey.get(keyOf(row));
+    const sum = sumsByKey.get(keyOf(row));
     const type = sum === undefined || sum.type === row.type ? row.type : undefined;
-    byKey.set(keyOf(row), { ...addSums(sum ?? NO_SUMS, row), name: row.name, type });
+    sumsByKey.set(keyOf(row), { ...addSums(sum ?? NO_SUMS, row), name: row.name, type });
   }
-  return [...byKey.values()];
+  return [...sumsByKey.values()];
 }
 
 function typeOrder({ type }: TypedSums): number {
   return type ? ACCOUNT_TYPES.indexOf(type) : ACCOUNT_TYPES.length;
 }
 
-function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Omit<Report, 'closed'> {
+function buildReport(kind: ReportKind, sums: readonly TypedSums[], scale: number): Omit<Report, 'closed'> {
   const isIncomeOrExpense = ({ type }: TypedSums): boolean => type === 'income' || type === 'expense';
   const reportedSums = sums.filter((row) => kind === 'trial-balance' || isIncomeOrExpense(row) === (kind === 'income'));
-  const text = (minor: bigint): string => formatMinor(minor, scale);
+  const formatAmount = (minor: bigint): string => formatMinor(minor, scale);
   const rowOf = (row: TypedSums): ReportRow => ({
     name: row.name,
     type: row.type ?? null,
     accounts: row.accounts,
-    opening: text(row.opening),
-    debits: text(row.debits),
-    credits: text(row.credits),
-    closing: text(closingOf(row)),
-    amount: text(onNormalSide(row.type, kind === 'income' ? row.credits - row.debits : closingOf(row))),
+    opening: formatAmount(row.opening),
+    debits: formatAmount(row.debits),
+    credits: formatAmount(row.credits),
+    closing: formatAmount(closingOf(row)),
+    amount: formatAmount(onNormalSide(row.type, kind === 'income' ? row.credits - row.debits : closingOf(row))),
   });
   const types = mergeRows(reportedSums, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
   const income = sums.filter(isIncomeOrExpense).reduce(addSums, NO_SUMS);
@@ -178,6 +182,6 @@ function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Om
     rows: (kind === 'trial-balance' ? mergeRows(reportedSums, ({ name }) => name) : reportedSums).map(rowOf),
     types: types.map((row) => rowOf({ ...row, name: row.type ?? '' })),
     total: rowOf({ ...reportedSums.reduce(addSums, NO_SUMS), name: '', type: undefined }),
-    net_income: text(income.credits - income.debits),
+    net_income: formatAmount(income.credits - income.debits),
   };
 }

@@ -41,20 +41,27 @@ export async function readTotals(
   const { value: view, position } = await readAt(ledger, consistency, budget, (reader) =>
     existingLedger(reader, request.ledger),
   );
-  const query = { ...endOf(request.at, ledger), ledger: view.code, pattern, depth: 0, limit: 1 };
-  const parts = await withTimeout(partitionSums(ledger, query, view.scale, budget.workMs), budget.timeoutMs, 'read');
-  const sums = parts.flat().reduce(addSums, NO_SUMS);
-  const text = (minor: bigint): string => formatMinor(minor, view.scale);
+  const query = { ...queryEndOf(request.at, ledger), ledger: view.code, pattern, depth: 0, limit: 1 };
+  const partitionResults = await withTimeout(
+    partitionSums(ledger, query, view.scale, budget.workMs),
+    budget.timeoutMs,
+    'read',
+  );
+  const sums = partitionResults.flat().reduce(addSums, NO_SUMS);
+  const formatAmount = (minor: bigint): string => formatMinor(minor, view.scale);
   const value = {
     accounts: sums.accounts,
-    debits_posted: text(sums.debits),
-    credits_posted: text(sums.credits),
-    posted: text(closingOf(sums)),
+    debits_posted: formatAmount(sums.debits),
+    credits_posted: formatAmount(sums.credits),
+    posted: formatAmount(closingOf(sums)),
   };
   return { value, position };
 }
 
-function endOf(at: HistoryPoint | undefined, ledger: Ledger): Pick<SumsQuery, 'by' | 'to' | 'lastOffset' | 'onlyOpen'> {
+function queryEndOf(
+  at: HistoryPoint | undefined,
+  ledger: Ledger,
+): Pick<SumsQuery, 'by' | 'to' | 'lastOffset' | 'onlyOpen'> {
   if (at === undefined) return { by: 'posting' };
   // A query by effective time must include accounts that were opened after that time, because they can have back-dated
   // postings. By posting time, an account has no postings from before it was opened.

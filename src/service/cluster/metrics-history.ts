@@ -26,7 +26,7 @@ interface Counters {
 
 export class MetricsHistory {
   samples: readonly MetricsSample[] = [];
-  private last: Counters | undefined;
+  private lastCounters: Counters | undefined;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly node: Pick<Backend, 'cluster' | 'ledger'>) {}
@@ -43,24 +43,24 @@ export class MetricsHistory {
   sample(nowMs: number, monotonicMs: number): void {
     const { groups, projection, projectionLagRecords, disk } = this.node.cluster.status({ allGroups: true });
     const { bounds, counts } = this.node.ledger.writeTimes;
-    const { last } = this;
-    this.last = {
+    const { lastCounters } = this;
+    this.lastCounters = {
       monotonicMs,
       offsets: new Map(groups.map(({ group, nextOffset }) => [group, nextOffset])),
       writes: [...counts],
     };
-    if (!last) return;
+    if (!lastCounters) return;
     // Ignore a Raft group that was opened since the last sample, because the records that it already had are not new
     // writes.
-    const records = groups.reduce(
-      (total, { group, nextOffset }) => total + nextOffset - (last.offsets.get(group) ?? nextOffset),
+    const newRecordCount = groups.reduce(
+      (total, { group, nextOffset }) => total + nextOffset - (lastCounters.offsets.get(group) ?? nextOffset),
       0,
     );
-    const writes = this.last.writes.map((count, i) => count - (last.writes[i] ?? 0));
+    const writes = this.lastCounters.writes.map((count, i) => count - (lastCounters.writes[i] ?? 0));
     const time = Math.round(nowMs / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS * 1_000;
     const sample = {
       time,
-      records_per_second: Math.round((10_000 * records) / (monotonicMs - last.monotonicMs)) / 10,
+      records_per_second: Math.round((10_000 * newRecordCount) / (monotonicMs - lastCounters.monotonicMs)) / 10,
       write_p50_ms: quantileMs(writes, bounds, 0.5),
       write_p99_ms: quantileMs(writes, bounds, 0.99),
       unapplied_entries: groups.reduce(
@@ -76,10 +76,10 @@ export class MetricsHistory {
 
 /** Estimates a quantile, assuming as Prometheus does that the values within a bucket are evenly distributed. */
 function quantileMs(counts: readonly number[], boundsInSeconds: readonly number[], fraction: number): number | null {
-  let remaining = fraction * counts.reduce((total, count) => total + count, 0);
-  if (remaining === 0) return null;
-  const at = counts.findIndex((count) => (remaining -= count) <= 0);
-  const low = boundsInSeconds[at - 1] ?? 0;
-  const high = boundsInSeconds[at] ?? low;
-  return Math.round(100_000 * (high + (remaining / (counts[at] ?? 1)) * (high - low))) / 100;
+  let remainingCount = fraction * counts.reduce((total, count) => total + count, 0);
+  if (remainingCount === 0) return null;
+  const at = counts.findIndex((count) => (remainingCount -= count) <= 0);
+  const lowerBound = boundsInSeconds[at - 1] ?? 0;
+  const upperBound = boundsInSeconds[at] ?? lowerBound;
+  return Math.round(100_000 * (upperBound + (remainingCount / (counts[at] ?? 1)) * (upperBound - lowerBound))) / 100;
 }

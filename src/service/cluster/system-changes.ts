@@ -28,8 +28,11 @@ export async function changeSystem(
     budget.timeoutMs,
     'write',
   );
-  const applied = firstPartition.barrier({ level: 'AT_LEAST', token: firstPartition.tokenFor(index) }, budget.workMs);
-  await withTimeout(applied, budget.timeoutMs, 'write');
+  const appliedBarrier = firstPartition.barrier(
+    { level: 'AT_LEAST', token: firstPartition.tokenFor(index) },
+    budget.workMs,
+  );
+  await withTimeout(appliedBarrier, budget.timeoutMs, 'write');
   return decodeOutcomeRow(outcomes, 0);
 }
 

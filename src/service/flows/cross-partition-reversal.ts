@@ -10,12 +10,12 @@ import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { followUpLegs, type Remainder } from '../../ledger/splits/follow-up-legs';
-import { type FollowUp, type Leg, legTransfer, type SplitRequest, targetChoice } from '../../ledger/splits/split';
+import { type FollowUp, type Leg, legTransfer, type SplitRequest, targetLegSelector } from '../../ledger/splits/split';
 import { requestDigest } from '../../ledger/splits/split-codec';
 import { type CallContext } from '../call-context';
 import { ApiError } from '../errors';
 import { type FlowResult, type FlowServices, refusedFlow, runTransaction } from './run-flow';
-import { reversedOf } from './transaction-state';
+import { reversedAmountOf } from './transaction-state';
 import { infoOf } from '../ledger/item-error';
 
 /**
@@ -34,30 +34,30 @@ export async function reverseAcrossPartitions(
   const digest = requestDigest(request).toString('hex');
   const ids = payments.map((_, target) => derivedId(request.id, `${digest} ${target}`));
   const { refused, legs } = await ledger.lookUp(context.budget.workMs, (reader) => {
-    const earlier = ids.flatMap((id) => reader.transferById(id) ?? []);
-    const failed = earlier.find(({ result }) => result !== ResultCode.OK);
+    const earlierTransfers = ids.flatMap((id) => reader.transferById(id) ?? []);
+    const failedTransfer = earlierTransfers.find(({ result }) => result !== ResultCode.OK);
     const remainders = (): Remainder[] => payments.map((payment) => remainderOf(reader, payment));
     return {
-      refused: failed,
+      refused: failedTransfer,
       legs:
-        (failed ? undefined : earlierLegs(reader, request.id, ids, earlier.length > 0)) ??
+        (failedTransfer ? undefined : earlierLegs(reader, request.id, ids, earlierTransfers.length > 0)) ??
         followUpLegs(request.order, request.amount, remainders()),
     };
   });
   const refusal = refused && refusedFlow(ledger, request.id, refused.result, refused);
   if (typeof legs === 'number') return refusal ?? refusedFlow(ledger, request.id, legs);
-  const size = legs.length;
+  const legCount = legs.length;
   const commands = legs.map((leg, index) => {
-    const conditions = conditionsOfMember(request.conditions, index, size);
-    const position = { id: ids[leg.selector >>> 1] as TransferId, index, size };
+    const conditions = conditionsOfMember(request.conditions, index, legCount);
+    const position = { id: ids[leg.selector >>> 1] as TransferId, index, size: legCount };
     return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
   });
   if (!refusal) return runTransaction(services, request, commands, isDryRun, context);
   // The first attempt failed, and only its failed transfer was stored. Its response can be reproduced as long as the
   // amount is still divided in the same way. The stored failure guarantees that the transfers are refused again.
   if (!commands.some(({ id }) => formatId(id) === refused.id)) return refusal;
-  const repeated = await runTransaction(services, request, commands, isDryRun, context);
-  return infoOf(repeated.outcome).name === infoOf(refusal.outcome).name ? repeated : refusal;
+  const transactionResult = await runTransaction(services, request, commands, isDryRun, context);
+  return infoOf(transactionResult.outcome).name === infoOf(refusal.outcome).name ? transactionResult : refusal;
 }
 
 /**
@@ -88,9 +88,9 @@ function earlierLegs(
   }
   if (transaction === undefined) return undefined;
   if (!hasTransfers) return ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
-  const texts = ids.map(formatId);
+  const idTexts = ids.map(formatId);
   return transaction.members.map(({ transfer }) => ({
-    selector: targetChoice(texts.indexOf(transfer.id)),
+    selector: targetLegSelector(idTexts.indexOf(transfer.id)),
     amount: transfer.moved,
   }));
 }
@@ -99,7 +99,7 @@ function remainderOf(reader: LedgerReader, payment: TransferView): Remainder {
   const { number = 0, scale = 0, rounding = 'reject' } = payment.ledger ?? {};
   return {
     ledger: { number, scale, halfUp: rounding === 'half_up' },
-    left: payment.moved - reversedOf(reader, payment),
+    left: payment.moved - reversedAmountOf(reader, payment),
     refusal: ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED,
   };
 }

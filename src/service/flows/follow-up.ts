@@ -28,7 +28,7 @@ interface TargetTransfer {
  * Upper bounds of the delays before successive retries of a reversal. The actual delays are random, so that concurrent
  * reversals do not collide again.
  */
-const MAX_PAUSES_MS = [10, 20, 50, 100, 200, 400, 800];
+const RETRY_PAUSE_LIMITS_MS = [10, 20, 50, 100, 200, 400, 800];
 
 export async function followUp(
   services: FlowServices,
@@ -36,24 +36,24 @@ export async function followUp(
   request: FollowUpRequest,
   context: CallContext,
 ): Promise<FlowResult> {
-  let result = await attempt(services, action, request, context);
-  for (const pauseMs of MAX_PAUSES_MS) {
+  let result = await attemptFollowUp(services, action, request, context);
+  for (const pauseMs of RETRY_PAUSE_LIMITS_MS) {
     if (action !== 'reverse' || !lostToConcurrentReversal(result)) break;
     if (performance.now() + pauseMs > context.receivedAt + context.budget.workMs) break;
     await pause(Math.random() * pauseMs);
-    result = await attempt(services, action, request, context);
+    result = await attemptFollowUp(services, action, request, context);
   }
   return result;
 }
 
-async function attempt(
+async function attemptFollowUp(
   services: FlowServices,
   action: Action,
   request: FollowUpRequest,
   context: CallContext,
 ): Promise<FlowResult> {
   const { ledger } = services;
-  const shared = sharedFieldsOf(request, ledger.reader);
+  const sharedFields = sharedFieldsOf(request, ledger.reader);
   const transaction = normaliseId(request.transaction);
   if (transaction === undefined) throw fieldError('id_invalid', 'transaction');
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
@@ -72,7 +72,7 @@ async function attempt(
   if (first === undefined) {
     const result =
       action === 'reverse' ? ResultCode.REVERSED_TRANSFER_NOT_POSTED : ResultCode.PENDING_TRANSFER_NOT_PENDING;
-    return refusedFlow(ledger, shared.id, result);
+    return refusedFlow(ledger, sharedFields.id, result);
   }
   const amount =
     request.amount === undefined ? undefined : positiveDecimalOf(request.amount, 'amount', first.transfer.ledger);
@@ -82,7 +82,7 @@ async function attempt(
     keepRest: request.keep_rest,
     targets: found.map((one) => targetOf(action, one)),
   };
-  const split = { ...shared, order, amount, ledger: '' };
+  const split = { ...sharedFields, order, amount, ledger: '' };
   if (action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer)) {
     return reverseAcrossPartitions(
       services,
@@ -113,14 +113,14 @@ function usableTransaction(reader: LedgerReader, access: Access, action: Action,
     const account = reader.accountByHandle(handle);
     return account !== undefined && grants.allowsAccount(side, account);
   };
-  const mayMake = ({ debitHandle, creditHandle }: TransferView): boolean =>
+  const mayMakeTransfer = ({ debitHandle, creditHandle }: TransferView): boolean =>
     action === 'reverse'
       ? allows('debit', creditHandle) && allows('credit', debitHandle)
       : allows('debit', debitHandle) && allows('credit', creditHandle);
-  if (found !== undefined && transfers.length > 0 && transfers.every(mayMake)) return found;
-  const isOwn = (transfer: TransferView): boolean =>
+  if (found !== undefined && transfers.length > 0 && transfers.every(mayMakeTransfer)) return found;
+  const isCallersTransfer = (transfer: TransferView): boolean =>
     mayReadTransfer(reader, access, transfer) || allows('debit', transfer.debitHandle);
-  if (!transfers.some(isOwn)) throw transactionNotFound();
+  if (!transfers.some(isCallersTransfer)) throw transactionNotFound();
   throw access.refusal(
     'transfer',
     EVERYTHING,
@@ -138,10 +138,10 @@ function targetsOf(reader: LedgerReader, action: Action, { members }: Transactio
     throw invalid('transaction', 'BATCH_TOO_LARGE', message);
   }
   // Posts are sorted from oldest to newest, so that a new post does not change the positions that a retry relies on.
-  const orderOf = ({ transfer }: TargetTransfer, key: 'timestamp' | 'offset'): number =>
+  const sortKeyOf = ({ transfer }: TargetTransfer, key: 'timestamp' | 'offset'): number =>
     transfer.kind === 'post' ? transfer[key] : -1;
   return found.sort(
-    (a, b) => orderOf(a, 'timestamp') - orderOf(b, 'timestamp') || orderOf(a, 'offset') - orderOf(b, 'offset'),
+    (a, b) => sortKeyOf(a, 'timestamp') - sortKeyOf(b, 'timestamp') || sortKeyOf(a, 'offset') - sortKeyOf(b, 'offset'),
   );
 }
 

@@ -7,7 +7,7 @@ import { type Ledger } from '../../partitions/ledger';
 import { type LabelTransferRequest } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { errorForResult } from '../errors';
-import { infoOf, valid } from '../ledger/item-error';
+import { infoOf, unwrapOrThrow } from '../ledger/item-error';
 import { labelChangeOf } from '../ledger/label-items';
 import { readableTransfer } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
@@ -23,17 +23,18 @@ export async function labelTransfer(
   const { access, budget } = context;
   const id = normaliseId(request.id);
   if (id === undefined) throw fieldError('id_invalid', 'id');
-  const change = valid(labelChangeOf(request.labels, request.delete_labels));
+  const change = unwrapOrThrow(labelChangeOf(request.labels, request.delete_labels));
   if (change === undefined)
     throw fieldError('labels_invalid', 'labels', 'Give at least one label to set or to delete.');
-  const find = (reader: LedgerReader): TransferView => readableTransfer(reader, access, reader.transferById(id));
-  const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, find);
+  const findTransfer = (reader: LedgerReader): TransferView =>
+    readableTransfer(reader, access, reader.transferById(id));
+  const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findTransfer);
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
-  const copies = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
-  const { outcomes, position } = await transfers.submit([command, ...copies], 'labels', context);
-  const refused = outcomes.find((outcome) => !isOk(outcome));
-  if (refused !== undefined) throw errorForResult(infoOf(refused), 'labels');
-  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, find);
+  const payeeCommands = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
+  const { outcomes, position } = await transfers.submit([command, ...payeeCommands], 'labels', context);
+  const refusedOutcome = outcomes.find((outcome) => !isOk(outcome));
+  if (refusedOutcome !== undefined) throw errorForResult(infoOf(refusedOutcome), 'labels');
+  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, findTransfer);
 }
 
 /**
@@ -48,7 +49,7 @@ function payeeLabelCommands(
   const { crossTransfer, debitAccount, id, result } = transfer;
   if (crossTransfer === undefined || result !== ResultCode.OK) return [];
   const origin = { partition: ledger.partitionOf(debitAccount), start: crossTransfer.start };
-  const arrived = ledger.readerOf(crossTransfer.partition).incomingTransfer(origin.partition, origin.start, id);
-  if (arrived === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
-  return [{ ...command, offset: arrived.offset, origin }];
+  const arrivedTransfer = ledger.readerOf(crossTransfer.partition).incomingTransfer(origin.partition, origin.start, id);
+  if (arrivedTransfer === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
+  return [{ ...command, offset: arrivedTransfer.offset, origin }];
 }

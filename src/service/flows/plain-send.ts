@@ -20,7 +20,7 @@ import { PartyReader, type StoredParty } from '../../ledger/splits/stored-partie
 import { sameBytes } from '../../ledger/tables/byte-arena';
 
 /** The numbers of the fields of `ledger.v1.SendRequest` that a plain send may have. */
-const Request = {
+const RequestField = {
   ID: 1,
   AMOUNT: 2,
   FROM: 3,
@@ -34,7 +34,7 @@ const Request = {
   EFFECTIVE_TIME: 13,
 } as const;
 /** The field of `ledger.v1.Split` that contains the request. */
-const SPLIT_REQUEST = 4;
+const SPLIT_REQUEST_FIELD = 4;
 /**
  * Byte offset of the id within an encoded `ledger.v1.Split`. The id is the first field, so only its tag and length
  * precede it.
@@ -112,33 +112,33 @@ export class PlainSendReader {
   private readFields(request: Buffer): boolean {
     const { reader } = this;
     reader.reset(request, 0, request.length);
-    reader.ascii(Request.ID, this.id);
-    this.amount = reader.text(Request.AMOUNT) ?? '';
-    const sources = this.sourceReader.read(reader, Request.FROM);
-    const destinations = sources && this.destinationReader.read(reader, Request.TO);
+    reader.ascii(RequestField.ID, this.id);
+    this.amount = reader.text(RequestField.AMOUNT) ?? '';
+    const sources = this.sourceReader.read(reader, RequestField.FROM);
+    const destinations = sources && this.destinationReader.read(reader, RequestField.TO);
     if (!sources || !destinations) return false;
     this.sources = sources;
     this.destinations = destinations;
-    this.isPending = reader.number(Request.PENDING, 1) === 1;
-    this.timeoutMs = reader.number(Request.TIMEOUT_MS, this.isPending ? MAX_TIMEOUT_MS : 0);
-    this.ledgerCode = reader.text(Request.LEDGER);
-    this.code = reader.number(Request.CODE, MAX_CODE);
-    this.userData = reader.number(Request.USER_DATA);
-    reader.range(Request.METADATA, this.metadata);
-    this.effectiveTime = reader.number(Request.EFFECTIVE_TIME);
+    this.isPending = reader.number(RequestField.PENDING, 1) === 1;
+    this.timeoutMs = reader.number(RequestField.TIMEOUT_MS, this.isPending ? MAX_TIMEOUT_MS : 0);
+    this.ledgerCode = reader.text(RequestField.LEDGER);
+    this.code = reader.number(RequestField.CODE, MAX_CODE);
+    this.userData = reader.number(RequestField.USER_DATA);
+    reader.range(RequestField.METADATA, this.metadata);
+    this.effectiveTime = reader.number(RequestField.EFFECTIVE_TIME);
     return reader.isAtEnd && this.metadata.length <= METADATA_MAX_BYTES && isPlausibleMicros(this.effectiveTime);
   }
 
   private encode(request: Buffer, id: TransferId, timeMs: number | undefined, ledger: LedgerView): PlainSend {
-    const size = this.sources.length + this.destinations.length - 1;
-    const legIds = new Array<number>(size);
-    const out = new WireWriter(request.length + size * RECORD_OVERHEAD_BYTES);
-    for (let index = 0; index < size; index++) {
+    const legCount = this.sources.length + this.destinations.length - 1;
+    const legIds = new Array<number>(legCount);
+    const out = new WireWriter(request.length + legCount * RECORD_OVERHEAD_BYTES);
+    for (let index = 0; index < legCount; index++) {
       writeDerivedId(id, timeMs, index, this.legId.bytes);
       const record = out.beginRecord();
       const split = out.beginNested(LogRecordField.SPLIT);
       const splitStart = out.length;
-      writeSplitPosition(out, this.legId, index, size);
+      writeSplitPosition(out, this.legId, index, legCount);
       if (index === 0) this.writeRequest(out, request, ledger);
       const splitBytes = out.length - splitStart;
       // `endNested` moves the message if the message's length needs more than one byte.
@@ -150,7 +150,7 @@ export class PlainSendReader {
   }
 
   private writeRequest(out: WireWriter, request: Buffer, ledger: LedgerView): void {
-    const start = out.beginNested(SPLIT_REQUEST);
+    const start = out.beginNested(SPLIT_REQUEST_FIELD);
     out.range(Field.ID, request, this.id.start, this.id.length);
     out.string(Field.AMOUNT, this.amount);
     out.uint(Field.CODE, this.code);
@@ -205,8 +205,8 @@ function normaliseShares(destinations: Parties): boolean {
   const shares: string[] = [];
   for (const destination of destinations) {
     if (destination.amount !== undefined) continue;
-    const given = destination.share ?? (destinations.length === 1 ? REMAINING : '');
-    destination.share = given === REMAINING ? given : parseShare(given)?.text;
+    const requestedShare = destination.share ?? (destinations.length === 1 ? REMAINING : '');
+    destination.share = requestedShare === REMAINING ? requestedShare : parseShare(requestedShare)?.text;
     if (destination.share === undefined) return false;
     shares.push(destination.share);
   }

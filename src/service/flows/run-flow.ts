@@ -49,7 +49,7 @@ export interface FlowResult {
   readonly position: ReadPosition;
 }
 
-interface Applied extends Pick<FlowResult, 'balances' | 'position'> {
+interface AppliedCommands extends Pick<FlowResult, 'balances' | 'position'> {
   readonly outcomes: readonly Outcome[];
 }
 
@@ -67,11 +67,11 @@ export async function runSplit(
 export function splitRecords(request: SplitRequest): readonly SplitCommand[] {
   const size = maxLegsOf(request.order);
   const records: SplitCommand[] = [];
-  const derive = idDeriver(request.id);
+  const deriveLegId = idDeriver(request.id);
   for (let index = 0; index < size; index++) {
     records.push({
       kind: 'split',
-      id: derive(index),
+      id: deriveLegId(index),
       index,
       size,
       request: index === 0 ? request : undefined,
@@ -84,18 +84,18 @@ export function splitRecords(request: SplitRequest): readonly SplitCommand[] {
 export function splitResult(
   request: SplitRequest,
   records: readonly SplitCommand[],
-  { outcomes, balances, position }: Applied,
+  { outcomes, balances, position }: AppliedCommands,
 ): FlowResult {
-  const explained = outcomes.map((outcome) =>
+  const explainedOutcomes = outcomes.map((outcome) =>
     outcome instanceof ItemError ? outcome : withFailedCondition(outcome, request.conditions),
   );
   const legs: FlowLeg[] = [];
   for (const { id, index } of records) {
-    const outcome = explained[index];
+    const outcome = explainedOutcomes[index];
     if (outcome === undefined || outcome instanceof ItemError || outcome.leg === undefined) break;
     legs.push({ command: legTransfer(request, outcome.leg, { id, index, size: outcome.leg.size }), outcome });
   }
-  const outcome = decidingOutcome(legs.length === 0 ? explained.slice(0, 1) : legs.map((leg) => leg.outcome));
+  const outcome = decidingOutcome(legs.length === 0 ? explainedOutcomes.slice(0, 1) : legs.map((leg) => leg.outcome));
   return { id: formatId(request.id), outcome, legs, balances, position };
 }
 
@@ -147,7 +147,7 @@ async function apply(
   commands: readonly Command[],
   isDryRun: boolean,
   context: CallContext,
-): Promise<Applied> {
+): Promise<AppliedCommands> {
   if (!isDryRun) {
     const { outcomes, position } = await transfers.submit(commands, 'id', context);
     return { outcomes, position, balances: [] };
@@ -156,12 +156,14 @@ async function apply(
     requireMoneyFlows(ledger);
     const writes = { commands, lookedUp: [] };
     ledger.prefetch(() => touchWrites(writes, reader, false));
-    const authorized = authorizeDryRun(context.access, writes, reader);
-    const { outcomes, states } = ledger.dryRun(authorized, (results) => {
-      const decided = mergeOutcomes(commands, results, 'id');
-      const accounts = [...new Set(handlesIn(decided))].flatMap((handle) => reader.accountByHandle(handle) ?? []);
+    const authorizedCommands = authorizeDryRun(context.access, writes, reader);
+    const { outcomes, states } = ledger.dryRun(authorizedCommands, (results) => {
+      const mergedOutcomes = mergeOutcomes(commands, results, 'id');
+      const accounts = [...new Set(handlesIn(mergedOutcomes))].flatMap(
+        (handle) => reader.accountByHandle(handle) ?? [],
+      );
       return {
-        outcomes: decided,
+        outcomes: mergedOutcomes,
         states: accounts
           .filter((account) => context.access.mayRead(account))
           .map((account) => stateOf(reader, account)),

@@ -19,7 +19,7 @@ import { type FlowResult, type FlowServices, runSplit } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 
 /** The special amount that means "everything that the sources have available". */
-const ALL = 'all';
+const ALL_AVAILABLE_AMOUNT = 'all';
 
 type CheckedFields = ReturnType<typeof sharedFieldsOf>;
 
@@ -29,16 +29,21 @@ interface CheckedOrder {
 }
 
 export async function send(services: FlowServices, request: SendRequest, context: CallContext): Promise<FlowResult> {
-  const shared = checkedFieldsOf(request, services.ledger.reader);
+  const sharedFields = checkedFieldsOf(request, services.ledger.reader);
   const findLedger = (): Promise<LedgerView | undefined> =>
     services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
   const foundLedger = await findLedger();
-  const checked = orderOf(request, foundLedger);
+  const initialOrder = orderOf(request, foundLedger);
   // The accounts may have been opened so recently that this node does not have them yet.
   if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
   const ledger = foundLedger ?? (await findLedger());
-  const ordered = ledger === foundLedger ? checked : orderOf(request, ledger);
-  return runSplit(services, splitOf(shared, ordered, ledger?.code ?? request.ledger), request.dry_run, context);
+  const finalOrder = ledger === foundLedger ? initialOrder : orderOf(request, ledger);
+  return runSplit(
+    services,
+    splitOf(sharedFields, finalOrder, ledger?.code ?? request.ledger),
+    request.dry_run,
+    context,
+  );
 }
 
 /**
@@ -47,22 +52,22 @@ export async function send(services: FlowServices, request: SendRequest, context
  * @param reader must contain all accounts
  */
 export function knownSend(request: SendRequest, reader: LedgerReader, access: Access): SplitRequest | undefined {
-  const shared = checkedFieldsOf(request, reader);
+  const sharedFields = checkedFieldsOf(request, reader);
   const ledger = ledgerOf(request, reader, access);
-  return ledger && splitOf(shared, orderOf(request, ledger), ledger.code);
+  return ledger && splitOf(sharedFields, orderOf(request, ledger), ledger.code);
 }
 
 /** Validates the fields whose validity does not depend on the ledger's settings. */
 function checkedFieldsOf(request: SendRequest, reader: LedgerReader): CheckedFields {
-  const shared = sharedFieldsOf(request, reader);
+  const sharedFields = sharedFieldsOf(request, reader);
   checkLength(request.from, MAX_SOURCES, 'from');
   checkLength(request.to, MAX_DESTINATIONS, 'to');
   if (request.ledger !== '' && !isLedgerCode(request.ledger)) throw fieldError('ledger_code_invalid', 'ledger');
-  return shared;
+  return sharedFields;
 }
 
-function splitOf(shared: CheckedFields, { order, amount }: CheckedOrder, ledger: string): SplitRequest {
-  const { id, code, userData, metadata, effectiveTime, labels, conditions } = shared;
+function splitOf(sharedFields: CheckedFields, { order, amount }: CheckedOrder, ledger: string): SplitRequest {
+  const { id, code, userData, metadata, effectiveTime, labels, conditions } = sharedFields;
   return { id, order, amount, ledger, code, userData, metadata, effectiveTime, labels, conditions, listsRefusal: true };
 }
 
@@ -72,14 +77,17 @@ function splitOf(shared: CheckedFields, { order, amount }: CheckedOrder, ledger:
  */
 function ledgerOf({ ledger, from, to }: SendRequest, reader: LedgerReader, { grants }: Access): LedgerView | undefined {
   if (ledger !== '') return reader.ledger(ledger);
-  const ledgerAmong = (parties: readonly { account: string }[], side: 'debit' | 'credit'): LedgerView | undefined => {
+  const findLedgerOfParties = (
+    parties: readonly { account: string }[],
+    side: 'debit' | 'credit',
+  ): LedgerView | undefined => {
     for (const { account: name } of parties) {
       const account = reader.account(normaliseName(name) ?? '');
       if (account && grants.allowsAccount(side, account)) return account.ledger;
     }
     return undefined;
   };
-  return ledgerAmong(from, 'debit') ?? ledgerAmong(to, 'credit');
+  return findLedgerOfParties(from, 'debit') ?? findLedgerOfParties(to, 'credit');
 }
 
 function checkLength(list: readonly unknown[], limit: number, field: string): void {
@@ -89,14 +97,21 @@ function checkLength(list: readonly unknown[], limit: number, field: string): vo
 }
 
 function orderOf(request: SendRequest, ledger: LedgerView | undefined): CheckedOrder {
-  const amount = request.amount === ALL ? undefined : positiveDecimalOf(request.amount, 'amount', ledger);
+  const amount =
+    request.amount === ALL_AVAILABLE_AMOUNT ? undefined : positiveDecimalOf(request.amount, 'amount', ledger);
   const sources = sourcesOf(request, ledger);
   const destinations = request.to.map((destination, i) =>
     destinationOf(destination, `to[${i}]`, request.to.length === 1, ledger),
   );
-  const repeated = destinations.findIndex(({ account }) => sources.some((source) => source.account === account));
-  if (repeated >= 0)
-    throw fieldError('accounts_must_be_different', `to[${repeated}].account`, 'This account is also a source.');
+  const repeatedAccountIndex = destinations.findIndex(({ account }) =>
+    sources.some((source) => source.account === account),
+  );
+  if (repeatedAccountIndex >= 0)
+    throw fieldError(
+      'accounts_must_be_different',
+      `to[${repeatedAccountIndex}].account`,
+      'This account is also a source.',
+    );
   checkShares(destinations, amount);
   const timeoutMs = Number(request.timeout_ms);
   if (timeoutMs > (request.pending ? MAX_TIMEOUT_MS : 0)) throw fieldError('timeout_invalid', 'timeout_ms');

@@ -11,7 +11,7 @@ import { type SplitRequest } from '../../ledger/splits/split';
 import { type SendRequest } from '../../proto/ledger-v1';
 import { type ApiError, errorForResult, refusalInfo } from '../errors';
 import { conditionsOf } from '../ledger/condition-items';
-import { valid } from '../ledger/item-error';
+import { unwrapOrThrow } from '../ledger/item-error';
 import { labelsOf } from '../ledger/label-items';
 import { transferId } from '../ledger/transfer-item';
 
@@ -28,7 +28,7 @@ export function sharedFieldsOf(
   request: SharedFields,
   reader: LedgerReader,
 ): Omit<SplitRequest, 'order' | 'amount' | 'ledger'> {
-  const id = valid(transferId(request.id, reader));
+  const id = unwrapOrThrow(transferId(request.id, reader));
   const effectiveTime = Number(request.effective_time);
   if (!isPlausibleMicros(effectiveTime)) throw fieldError('time_invalid', 'effective_time');
   if (request.metadata.length > METADATA_MAX_BYTES) throw fieldError('metadata_too_large', 'metadata');
@@ -38,8 +38,8 @@ export function sharedFieldsOf(
     userData: BigInt(request.user_data),
     metadata: request.metadata,
     effectiveTime: effectiveTime === 0 ? undefined : effectiveTime,
-    labels: valid(labelsOf(request.labels)),
-    conditions: valid(conditionsOf(request.conditions)),
+    labels: unwrapOrThrow(labelsOf(request.labels)),
+    conditions: unwrapOrThrow(conditionsOf(request.conditions)),
   };
 }
 

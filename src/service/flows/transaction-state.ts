@@ -31,15 +31,24 @@ export interface TransactionState extends Omit<TransactionView, 'members' | 'siz
 export function readableTransaction(reader: LedgerReader, access: Access, text: string): TransactionState {
   const id = normaliseId(text);
   if (id === undefined) throw fieldError('id_invalid', 'id');
-  const readsAll = access.grants.allowsAll('read');
-  const found = reader.transactionById(id);
-  const visible =
-    found?.members.map(({ transfer }) => transfer).filter((transfer) => mayReadTransfer(reader, access, transfer)) ??
-    [];
-  if (found === undefined || (visible.length === 0 && !readsAll)) throw transactionNotFound();
-  const { result, labels, offset, timestamp } = found;
-  const transfers = visible.map((transfer) => ({ transfer, totals: totalsOf(reader, [transfer]) }));
-  return { id: found.id, result, labels, offset, timestamp, transfers, totals: totalsOf(reader, visible) };
+  const mayReadAll = access.grants.allowsAll('read');
+  const storedTransaction = reader.transactionById(id);
+  const visibleMembers =
+    storedTransaction?.members
+      .map(({ transfer }) => transfer)
+      .filter((transfer) => mayReadTransfer(reader, access, transfer)) ?? [];
+  if (storedTransaction === undefined || (visibleMembers.length === 0 && !mayReadAll)) throw transactionNotFound();
+  const { result, labels, offset, timestamp } = storedTransaction;
+  const transfers = visibleMembers.map((transfer) => ({ transfer, totals: totalsOf(reader, [transfer]) }));
+  return {
+    id: storedTransaction.id,
+    result,
+    labels,
+    offset,
+    timestamp,
+    transfers,
+    totals: totalsOf(reader, visibleMembers),
+  };
 }
 
 export function transactionNotFound(): ApiError {
@@ -59,7 +68,7 @@ export function paymentsOf(reader: LedgerReader, transfer: TransferView): Transf
   return [transfer, ...transfersWithIds(reader, ids)].filter(({ moved }) => moved > 0n);
 }
 
-export function reversedOf(reader: LedgerReader, payment: TransferView): bigint {
+export function reversedAmountOf(reader: LedgerReader, payment: TransferView): bigint {
   return sumOf(transfersWithIds(reader, payment.reversedBy).map(({ moved }) => moved));
 }
 
@@ -80,6 +89,6 @@ function totalsOf(reader: LedgerReader, transfers: readonly TransferView[]): Tot
   return {
     held: format(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : 0n))),
     posted: format(payments.map(({ moved }) => moved)),
-    reversed: format(payments.map((payment) => reversedOf(reader, payment))),
+    reversed: format(payments.map((payment) => reversedAmountOf(reader, payment))),
   };
 }

@@ -9,7 +9,7 @@ import { type Budget } from '../deadline';
 import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
-import { checkedAccountName, findReadableAccount, ifReadable } from '../ledger/readable';
+import { checkedAccountName, findReadableAccount, accountIfReadable } from '../ledger/readable';
 import { type AccountState, type Read, readAt, type ReadPosition } from '../ledger/reads';
 import { waitForRecord } from './wait-for-record';
 import { type Ledger } from '../../partitions/ledger';
@@ -62,24 +62,24 @@ export async function* watchBalances(
   { ledger, access, consistency, budget, signal }: WatchOptions,
 ): AsyncGenerator<BalanceChanges, never, undefined> {
   const port = ledger.ofAccounts(names);
-  const seen = new Map<string, AccountState | undefined>();
+  const lastSeenStates = new Map<string, AccountState | undefined>();
   const readChanges = async (level: Consistency): Promise<Read<WatchedBalance[]>> => {
-    const read = await readAt(port, level, budget, (reader) => changesSince(seen, names, reader, access));
-    for (const { name, state } of read.value) seen.set(name, state);
+    const read = await readAt(port, level, budget, (reader) => changesSince(lastSeenStates, names, reader, access));
+    for (const { name, state } of read.value) lastSeenStates.set(name, state);
     return read;
   };
-  let latest = await readChanges(consistency);
+  let latestRead = await readChanges(consistency);
   access.require('balances', () =>
-    seen.forEach((state, name) => ifReadable(ledger.reader, access, name, state?.account)),
+    lastSeenStates.forEach((state, name) => accountIfReadable(ledger.reader, access, name, state?.account)),
   );
-  yield { balances: latest.value, position: latest.position };
+  yield { balances: latestRead.value, position: latestRead.position };
   let lastSentAt = performance.now();
   for (;;) {
     const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
-    const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
-    latest = await readChanges(ANY_STALENESS);
-    if (latest.value.length > 0 || !hasAdvanced) {
-      yield { balances: latest.value, position: latest.position };
+    const hasAdvanced = await waitForRecord(port, latestRead.position.offset + 1, timeoutMs, signal);
+    latestRead = await readChanges(ANY_STALENESS);
+    if (latestRead.value.length > 0 || !hasAdvanced) {
+      yield { balances: latestRead.value, position: latestRead.position };
       lastSentAt = performance.now();
     }
     await pause(Math.ceil(CHECK_INTERVAL_MS + names.length * CHECK_MS_PER_ACCOUNT), undefined, { signal, ref: false });
@@ -87,18 +87,19 @@ export async function* watchBalances(
 }
 
 function changesSince(
-  seen: ReadonlyMap<string, AccountState | undefined>,
+  lastSeenStates: ReadonlyMap<string, AccountState | undefined>,
   names: readonly string[],
   reader: LedgerReader,
   access: Access,
 ): WatchedBalance[] {
   access.revalidate();
-  const changed: WatchedBalance[] = [];
+  const changedBalances: WatchedBalance[] = [];
   for (const name of new Set(names)) {
     const state = findReadableAccount(reader, access, name);
-    if (!seen.has(name) || !isSameBalance(seen.get(name), state)) changed.push({ name, state });
+    if (!lastSeenStates.has(name) || !isSameBalance(lastSeenStates.get(name), state))
+      changedBalances.push({ name, state });
   }
-  return changed;
+  return changedBalances;
 }
 
 /**

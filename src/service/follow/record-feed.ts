@@ -14,7 +14,7 @@ import { type RecordFilter } from './record-filter';
 /** Bytes of records to read at a time. */
 const PAGE_BYTES = 1024 * 1024;
 /** Minimum time between two progress messages of a filtered stream, in milliseconds. */
-const PROGRESS_MS = 1000;
+const PROGRESS_INTERVAL_MS = 1000;
 
 /** A record, or a progress message: everything before `nextOffset` has been scanned. */
 export interface FeedItem {
@@ -57,7 +57,7 @@ export async function* recordFeed(from: number, options: FeedOptions): AsyncGene
 /** Like `recordFeed`, but yields the records of each page together. */
 export async function* recordPages(from: number, options: FeedOptions): AsyncGenerator<FeedPage, never, undefined> {
   const { port, filter, signal, time = systemFeedClock } = options;
-  const progress = new Progress(from, time);
+  const progress = new ProgressReporter(from, time);
   const buffer = options.lease && new PageBuffer(options.lease, signal);
   let next = from;
   for (;;) {
@@ -82,7 +82,7 @@ export async function* recordPages(from: number, options: FeedOptions): AsyncGen
 }
 
 /** Tracks the last offset that was reported to the reader. */
-class Progress {
+class ProgressReporter {
   private reportedOffset: number;
   private reportedAt = -Infinity;
 
@@ -95,12 +95,14 @@ class Progress {
 
   /** Whether a progress message is due, even though there is no record to send. */
   isDue(next: number): boolean {
-    return next > this.reportedOffset && this.time.now() >= this.reportedAt + PROGRESS_MS;
+    return next > this.reportedOffset && this.time.now() >= this.reportedAt + PROGRESS_INTERVAL_MS;
   }
 
   /** Returns the milliseconds until the next progress message, or undefined if the reader is up to date. */
   dueInMs(next: number): number | undefined {
-    return next > this.reportedOffset ? Math.max(1, this.reportedAt + PROGRESS_MS - this.time.now()) : undefined;
+    return next > this.reportedOffset
+      ? Math.max(1, this.reportedAt + PROGRESS_INTERVAL_MS - this.time.now())
+      : undefined;
   }
 
   report(next: number, records: readonly LogRecordView[] = []): FeedPage {

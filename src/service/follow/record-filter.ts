@@ -22,7 +22,7 @@ export interface FilterRequest {
   readonly results: readonly string[];
 }
 
-const COMMANDS = new Set([
+const COMMAND_NAMES = new Set([
   'create_ledger',
   'open_account',
   'transfer',
@@ -37,7 +37,7 @@ const COMMANDS = new Set([
   'label_transfer',
   'split',
 ]);
-const TYPES: ReadonlySet<number> = new Set([RecordType.Value, RecordType.Ledger]);
+const RECORD_TYPES: ReadonlySet<number> = new Set([RecordType.Value, RecordType.Ledger]);
 
 /** A validated record filter for one reader. */
 export class RecordFilter {
@@ -131,15 +131,15 @@ function checkCount(request: FilterRequest, limits: Limits): void {
 }
 
 function checkedType(type: number): number {
-  if (TYPES.has(type)) return type;
+  if (RECORD_TYPES.has(type)) return type;
   throw filterError('types', `The record type must be 0 or 1, not ${type}.`);
 }
 
 function checkedCommand(command: string): string {
-  if (COMMANDS.has(command)) return command;
+  if (COMMAND_NAMES.has(command)) return command;
   throw filterError(
     'commands',
-    `There is no command ${JSON.stringify(command)}; use one of ${[...COMMANDS].join(', ')}.`,
+    `There is no command ${JSON.stringify(command)}; use one of ${[...COMMAND_NAMES].join(', ')}.`,
   );
 }
 

@@ -25,9 +25,9 @@ export async function waitForRecord(
 ): Promise<boolean> {
   // AbortSignal.any would leak: a long-lived signal keeps a reference to every signal derived from it.
   const waitController = new AbortController();
-  const end = (): void => waitController.abort();
-  const cancel = time.after(ms, end);
-  signal.addEventListener('abort', end, { once: true });
+  const endWait = (): void => waitController.abort();
+  const cancel = time.after(ms, endWait);
+  signal.addEventListener('abort', endWait, { once: true });
   try {
     signal.throwIfAborted();
     await port.waitForOffset(offset, waitController.signal);
@@ -38,6 +38,6 @@ export async function waitForRecord(
     return false;
   } finally {
     cancel();
-    signal.removeEventListener('abort', end);
+    signal.removeEventListener('abort', endWait);
   }
 }

@@ -57,9 +57,9 @@ export async function readTransferPage(
   const consistency = query.isFirstPage ? firstPageConsistency() : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
   const { answer, positionAt } = await readHistory(ledger, consistency, context, (reader) => {
-    const resolved = query.resolve(reader, context.access);
-    account = resolved.account;
-    return resolved.query;
+    const resolvedQuery = query.resolve(reader, context.access);
+    account = resolvedQuery.account;
+    return resolvedQuery.query;
   });
   const { asOf, next } = answer;
   return { account, answer, nextPageToken: query.nextToken(asOf, next), position: positionAt(asOf.index, asOf.offset) };

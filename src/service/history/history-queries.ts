@@ -20,7 +20,7 @@ export const TRANSFER_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', '
 const ANY_RESULT = 'any';
 /** Filter value that matches every result except `ok`. */
 const ANY_REFUSAL = 'refused';
-const REFUSALS = Object.values(ResultCode).flatMap((code) =>
+const REFUSAL_RESULT_NAMES = Object.values(ResultCode).flatMap((code) =>
   typeof code === 'string' || code === ResultCode.OK ? [] : resultName(code),
 );
 const SIDES: readonly string[] = ['debit', 'credit'];
@@ -69,13 +69,22 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
     ...(request.newestFirst && { newestFirst: true }),
   };
   const queryKey = JSON.stringify({ ...filters, account: request.account });
-  const after = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
+  const previousPageToken = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
   return {
-    isFirstPage: after === undefined,
+    isFirstPage: previousPageToken === undefined,
     resolve: (reader, access) => {
       const account = request.account === '' ? undefined : readableAccount(reader, access, request.account, 'account');
       const accountFilter = account && { account: account.account.handle };
-      return { account, query: { kind: 'transfers', ...filters, ...accountFilter, limit, ...(after && { after }) } };
+      return {
+        account,
+        query: {
+          kind: 'transfers',
+          ...filters,
+          ...accountFilter,
+          limit,
+          ...(previousPageToken && { after: previousPageToken }),
+        },
+      };
     },
     nextToken: (asOf, next) => (next === undefined ? '' : encodeHistoryPageToken({ asOf, place: next }, queryKey)),
   };
@@ -121,7 +130,7 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
 function parseResults(results: readonly string[]): string[] | undefined {
   if (results.length === 0) return ['ok'];
   if (results.includes(ANY_RESULT)) return undefined;
-  const names = [...new Set(results)].flatMap((name) => (name === ANY_REFUSAL ? REFUSALS : name));
+  const names = [...new Set(results)].flatMap((name) => (name === ANY_REFUSAL ? REFUSAL_RESULT_NAMES : name));
   const invalidValue = names.find((name) => resultCodeByName(name) === undefined);
   if (invalidValue !== undefined)
     throw filterError('results', `"${invalidValue}" is not a result; "${ANY_RESULT}" matches all.`);
@@ -130,10 +139,10 @@ function parseResults(results: readonly string[]): string[] | undefined {
 
 function parseAmount(text: string, field: string): string | undefined {
   if (text === '') return undefined;
-  const normalised = normaliseAmount(text);
-  if (!('error' in normalised)) return normalised.text;
-  if (normalised.error === 'amount_must_not_be_zero') return '0';
-  throw errorForResult(refusalInfo(normalised.error), field);
+  const normalisedAmount = normaliseAmount(text);
+  if (!('error' in normalisedAmount)) return normalisedAmount.text;
+  if (normalisedAmount.error === 'amount_must_not_be_zero') return '0';
+  throw errorForResult(refusalInfo(normalisedAmount.error), field);
 }
 
 function rangeOf(

@@ -51,7 +51,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
   await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
   const query = await ledger.lookUp(remainingBudget().workMs, buildQuery);
   if (query.kind !== 'transfers' || query.account !== undefined) {
-    return readFrom(partitionSource(ledger, query), consistency, remainingBudget());
+    return readFromSource(partitionSource(ledger, query), consistency, remainingBudget());
   }
   const { offset, token } = ledger.position();
   const read = (request: PastTransfersQuery): Promise<TransferWindow> =>
@@ -75,7 +75,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
   return { answer: answer as HistoryResultOf<Q>, positionAt };
 }
 
-async function readFrom<Q extends AccountHistoryQuery>(
+async function readFromSource<Q extends AccountHistoryQuery>(
   source: HistorySource<Q>,
   consistency: Consistency,
   { workMs, timeoutMs }: Budget,
@@ -92,7 +92,7 @@ async function readSinglePartition(
   consistency: Consistency,
   budget: Budget,
 ): Promise<TransferWindow> {
-  const { answer } = await readFrom(partitionSource(ledger, query), consistency, budget);
+  const { answer } = await readFromSource(partitionSource(ledger, query), consistency, budget);
   const placeAfter: TransferWindow['placeAfter'] = (index) => {
     const { effectiveTime, timestamp, offset } = answer.transfers[index] as PastTransfer;
     return { asOf: answer.asOf, place: { time: query.by === 'posting' ? 0 : (effectiveTime ?? timestamp), offset } };
@@ -114,9 +114,14 @@ function readAllPartitions(ledger: Ledger, query: PastTransfersQuery, deadlineMs
     return query.after ? ANY_POSITION : { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
   });
   return mergedTransfers(query, ledger.partitionCount, async (partition, request) => {
-    const time = Math.max(MIN_QUERY_MS, deadline - performance.now());
-    const found = await ledger.history(partition, request, minPosition[partition] ?? ANY_POSITION, time);
-    return { ...found, transfers: await withGlobalHandles(ledger, found.transfers, time) };
+    const timeLeftMs = Math.max(MIN_QUERY_MS, deadline - performance.now());
+    const partitionResult = await ledger.history(
+      partition,
+      request,
+      minPosition[partition] ?? ANY_POSITION,
+      timeLeftMs,
+    );
+    return { ...partitionResult, transfers: await withGlobalHandles(ledger, partitionResult.transfers, timeLeftMs) };
   });
 }
 

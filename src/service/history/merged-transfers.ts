@@ -7,7 +7,7 @@ import { invalid } from '../errors';
 import { type TransferWindow } from './readable-transfers';
 
 /** Queries one partition. */
-type QueryPartition = (partition: number, query: PastTransfersQuery) => Promise<PastTransfersResult>;
+type PartitionQueryRunner = (partition: number, query: PastTransfersQuery) => Promise<PastTransfersResult>;
 
 interface PartitionTransfer {
   readonly partition: number;
@@ -19,7 +19,7 @@ interface PartitionTransfer {
  * A position beyond every record. It is used as the upper bound, so that later pages include matching transfers that
  * were added after the first page was read.
  */
-const UNBOUNDED: AsOf = { index: 0, offset: 2 ** 50 };
+const UNBOUNDED_POSITION: AsOf = { index: 0, offset: 2 ** 50 };
 
 /**
  * Reads one page of transfers, merged from all partitions.
@@ -28,21 +28,23 @@ const UNBOUNDED: AsOf = { index: 0, offset: 2 ** 50 };
 export async function mergedTransfers(
   query: PastTransfersQuery,
   count: number,
-  queryPartition: QueryPartition,
+  queryPartition: PartitionQueryRunner,
 ): Promise<TransferWindow> {
   if (query.fromOffset !== undefined || query.toOffset !== undefined) {
     const message = 'Each partition of the ledger has its own offsets: specify times or an account.';
     throw invalid('from_offset', 'FILTER_INVALID', message);
   }
   const partitions = Array.from({ length: count }, (_, partition) => partition);
-  const lists = await Promise.all(partitions.map((partition) => readPartitionPage(partition, query, queryPartition)));
+  const partitionPages = await Promise.all(
+    partitions.map((partition) => readPartitionPage(partition, query, queryPartition)),
+  );
   const { limit, newestFirst = false } = query;
   const sortSign = newestFirst ? -1 : 1;
-  const found = lists.flatMap((list) => list.found);
+  const found = partitionPages.flatMap((list) => list.found);
   found.sort((a, b) => sortSign * (a.time - b.time || a.partition - b.partition || a.past.offset - b.past.offset));
   const page = found.slice(0, limit);
   const last = page.at(-1);
-  const isEnd = found.length <= limit && lists.every((list) => list.isEnd);
+  const isEnd = found.length <= limit && partitionPages.every((list) => list.isEnd);
   const next = last && !isEnd ? { time: last.time, offset: last.past.offset } : undefined;
   const answer = {
     asOf: { index: last?.partition ?? 0, offset: last?.past.offset ?? -1 },
@@ -60,33 +62,37 @@ export async function mergedTransfers(
 async function readPartitionPage(
   partition: number,
   query: PastTransfersQuery,
-  queryPartition: QueryPartition,
+  queryPartition: PartitionQueryRunner,
 ): Promise<{ readonly found: readonly PartitionTransfer[]; readonly isEnd: boolean }> {
   const found: PartitionTransfer[] = [];
-  let rest: PastTransfersQuery | undefined = resumedQuery(partition, query);
-  while (rest && found.length < query.limit) {
-    const { asOf, next, transfers }: PastTransfersResult = await queryPartition(partition, rest);
+  let remainingQuery: PastTransfersQuery | undefined = resumedQuery(partition, query);
+  while (remainingQuery && found.length < query.limit) {
+    const { asOf, next, transfers }: PastTransfersResult = await queryPartition(partition, remainingQuery);
     for (const past of transfers) found.push({ partition, time: timeOf(past, query), past });
-    rest = next && { ...rest, after: { asOf, place: next } };
+    remainingQuery = next && { ...remainingQuery, after: { asOf, place: next } };
   }
-  return { found, isEnd: rest === undefined };
+  return { found, isEnd: remainingQuery === undefined };
 }
 
 /** Translates the merged cursor into a query for one partition that resumes after the previous page. */
 function resumedQuery(partition: number, query: PastTransfersQuery): PastTransfersQuery {
   const { after, by, newestFirst = false, ...criteria } = query;
-  const first = { ...criteria, by, newestFirst };
-  if (!after) return first;
+  const firstPageQuery = { ...criteria, by, newestFirst };
+  if (!after) return firstPageQuery;
   const { time, offset } = after.place;
   const last = after.asOf.index;
   if (partition === last) {
-    return { ...first, after: { asOf: UNBOUNDED, place: { time: by === 'posting' ? 0 : time, offset } } };
+    return {
+      ...firstPageQuery,
+      after: { asOf: UNBOUNDED_POSITION, place: { time: by === 'posting' ? 0 : time, offset } },
+    };
   }
   // Whether this partition's transfers with exactly the cursor's time sort after the cursor. If so, they have not been
   // listed yet.
   const isAfterCursor = newestFirst ? partition < last : partition > last;
-  if (newestFirst) return { ...first, toTime: Math.min(criteria.toTime ?? Infinity, isAfterCursor ? time + 1 : time) };
-  return { ...first, fromTime: Math.max(criteria.fromTime ?? 0, isAfterCursor ? time : time + 1) };
+  if (newestFirst)
+    return { ...firstPageQuery, toTime: Math.min(criteria.toTime ?? Infinity, isAfterCursor ? time + 1 : time) };
+  return { ...firstPageQuery, fromTime: Math.max(criteria.fromTime ?? 0, isAfterCursor ? time : time + 1) };
 }
 
 function timeOf({ effectiveTime, timestamp }: PastTransfer, { by }: PastTransfersQuery): number {

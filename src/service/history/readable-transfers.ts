@@ -32,25 +32,25 @@ export interface ReadableScan {
 export async function readableTransfers(query: PastTransfersQuery, scan: ReadableScan): Promise<PastTransfersResult> {
   const { ledger: _l, kinds: _k, results: _r, codes: _c, minAmount: _min, maxAmount: _max, ...range } = query;
   const transfers: PastTransfer[] = [];
-  let unfiltered: PastTransfersQuery = { ...range, limit: WINDOW_ROWS };
-  let last: HistoryPageToken | undefined;
+  let unfilteredQuery: PastTransfersQuery = { ...range, limit: WINDOW_ROWS };
+  let lastScannedPlace: HistoryPageToken | undefined;
   let [bytes, scanned] = [0, 0];
   for (;;) {
-    const { answer, placeAfter } = await scan.read(unfiltered);
+    const { answer, placeAfter } = await scan.read(unfilteredQuery);
     const readableFlags = await scan.readable(answer.transfers);
     for (const [index, transfer] of answer.transfers.entries()) {
       if (readableFlags[index] !== true || !matchesFilters(transfer, query)) continue;
       const isFull = transfers.length >= query.limit || bytes >= MAX_PAGE_BYTES;
-      if (last && isFull) return { asOf: last.asOf, transfers, next: last.place };
+      if (lastScannedPlace && isFull) return { asOf: lastScannedPlace.asOf, transfers, next: lastScannedPlace.place };
       transfers.push(transfer);
       bytes += ROW_BYTES + transfer.metadata.length;
-      last = placeAfter(index);
+      lastScannedPlace = placeAfter(index);
     }
     const { asOf, next } = answer;
     scanned += answer.transfers.length;
     if (!next) return { asOf, transfers };
     if (scanned >= MAX_SCANNED_ROWS || scan.isLate()) return { asOf, transfers, next };
-    unfiltered = { ...unfiltered, after: { asOf, place: next } };
+    unfilteredQuery = { ...unfilteredQuery, after: { asOf, place: next } };
   }
 }
 

@@ -40,7 +40,7 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
     );
   }
   await catchUp(ledger, budget);
-  const parts = await withTimeout(
+  const partitionResults = await withTimeout(
     queryEveryPartition(ledger, { kind: 'search', text, limit }, budget.workMs),
     budget.timeoutMs,
     'read',
@@ -49,10 +49,12 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
   // text.
   const names = new Set([
     text,
-    ...parts.flatMap(({ accounts }) => accounts).filter((name) => !isInTransit(ledger, name)),
+    ...partitionResults.flatMap(({ accounts }) => accounts).filter((name) => !isInTransit(ledger, name)),
   ]);
   const exactId = normaliseId(text);
-  const ids = [...new Set([...(exactId ? [formatId(exactId)] : []), ...parts.flatMap(({ transfers }) => transfers)])];
+  const ids = [
+    ...new Set([...(exactId ? [formatId(exactId)] : []), ...partitionResults.flatMap(({ transfers }) => transfers)]),
+  ];
   const { value: accounts } = await readAt(ledger, { level: 'STALE', maxStalenessMs: 0 }, budget, (reader) =>
     [...names]
       .sort((a, b) => a.length - b.length)
@@ -89,6 +91,6 @@ function bestMatches(transfers: readonly PastTransfer[], text: string): PastTran
   const rank = (transfer: PastTransfer): number =>
     transfer.id === text || transfer.group === text ? 0 : keyOf(transfer).length;
   const sorted = [...transfers].sort((a, b) => rank(a) - rank(b));
-  const kept = new Set([...new Set(sorted.map(keyOf))].slice(0, MAX_MATCHES));
-  return sorted.filter((transfer) => kept.has(keyOf(transfer)));
+  const keptKeys = new Set([...new Set(sorted.map(keyOf))].slice(0, MAX_MATCHES));
+  return sorted.filter((transfer) => keptKeys.has(keyOf(transfer)));
 }

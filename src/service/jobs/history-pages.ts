@@ -13,7 +13,7 @@ import { type JobContext } from './job';
 
 const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['PROJECTION_BEHIND', 'HISTORY_BUSY']);
 const RETRY_PAUSE_MS = 200;
-const RETRY_FOR_MS = 60_000;
+const MAX_RETRY_DURATION_MS = 60_000;
 
 const NO_FILTER = {
   account: '',
@@ -32,8 +32,8 @@ const NO_FILTER = {
 };
 
 /** Repeats a query while the projection is behind or busy. */
-export async function retrying<T>({ signal, access }: JobContext, query: () => Promise<T>): Promise<T> {
-  const deadline = performance.now() + RETRY_FOR_MS;
+export async function withRetries<T>({ signal, access }: JobContext, query: () => Promise<T>): Promise<T> {
+  const deadline = performance.now() + MAX_RETRY_DURATION_MS;
   for (;;) {
     signal.throwIfAborted();
     access.revalidate();
@@ -57,7 +57,7 @@ export async function* transferPages(
   let pageToken = '';
   do {
     const query = checkTransferQuery({ ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
-    const page = await retrying(context, () => readTransferPage(ledger, query, () => consistency, context));
+    const page = await withRetries(context, () => readTransferPage(ledger, query, () => consistency, context));
     yield page.answer.transfers;
     pageToken = page.nextPageToken;
   } while (pageToken !== '');

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { ApiError, invalid, shuttingDown } from '../errors';
+import { ApiError, invalid, shuttingDownError } from '../errors';
 import { type JobCall, type JobReply, type Jobs } from './job-protocol';
 
 const JOB_HEAP_MIB = 768;
@@ -18,7 +18,7 @@ const MAX_JOBS_PER_CALLER = 2;
 const MAX_MINUTES = { journal: 60, reconciliation: 10 } as const;
 const MAX_STDERR_CHARACTERS = 8_192;
 /** The entry point of a job's process. The relative path works both from the sources and from the build. */
-const PROGRAM = join(__dirname, '..', '..', '..', 'dist', 'service', 'jobs', 'job-main.js');
+const JOB_PROGRAM_PATH = join(__dirname, '..', '..', '..', 'dist', 'service', 'jobs', 'job-main.js');
 
 /** For each node, the callers that have a job running. */
 const callersWithJobs = new WeakMap<Backend, string[]>();
@@ -68,7 +68,7 @@ type Result<Method> = Method extends (argument: never) => infer R ? Awaited<R> :
 
 export class Job<Methods> {
   private readonly child: ChildProcess;
-  private readonly exited: Promise<void>;
+  private readonly exitPromise: Promise<void>;
   private readonly endController = new AbortController();
   private onReply: ((reply: JobReply | undefined) => void) | undefined;
   private stderr = '';
@@ -80,7 +80,7 @@ export class Job<Methods> {
     signal: AbortSignal,
     onExit: () => void,
   ) {
-    const child = (this.child = fork(PROGRAM, [kind, folder], {
+    const child = (this.child = fork(JOB_PROGRAM_PATH, [kind, folder], {
       serialization: 'advanced',
       execArgv: [`--max-old-space-size=${JOB_HEAP_MIB}`],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
@@ -90,21 +90,21 @@ export class Job<Methods> {
     });
     child.on('message', (reply: JobReply) => this.onReply?.(reply));
     const minutes = MAX_MINUTES[kind];
-    const timer = setTimeout(() => this.end(tooLarge(kind, `${minutes} minutes`)), minutes * 60_000).unref();
-    const onAbort = (): void => this.end(shuttingDown());
+    const timer = setTimeout(() => this.end(jobTooLargeError(kind, `${minutes} minutes`)), minutes * 60_000).unref();
+    const onAbort = (): void => this.end(shuttingDownError());
     signal.addEventListener('abort', onAbort, { once: true });
     if (signal.aborted) onAbort();
-    this.exited = new Promise<void>((resolve) => {
+    this.exitPromise = new Promise<void>((resolve) => {
       child.on('error', (error) => {
         this.end(error);
         if (child.pid === undefined) resolve();
       });
       child.once('close', (status, cause) => {
-        const crash = new Error(`The process of a ${kind} ended with ${cause ?? status}: ${this.stderr}`);
+        const crashError = new Error(`The process of a ${kind} ended with ${cause ?? status}: ${this.stderr}`);
         this.end(
           /out of memory|invalid (array|table) size/i.test(this.stderr)
-            ? tooLarge(kind, `${JOB_HEAP_MIB} MiB of memory`)
-            : crash,
+            ? jobTooLargeError(kind, `${JOB_HEAP_MIB} MiB of memory`)
+            : crashError,
         );
         resolve();
       });
@@ -139,7 +139,7 @@ export class Job<Methods> {
 
   close(): Promise<void> {
     this.end(new Error('The job was used after its end.'));
-    return this.exited;
+    return this.exitPromise;
   }
 
   private end(reason: Error): void {
@@ -149,7 +149,7 @@ export class Job<Methods> {
   }
 }
 
-function tooLarge(kind: keyof Jobs, limit: string): ApiError {
+function jobTooLargeError(kind: keyof Jobs, limit: string): ApiError {
   return kind === 'journal'
     ? invalid('to', 'JOURNAL_TOO_LARGE', `The journal needs more than ${limit}. Export a shorter range.`)
     : invalid('file', 'STATEMENT_TOO_LARGE', `The statement needs more than ${limit}. Split it.`);

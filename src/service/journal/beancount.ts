@@ -1,7 +1,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
 
-const ROOTS = {
+const ROOT_ACCOUNT_BY_TYPE = {
   asset: 'Assets',
   liability: 'Liabilities',
   equity: 'Equity',
@@ -20,9 +20,9 @@ function quoted(text: string): string {
  * Converts a name segment to a Beancount name component, which begins with a capital letter or a digit and continues
  * with letters, digits and dashes.
  */
-function component(segment: string): string {
-  const sanitized = segment.replaceAll(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '') || 'X';
-  return sanitized.charAt(0).toUpperCase() + sanitized.slice(1);
+function accountNameComponent(segment: string): string {
+  const sanitizedSegment = segment.replaceAll(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '') || 'X';
+  return sanitizedSegment.charAt(0).toUpperCase() + sanitizedSegment.slice(1);
 }
 
 /**
@@ -50,12 +50,15 @@ export class BeancountFormat implements JournalFormat {
 
   declare(account: string, date: string): string {
     const type = this.ledger.typeOf(account);
-    const segments = [type ? ROOTS[type] : ROOT_WITHOUT_TYPE, ...account.split(':').map(component)].join(':');
-    const count = (this.nameCounts.get(segments) ?? 0) + 1;
-    this.nameCounts.set(segments, count);
+    const baseName = [
+      type ? ROOT_ACCOUNT_BY_TYPE[type] : ROOT_WITHOUT_TYPE,
+      ...account.split(':').map(accountNameComponent),
+    ].join(':');
+    const count = (this.nameCounts.get(baseName) ?? 0) + 1;
+    this.nameCounts.set(baseName, count);
     // The numeric suffix starts with two dashes. No name component contains two dashes in a row, so a numbered name
     // cannot collide with another account's name.
-    const name = count === 1 ? segments : `${segments.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
+    const name = count === 1 ? baseName : `${baseName.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
     this.names.set(account, name);
     return `${date} open ${name} ${this.currency}\n  name: ${quoted(account)}\n`;
   }

@@ -5,7 +5,7 @@ import { authorizeNames } from '../accounting/readable-names';
 import { readReport, type Report } from '../accounting/reports';
 import { type Backend } from '../backend';
 import { ApiError, invalid } from '../errors';
-import { retrying, transferPages } from '../jobs/history-pages';
+import { withRetries, transferPages } from '../jobs/history-pages';
 import { type Job, type JobContext, withJob } from '../jobs/job';
 import { atLeast, readAt } from '../ledger/reads';
 import { JOURNAL_FORMATS } from './journal-format';
@@ -70,7 +70,7 @@ async function trialBalanceAt(
 ): Promise<Report | undefined> {
   const report = { ...request, kind: 'trial-balance', from: undefined, by: 'effective', depth: 0, prefix: '' } as const;
   try {
-    return (await retrying(context, () => readReport(ledger, report, request.consistency, context))).value;
+    return (await withRetries(context, () => readReport(ledger, report, request.consistency, context))).value;
   } catch (error) {
     if (error instanceof ApiError && error.reason === 'REPORT_TOO_LARGE') return undefined;
     throw error;

@@ -6,13 +6,13 @@ const TYPE_CODES = { asset: 'A', liability: 'L', equity: 'E', income: 'R', expen
  * Characters that would end an account name, start a comment, or mark a status or a virtual posting. `%` is the escape
  * character.
  */
-const SPECIAL_IN_NAMES = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
+const NAME_ESCAPE_PATTERN = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
 /**
  * Characters that must be escaped in free text. For example, a comma would end a tag, and brackets would set a date.
  */
-const SPECIAL_IN_TEXTS = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;
+const TEXT_ESCAPE_PATTERN = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;
 
-function escaped(text: string, special: RegExp): string {
+function escapeSpecialCharacters(text: string, special: RegExp): string {
   const percentEncode = (character: string): string =>
     Buffer.from(character).toString('hex').toUpperCase().replaceAll(/../g, '%$&');
   return text.replaceAll(special, percentEncode);
@@ -35,25 +35,26 @@ export class HledgerFormat implements JournalFormat {
 
   declare(account: string): string {
     const type = this.ledger.typeOf(account);
-    return `account ${escaped(account, SPECIAL_IN_NAMES)}${type ? `  ; type:${TYPE_CODES[type]}` : ''}\n`;
+    return `account ${escapeSpecialCharacters(account, NAME_ESCAPE_PATTERN)}${type ? `  ; type:${TYPE_CODES[type]}` : ''}\n`;
   }
 
   entry({ date, description, labels, postings }: JournalEntry): string {
     // The prefix keeps a label from being read as one of hledger's own tags, such as `date`.
     const tags = Object.entries(labels).map(
-      ([key, value]) => `    ; label-${escaped(key, /[^\w.-]/gu)}:${escaped(value, SPECIAL_IN_TEXTS)}\n`,
+      ([key, value]) =>
+        `    ; label-${escapeSpecialCharacters(key, /[^\w.-]/gu)}:${escapeSpecialCharacters(value, TEXT_ESCAPE_PATTERN)}\n`,
     );
-    const lines = postings.map(([account, amount]) => `${this.posting(account, amount)}\n`);
-    return `\n${date} ${escaped(description, SPECIAL_IN_TEXTS)}\n${tags.join('')}${lines.join('')}\n`;
+    const lines = postings.map(([account, amount]) => `${this.formatPosting(account, amount)}\n`);
+    return `\n${date} ${escapeSpecialCharacters(description, TEXT_ESCAPE_PATTERN)}\n${tags.join('')}${lines.join('')}\n`;
   }
 
   *assertions(date: string, balances: ReadonlyMap<string, bigint>): Iterable<string> {
     yield `${date} closing balances\n`;
-    for (const [account, balance] of balances) yield `${this.posting(account, 0n)} = ${this.amount(balance)}\n`;
+    for (const [account, balance] of balances) yield `${this.formatPosting(account, 0n)} = ${this.amount(balance)}\n`;
   }
 
-  private posting(account: string, amount: bigint): string {
-    return `    ${escaped(account, SPECIAL_IN_NAMES)}  ${this.amount(amount)}`;
+  private formatPosting(account: string, amount: bigint): string {
+    return `    ${escapeSpecialCharacters(account, NAME_ESCAPE_PATTERN)}  ${this.amount(amount)}`;
   }
 
   private amount(minor: bigint): string {

@@ -22,18 +22,18 @@ interface JournalSetup {
 }
 
 /** Rows of a trial balance. */
-type Closings = readonly { readonly name: string; readonly closing: string }[];
+type ClosingBalances = readonly { readonly name: string; readonly closing: string }[];
 
 /** Builds the text of a journal. Each method returns the next part of the text. `begin` is called first. */
 export class JournalWriter {
   private format!: JournalFormat;
   private scale = 0;
   private readonly balances = new Map<string, bigint>();
-  private open:
+  private unfinishedEntry:
     | { readonly transaction: string | undefined; readonly entry: JournalEntry & { postings: [string, bigint][] } }
     | undefined;
   private lastDate: string | undefined;
-  private remaining: Iterator<string> | undefined;
+  private remainingLines: Iterator<string> | undefined;
 
   begin({ format, code, scale, chart }: JournalSetup): string {
     const patterns = new PatternList(chart.map(({ pattern }) => pattern));
@@ -42,7 +42,7 @@ export class JournalWriter {
     return this.format.header();
   }
 
-  openingBalances({ time, rows }: { readonly time: number; readonly rows: Closings }): string {
+  openingBalances({ time, rows }: { readonly time: number; readonly rows: ClosingBalances }): string {
     const postings = rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale)] as const);
     return rows.length === 0
       ? ''
@@ -57,23 +57,27 @@ export class JournalWriter {
       const moved = parseMinorUnits(transfer.moved, this.scale);
       if (moved === 0n) continue;
       const date = dateText(transfer.effectiveTime || transfer.timestamp);
-      if (!transaction || transaction !== this.open?.transaction || date !== this.open.entry.date) {
+      if (
+        !transaction ||
+        transaction !== this.unfinishedEntry?.transaction ||
+        date !== this.unfinishedEntry.entry.date
+      ) {
         text += this.endEntry();
-        this.open = { transaction, entry: { date, description: transaction || id, labels, postings: [] } };
+        this.unfinishedEntry = { transaction, entry: { date, description: transaction || id, labels, postings: [] } };
       }
-      this.open.entry.postings.push([transfer.debitAccount, moved], [transfer.creditAccount, -moved]);
+      this.unfinishedEntry.entry.postings.push([transfer.debitAccount, moved], [transfer.creditAccount, -moved]);
     }
     return text;
   }
 
   endEntry(): string {
-    const text = this.open ? this.write(this.open.entry) : '';
-    this.open = undefined;
+    const text = this.unfinishedEntry ? this.write(this.unfinishedEntry.entry) : '';
+    this.unfinishedEntry = undefined;
     return text;
   }
 
   /** Returns an account whose exported transfers do not add up to its closing balance, if there is one. */
-  differingAccount(rows: Closings): string | undefined {
+  differingAccount(rows: ClosingBalances): string | undefined {
     return rows.find(({ name, closing }) => -parseMinorUnits(closing, this.scale) !== (this.balances.get(name) ?? 0n))
       ?.name;
   }
@@ -81,10 +85,10 @@ export class JournalWriter {
   /** Returns the next part of the balance assertions, or an empty string when none are left. */
   assertions(): string {
     if (this.lastDate === undefined) return '';
-    this.remaining ??= this.format.assertions(this.lastDate, this.balances)[Symbol.iterator]();
+    this.remainingLines ??= this.format.assertions(this.lastDate, this.balances)[Symbol.iterator]();
     let text = '';
     for (let i = 0; i < ASSERTIONS_PER_PART; i++) {
-      const line = this.remaining.next();
+      const line = this.remainingLines.next();
       if (line.done === true) break;
       text += line.value;
     }

@@ -34,7 +34,7 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
   const labels = labelsOf(spec.labels);
   if (labels instanceof ItemError) return labels;
   const { ledger, metadata } = spec;
-  const imported = importedTime === 0 ? {} : { importedTime };
+  const importedTimeField = importedTime === 0 ? {} : { importedTime };
   return {
     kind: 'open_account',
     name,
@@ -43,22 +43,22 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
     max,
     userData: BigInt(spec.user_data),
     metadata,
-    ...imported,
+    ...importedTimeField,
     ...(labels && { labels }),
   };
 }
 
 export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader): UpdateAccountCommand | ItemError {
-  const account = updatedAccount(update);
+  const account = accountRefOfUpdate(update);
   if (account instanceof ItemError) return account;
   const view = 'name' in account ? reader.account(account.name) : reader.accountByHandle(account.handle);
   const scale = view?.ledger.scale;
-  const refused = ({ info, field }: ItemError): ItemError =>
+  const withAccountLookup = ({ info, field }: ItemError): ItemError =>
     new ItemError(info, field, [{ operation: 'open', account }]);
   const min = limitChange(update.min_change, update.min_balance, 'min', scale);
-  if (min instanceof ItemError) return refused(min);
+  if (min instanceof ItemError) return withAccountLookup(min);
   const max = limitChange(update.max_change, update.max_balance, 'max', scale);
-  if (max instanceof ItemError) return refused(max);
+  if (max instanceof ItemError) return withAccountLookup(max);
   const labels = labelChangeOf(update.labels, update.delete_labels);
   if (labels instanceof ItemError) return labels;
   const { closed } = update;
@@ -66,7 +66,7 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   return { kind: 'update_account', account, min, max, closed, ...(labels && { labels }) };
 }
 
-function updatedAccount({ account: text, handle }: AccountUpdate): AccountRef | ItemError {
+function accountRefOfUpdate({ account: text, handle }: AccountUpdate): AccountRef | ItemError {
   const name = text === '' ? undefined : normaliseName(text);
   if (text === '' && handle !== '0' && Number.isSafeInteger(Number(handle))) return { handle: Number(handle) };
   return name === undefined || handle !== '0' ? itemError('account_name_invalid', 'account') : { name };
@@ -93,10 +93,10 @@ function limitChange(
  */
 function limitSpec(text: string | undefined, side: 'min' | 'max', scale: number | undefined): LimitSpec | ItemError {
   if (text === undefined) return { kind: 'default' };
-  const normalised = normaliseLimit(text, side);
-  if (normalised === undefined) return itemError('limits_invalid', `${side}_balance`);
-  const minor = scale === undefined ? 0n : minorFromLimit(normalised, side, scale);
-  return typeof minor === 'string' ? itemError(minor, `${side}_balance`) : { kind: 'given', text: normalised };
+  const normalisedLimit = normaliseLimit(text, side);
+  if (normalisedLimit === undefined) return itemError('limits_invalid', `${side}_balance`);
+  const minor = scale === undefined ? 0n : minorFromLimit(normalisedLimit, side, scale);
+  return typeof minor === 'string' ? itemError(minor, `${side}_balance`) : { kind: 'given', text: normalisedLimit };
 }
 
 export function createLedgerCommand(spec: LedgerSpec): CreateLedgerCommand | ItemError {

@@ -109,7 +109,7 @@ function scanAccounts(
 ): AccountSlice {
   const found: AccountView[] = [];
   let next: number | undefined = from;
-  for (let scanned = 0; scanned < MAX_SCANNED_ACCOUNTS && next !== undefined; scanned += SCAN_STEP) {
+  for (let scannedCount = 0; scannedCount < MAX_SCANNED_ACCOUNTS && next !== undefined; scannedCount += SCAN_STEP) {
     const part: AccountSlice = readAccounts(reader, next, SCAN_STEP, ledger);
     for (const account of part.found) {
       if (!isWanted(account)) continue;

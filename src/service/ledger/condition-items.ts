@@ -33,8 +33,8 @@ export function joinConditions(
   own: readonly Condition[] = [],
   additional: readonly Condition[] = [],
 ): Condition[] | ItemError {
-  const all = [...own, ...additional].map((condition, i) => ({ ...condition, number: i + 1 }));
-  return all.length > MAX_CONDITIONS ? tooManyConditionsError() : all;
+  const numberedConditions = [...own, ...additional].map((condition, i) => ({ ...condition, number: i + 1 }));
+  return numberedConditions.length > MAX_CONDITIONS ? tooManyConditionsError() : numberedConditions;
 }
 
 function tooManyConditionsError(): ItemError {
@@ -50,9 +50,9 @@ function conditionError(message: string): ItemError {
  * conditions, the outcome is returned unchanged.
  */
 export function withFailedCondition(outcome: OutcomeRow, conditions: readonly Condition[] = []): ExplainedOutcome {
-  const failed = conditions.find(({ number }) => number === outcome.condition);
-  if (failed === undefined) return outcome;
-  const { account, test, value } = failed;
+  const failedCondition = conditions.find(({ number }) => number === outcome.condition);
+  if (failedCondition === undefined) return outcome;
+  const { account, test, value } = failedCondition;
   return {
     ...outcome,
     message: `The condition ${test} ${value} on the account ${JSON.stringify(account)} was not met.`,

@@ -43,14 +43,14 @@ export interface DryRunBatch {
 }
 
 /** The state before the dry run; outcomes are described relative to it. */
-export interface StateBefore {
+export interface StateBeforeDryRun {
   hadAccount(handle: number): boolean;
   /** Whether the record that produced this outcome was already in the log. */
   hadRecord(outcome: OutcomeRow): boolean;
 }
 
 /** Captures the current position of each partition. Call this before the dry run changes the partitions. */
-export function stateBefore(partitions: readonly LedgerReader[]): StateBefore {
+export function stateBefore(partitions: readonly LedgerReader[]): StateBeforeDryRun {
   const sizes = partitions.map((reader) => ({ accounts: reader.counts().accounts, nextOffset: reader.nextOffset }));
   return {
     hadAccount: (handle) => localHandle(handle) <= (sizes[partitionOfHandle(handle)]?.accounts ?? -1),
@@ -85,7 +85,7 @@ export function* handlesIn(outcomes: readonly DryRunOutcome[]): Generator<number
   }
 }
 
-export function balancesOf(handles: Iterable<number>, reader: LedgerReader, before: StateBefore): AccountState[] {
+export function balancesOf(handles: Iterable<number>, reader: LedgerReader, before: StateBeforeDryRun): AccountState[] {
   const balances: AccountState[] = [];
   for (const handle of handles) {
     const account = reader.accountByHandle(handle);
@@ -100,7 +100,7 @@ export function balancesOf(handles: Iterable<number>, reader: LedgerReader, befo
 export function splitOutcomes(
   { openings, groups }: DryRunBatch,
   outcomes: readonly DryRunOutcome[],
-  before: StateBefore,
+  before: StateBeforeDryRun,
 ): Pick<DryRunResult, 'accounts' | 'transfers' | 'groups'> {
   const visibleOutcomes = outcomes.map((outcome) => withoutProvisionalFields(outcome, before));
   return {
@@ -114,7 +114,7 @@ export function splitOutcomes(
  * Clears offsets and handles that exist only in the copy of the state. A replay of an earlier request keeps its offset
  * and handles, because they are real.
  */
-function withoutProvisionalFields(outcome: DryRunOutcome, before: StateBefore): DryRunOutcome {
+function withoutProvisionalFields(outcome: DryRunOutcome, before: StateBeforeDryRun): DryRunOutcome {
   if (outcome instanceof ItemError) return outcome;
   const creditHandle = before.hadAccount(outcome.creditHandle) ? outcome.creditHandle : 0;
   const isReplay = outcome.replayed && before.hadRecord(outcome);

@@ -7,7 +7,7 @@ import {
   handlesIn,
   splitOutcomes,
   stateBefore,
-  type StateBefore,
+  type StateBeforeDryRun,
 } from './dry-run-batch';
 import { type DryRunState } from '../../group/dry-run/dry-run-state';
 import { type Limits } from '../../group/limits';
@@ -23,7 +23,7 @@ const INITIAL_CAPACITY = 1024;
 
 export class DryRunCopy {
   private readonly reader: PartitionedReader;
-  private readonly before: StateBefore;
+  private readonly before: StateBeforeDryRun;
   private readonly touched = new TouchedAccounts();
   private reported = 0;
 
@@ -68,13 +68,13 @@ export class DryRunCopy {
  * A set of handles in insertion order. It uses nine bytes per existing account at most, however large the dry run is.
  */
 class TouchedAccounts {
-  private order = new Float64Array(INITIAL_CAPACITY);
+  private handlesInOrder = new Float64Array(INITIAL_CAPACITY);
   /** Whether each account is in the set. There is one array per partition, with one byte per local handle. */
   private readonly seenFlags: Uint8Array[] = [];
-  private used = 0;
+  private handleCount = 0;
 
   get count(): number {
-    return this.used;
+    return this.handleCount;
   }
 
   add(handle: number): void {
@@ -87,15 +87,15 @@ class TouchedAccounts {
     }
     if (seenFlags[local] === 1) return;
     seenFlags[local] = 1;
-    if (this.used === this.order.length) {
-      const larger = new Float64Array(this.order.length * 2);
-      larger.set(this.order);
-      this.order = larger;
+    if (this.handleCount === this.handlesInOrder.length) {
+      const larger = new Float64Array(this.handlesInOrder.length * 2);
+      larger.set(this.handlesInOrder);
+      this.handlesInOrder = larger;
     }
-    this.order[this.used++] = handle;
+    this.handlesInOrder[this.handleCount++] = handle;
   }
 
   between(from: number, to: number): Float64Array {
-    return this.order.subarray(from, to);
+    return this.handlesInOrder.subarray(from, to);
   }
 }

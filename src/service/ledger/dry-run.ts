@@ -19,7 +19,7 @@ import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
 import { readAt } from './reads';
-import { checkCount, writesIn, mergeOutcomes } from './submit-items';
+import { checkCount, writesOfItems, mergeOutcomes } from './submit-items';
 import { type Ledger } from '../../partitions/ledger';
 
 /**
@@ -50,13 +50,13 @@ function evaluate(
 ): Omit<DryRunResult, 'position'> {
   const batch = dryRunBatch(items, reader, limits);
   const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
-  const writes = writesIn(candidates);
+  const writes = writesOfItems(candidates);
   ledger.prefetch(() => touchWrites(writes, reader, false));
   const commands = authorizeDryRun(access, writes, reader);
   const before = stateBefore(Array.from({ length: ledger.partitionCount }, (_, number) => ledger.readerOf(number)));
   const { outcomes, balances } = ledger.dryRun(commands, (results) => {
-    const decided = mergeOutcomes(candidates, results, 'transfers');
-    return { outcomes: decided, balances: balancesOf(new Set(handlesIn(decided)), reader, before) };
+    const mergedOutcomes = mergeOutcomes(candidates, results, 'transfers');
+    return { outcomes: mergedOutcomes, balances: balancesOf(new Set(handlesIn(mergedOutcomes)), reader, before) };
   });
   // Fetch missing data from other nodes first. The permission check below logs its refusals, so it must not run on
   // placeholder data.

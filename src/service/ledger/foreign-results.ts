@@ -55,9 +55,11 @@ export function concealOutcomes(
   token: string,
   context: CallContext,
 ): Promise<readonly Outcome[]> | undefined {
-  const found = canSeeAllTransfers(context.access) ? [] : disclosuresIn(items, outcomes);
+  const found = canSeeAllTransfers(context.access) ? [] : findDisclosures(items, outcomes);
   if (found.length === 0) return undefined;
-  return filterForeign(ledger, found, token, context).then((foreign) => withReplacements(outcomes, foreign));
+  return filterForeign(ledger, found, token, context).then((foreignDisclosures) =>
+    withReplacements(outcomes, foreignDisclosures),
+  );
 }
 
 /**
@@ -71,8 +73,10 @@ export function concealDryRunOutcomes(
   outcomes: readonly Outcome[],
 ): readonly Outcome[] {
   if (canSeeAllTransfers(access)) return outcomes;
-  const foreign = disclosuresIn(items, outcomes).filter(({ id }) => isOwn(reader, access, id) === false);
-  return withReplacements(outcomes, foreign);
+  const foreignDisclosures = findDisclosures(items, outcomes).filter(
+    ({ id }) => isCallersTransfer(reader, access, id) === false,
+  );
+  return withReplacements(outcomes, foreignDisclosures);
 }
 
 /** Like `concealOutcomes`, for packed rows. The given outcomes are not changed, because the log may share them. */
@@ -93,9 +97,9 @@ export function concealRows(
     found.push({ at, id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
   }
   if (found.length === 0) return undefined;
-  return filterForeign(ledger, found, token, context).then((foreign) => {
+  return filterForeign(ledger, found, token, context).then((foreignDisclosures) => {
     const copy = Buffer.alloc(outcomes.length, outcomes);
-    for (const { at, replacement } of foreign) copy[at * OUTCOME_ROW_BYTES] = replacement;
+    for (const { at, replacement } of foreignDisclosures) copy[at * OUTCOME_ROW_BYTES] = replacement;
     return copy;
   });
 }
@@ -104,7 +108,7 @@ function canSeeAllTransfers({ grants }: Access): boolean {
   return grants.allowsAll('read') || grants.allowsAll('transfer');
 }
 
-function disclosuresIn(items: readonly (Command | ItemError)[], outcomes: readonly Outcome[]): Disclosure[] {
+function findDisclosures(items: readonly (Command | ItemError)[], outcomes: readonly Outcome[]): Disclosure[] {
   const found: Disclosure[] = [];
   outcomes.forEach((outcome, at) => {
     const result = outcome instanceof ItemError ? resultCodeByName(outcome.info.name) : outcome.result;
@@ -126,16 +130,16 @@ async function filterForeign(
   token: string,
   { access, budget }: CallContext,
 ): Promise<readonly Disclosure[]> {
-  const foreignIn = (reader: LedgerReader): readonly Disclosure[] =>
-    found.filter(({ id }) => isOwn(reader, access, id) !== true);
+  const findForeignDisclosures = (reader: LedgerReader): readonly Disclosure[] =>
+    found.filter(({ id }) => isCallersTransfer(reader, access, id) !== true);
   // The write is committed, so the call must not fail. Transfers that this node does not have yet are treated as
   // belonging to another caller.
-  await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs).catch(onNodeErrorReturn(undefined));
-  return ledger.lookUp(budget.workMs, foreignIn).catch(onNodeErrorReturn(found));
+  await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs).catch(fallbackOnNodeError(undefined));
+  return ledger.lookUp(budget.workMs, findForeignDisclosures).catch(fallbackOnNodeError(found));
 }
 
 /** Returns a `catch` handler that returns `value` if the error is a NodeError. */
-function onNodeErrorReturn<T>(value: T): (error: unknown) => T {
+function fallbackOnNodeError<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (error instanceof NodeError) return value;
     throw error;
@@ -143,7 +147,7 @@ function onNodeErrorReturn<T>(value: T): (error: unknown) => T {
 }
 
 /** Whether the caller may read or debit an account of the transfer. Undefined if the reader has no such transfer. */
-function isOwn(reader: LedgerReader, access: Access, id: TransferId): boolean | undefined {
+function isCallersTransfer(reader: LedgerReader, access: Access, id: TransferId): boolean | undefined {
   const { grants } = access;
   try {
     const view = reader.transferById(id);
@@ -158,9 +162,9 @@ function isOwn(reader: LedgerReader, access: Access, id: TransferId): boolean | 
   }
 }
 
-function withReplacements(outcomes: readonly Outcome[], foreign: readonly Disclosure[]): readonly Outcome[] {
+function withReplacements(outcomes: readonly Outcome[], foreignDisclosures: readonly Disclosure[]): readonly Outcome[] {
   const visibleOutcomes = [...outcomes];
-  for (const { at, replacement } of foreign) {
+  for (const { at, replacement } of foreignDisclosures) {
     const outcome = outcomes[at] as Outcome;
     visibleOutcomes[at] =
       outcome instanceof ItemError

@@ -44,7 +44,7 @@ export function infoOf(outcome: ExplainedOutcome | ItemError): ResultInfo {
 }
 
 /** Returns the value if it is valid, and throws if it is an ItemError. */
-export function valid<T>(value: T | ItemError): T {
+export function unwrapOrThrow<T>(value: T | ItemError): T {
   if (value instanceof ItemError) throw errorForResult(value.info, value.field);
   return value;
 }

@@ -2,11 +2,11 @@
 import { areValidPairs, areWithinLimits, type LabelChange, type Labels, MAX_LABELS } from '../../ledger/labels/labels';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Label } from '../../proto/ledger-v1';
-import { ItemError, itemError, valid } from './item-error';
+import { ItemError, itemError, unwrapOrThrow } from './item-error';
 
 /** Validates labels. Returns undefined if there are none. */
 export function labelsOf(pairs: readonly Label[] = []): Labels | undefined | ItemError {
-  return pairs.length === 0 ? undefined : checked(pairs.map(({ key, value }) => [key, value]));
+  return pairs.length === 0 ? undefined : checkedLabels(pairs.map(({ key, value }) => [key, value]));
 }
 
 /** Validates a change to labels. Returns undefined if nothing is to change. */
@@ -15,7 +15,7 @@ export function labelChangeOf(
   deleted: readonly string[] = [],
 ): LabelChange | undefined | ItemError {
   if (set.length + deleted.length === 0) return undefined;
-  return checked<string | null>([
+  return checkedLabels<string | null>([
     ...set.map(({ key, value }) => [key, value] as const),
     ...deleted.map((key) => [key, null] as const),
   ]);
@@ -23,7 +23,7 @@ export function labelChangeOf(
 
 /** Like `labelsOf`, for the filter of a list. Throws INVALID_ARGUMENT. */
 export function labelFilterOf(pairs: readonly Label[] | undefined): Labels | undefined {
-  return valid(labelsOf(pairs));
+  return unwrapOrThrow(labelsOf(pairs));
 }
 
 /** Returns the labels in the order of their keys. */
@@ -34,7 +34,7 @@ export function labelList(labels: Labels | undefined): Label[] {
     .map((key) => ({ key, value: labels[key] ?? '' }));
 }
 
-function checked<Value extends string | null>(
+function checkedLabels<Value extends string | null>(
   pairs: readonly (readonly [string, Value])[],
 ): Record<string, Value> | ItemError {
   const labels = Object.fromEntries(pairs.slice(0, MAX_LABELS + 1));

@@ -122,17 +122,17 @@ export class PlainTransferReader {
     let presentFields = 0;
     // Accept the fields only in ascending order, because they are copied into the record in the order in which they are
     // read. Protobuf libraries write fields in this order.
-    for (let previous = 0; reader.next(); previous = reader.field) {
-      if (reader.field <= previous) return false;
+    for (let previousField = 0; reader.next(); previousField = reader.field) {
+      if (reader.field <= previousField) return false;
       const isWritten = reader.type === WireType.BYTES ? this.writeBytes(out, plain, index) : this.writeNumber(out);
       if (!isWritten) return false;
       presentFields |= 1 << reader.field;
     }
-    const isMember = (presentFields & (1 << TransferField.GROUP)) !== 0;
+    const isTransactionMember = (presentFields & (1 << TransferField.GROUP)) !== 0;
     return (
       !reader.malformed &&
       (presentFields & REQUIRED_FIELDS_MASK) === REQUIRED_FIELDS_MASK &&
-      isMember === (plain.transaction !== '')
+      isTransactionMember === (plain.transaction !== '')
     );
   }
 
@@ -156,7 +156,7 @@ export class PlainTransferReader {
         debit.length = length;
         return this.writeName(out, Field.DEBIT_ACCOUNT);
       case TransferField.CREDIT:
-        return !this.equals(debit) && this.writeName(out, Field.CREDIT_ACCOUNT);
+        return !this.currentBytesEqual(debit) && this.writeName(out, Field.CREDIT_ACCOUNT);
       case TransferField.AMOUNT:
         return this.writeAmount(out, plain);
       case TransferField.LEDGER:
@@ -219,7 +219,7 @@ export class PlainTransferReader {
   private writeMembership(out: WireWriter, plain: PlainTransfers, index: number): boolean {
     const { group } = this;
     const { bytes, start, length } = this.reader;
-    if (index > 0 && (plain.transaction === '' || !this.equals(group))) return false;
+    if (index > 0 && (plain.transaction === '' || !this.currentBytesEqual(group))) return false;
     if (!this.writeId(out, Field.GROUP_ID, Field.GROUP_TEXT_ID)) return false;
     out.uint(Field.GROUP_INDEX, index);
     out.uint(Field.GROUP_SIZE, plain.count);
@@ -231,7 +231,7 @@ export class PlainTransferReader {
   }
 
   /** Whether the current field has the same bytes as an earlier one. */
-  private equals(other: { readonly start: number; readonly length: number }): boolean {
+  private currentBytesEqual(other: { readonly start: number; readonly length: number }): boolean {
     const { bytes, start, length } = this.reader;
     return length === other.length && sameBytes(bytes, start, bytes, other.start, length);
   }

@@ -25,7 +25,7 @@ export async function proofOf(
   const id = checkedId(text, 'id');
   const { value } = await readTransfer(ledger, id, consistency, context);
   const log = ledger.partition(ledger.partitionOf(value.debitAccount));
-  if (log.prove === undefined) throw proofsUnimplemented();
+  if (log.prove === undefined) throw proofsUnimplementedError();
   // A proof that contains a whole batch requires permission to read the log, because the batch also holds other
   // callers' transfers and produced values.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
@@ -38,13 +38,13 @@ export async function proofOf(
  */
 export async function headOf(ledger: Ledger, partition: number): Promise<SignedHead> {
   const log = ledger.partition(partition);
-  if (log.head === undefined) throw proofsUnimplemented();
+  if (log.head === undefined) throw proofsUnimplementedError();
   return log.head();
 }
 
 export async function checkpointOf(ledger: Ledger, partition: number): Promise<string> {
   const log = ledger.partition(partition);
-  if (log.checkpoint === undefined) throw proofsUnimplemented();
+  if (log.checkpoint === undefined) throw proofsUnimplementedError();
   return log.checkpoint();
 }
 
@@ -69,7 +69,7 @@ export async function consistencyProofOf(
   budget: Budget,
 ): Promise<Continuation> {
   const log = ledger.partition(partition);
-  if (log.continuation === undefined) throw proofsUnimplemented();
+  if (log.continuation === undefined) throw proofsUnimplementedError();
   if (from < 1)
     throw invalid(fromField, 'HEAD_SIZE_INVALID', 'The size of the older head is missing; it is at least 1.');
   if (to !== 0 && to < from) {
@@ -83,6 +83,6 @@ export async function consistencyProofOf(
   return withTimeout(log.continuation(from, to, budget.workMs), budget.timeoutMs, 'read');
 }
 
-function proofsUnimplemented(): ApiError {
+function proofsUnimplementedError(): ApiError {
   return new ApiError('UNIMPLEMENTED', 'Proofs are not available in this version.');
 }

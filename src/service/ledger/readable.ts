@@ -16,9 +16,10 @@ import { type AccountState, type Read, readAt, stateOf } from './reads';
  * NOT_FOUND for an unknown account.
  */
 export function readableAccount(reader: LedgerReader, access: Access, name: string, field: string): AccountState {
-  const normalised = checkedAccountName(name, field);
-  const state = findReadableAccount(reader, access, normalised);
-  if (state === undefined) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(normalised)}.`);
+  const normalisedName = checkedAccountName(name, field);
+  const state = findReadableAccount(reader, access, normalisedName);
+  if (state === undefined)
+    throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(normalisedName)}.`);
   return state;
 }
 
@@ -31,12 +32,12 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
  * @param name a normalised account name
  */
 export function findReadableAccount(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
-  const account = ifReadable(reader, access, name, reader.account(name));
+  const account = accountIfReadable(reader, access, name, reader.account(name));
   return account && stateOf(reader, account);
 }
 
 /** Like `findReadableAccount`, for an account that was already looked up. */
-export function ifReadable(
+export function accountIfReadable(
   reader: Pick<LedgerReader, 'ledgers'>,
   access: Access,
   name: string,

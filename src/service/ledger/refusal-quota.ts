@@ -41,7 +41,7 @@ export class RefusalQuota {
   admit(subject: string): void {
     const bucket = this.buckets.get(subject);
     if (bucket === undefined) return;
-    const remaining = this.remainingIn(bucket);
+    const remaining = this.remainingRefusals(bucket);
     if (remaining >= 1) return;
     const retryAfterMs = Math.ceil(((1 - remaining) * HOUR_MS) / this.perHour);
     const message =
@@ -54,11 +54,11 @@ export class RefusalQuota {
   charge(subject: string, refusals: number): void {
     if (refusals === 0 || this.perHour === Infinity) return;
     const bucket = this.buckets.get(subject);
-    const remaining = (bucket === undefined ? this.perHour : this.remainingIn(bucket)) - refusals;
+    const remaining = (bucket === undefined ? this.perHour : this.remainingRefusals(bucket)) - refusals;
     setRecent(this.buckets, subject, { remaining, updatedAt: this.now() }, MAX_SUBJECTS);
   }
 
-  private remainingIn({ remaining, updatedAt }: Bucket): number {
+  private remainingRefusals({ remaining, updatedAt }: Bucket): number {
     return Math.min(this.perHour, remaining + ((this.now() - updatedAt) * this.perHour) / HOUR_MS);
   }
 }

@@ -37,8 +37,8 @@ export async function sagasOf(
     // This throws if there is no such partition.
     ledger.partition(partition);
     return readAt(ledger.readsOf(partition), consistency, budget, () => {
-      const hasEnded = isEndedPredicate(ledger);
-      return inProgress(ledger.readerOf(partition), partition).filter(
+      const hasEnded = createHasEndedCheck(ledger);
+      return sagasInProgress(ledger.readerOf(partition), partition).filter(
         (saga) => saga.side === 'payer' || !hasEnded(saga),
       );
     });
@@ -57,7 +57,7 @@ export async function sagasOf(
  * transfer until it learns that the payer's partition has dropped the transfer. That news arrives only with the next
  * transfer.
  */
-function isEndedPredicate(ledger: Ledger): (saga: Saga<number>) => boolean {
+function createHasEndedCheck(ledger: Ledger): (saga: Saga<number>) => boolean {
   const openStarts = new Map<number, ReadonlySet<number>>();
   return ({ from, start, status }) => {
     if (status === 'held' || from >= ledger.partitionCount) return false;
@@ -68,7 +68,7 @@ function isEndedPredicate(ledger: Ledger): (saga: Saga<number>) => boolean {
   };
 }
 
-function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
+function sagasInProgress(reader: LedgerReader, partition: number): Saga<number>[] {
   const payers = reader.crossTransfers().map((crossTransfer) => payerSide(crossTransfer, partition));
   const payeeSides = reader.incomingTransfers().map((arrival) => payeeSide(arrival, partition));
   return [payers, payeeSides].flatMap((side) => side.slice(0, MAX_SAGAS));
@@ -81,7 +81,7 @@ function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
 function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga<number>[] {
   const id = formatId(transferId);
   const payers = readers.flatMap((reader, partition) => {
-    const open = inProgress(reader, partition).filter((saga) => saga.side === 'payer' && saga.id === id);
+    const open = sagasInProgress(reader, partition).filter((saga) => saga.side === 'payer' && saga.id === id);
     const ended = open.length === 0 ? reader.transferById(transferId) : undefined;
     return ended?.crossTransfer ? [endedSide('payer', ended, partition, ended.crossTransfer)] : open;
   });
@@ -92,7 +92,7 @@ function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga
     return view ? [endedSide('payee', view, to, { partition: from, start })] : [];
   });
   const payeeSides = readers.flatMap((reader, partition) =>
-    inProgress(reader, partition).filter(
+    sagasInProgress(reader, partition).filter(
       (saga) => saga.side === 'payee' && !isOneOf(ended, saga) && (saga.id === id || isOneOf(payers, saga)),
     ),
   );

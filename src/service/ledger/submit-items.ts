@@ -37,7 +37,7 @@ export async function submitItems(
   writer: Pick<Ledger, 'submit'> = ledger,
 ): Promise<SubmittedItems> {
   checkCount(items.length, limits, field);
-  const writes = writesIn(items);
+  const writes = writesOfItems(items);
   const confirmation = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
   if (confirmation) await confirmation;
   const commands = await authorizeWrites(context.access, writes, knownState(ledger, context.budget));
@@ -71,10 +71,10 @@ export function mergeOutcomes(
   outcomes: readonly Outcome[],
   field: string,
 ): readonly (OutcomeRow | ItemError)[] {
-  let next = 0;
+  let nextOutcomeIndex = 0;
   return items.map((item) => {
     if (item instanceof ItemError) return item;
-    const outcome = outcomes[next++] as Outcome;
+    const outcome = outcomes[nextOutcomeIndex++] as Outcome;
     if (!('result' in outcome)) return new ItemError(outcome, field);
     return outcome.condition !== undefined && 'conditions' in item
       ? withFailedCondition(outcome, item.conditions)
@@ -91,12 +91,12 @@ export async function refuseItem(
   invalidItem: ItemError,
   { access, budget }: CallContext,
 ): Promise<never> {
-  await authorizeWrites(access, writesIn([invalidItem]), knownState(ledger, budget));
+  await authorizeWrites(access, writesOfItems([invalidItem]), knownState(ledger, budget));
   throw errorForResult(invalidItem.info, invalidItem.field);
 }
 
 /** Returns the writes and account lookups that must be authorized for these items. */
-export function writesIn(items: readonly (Command | ItemError)[]): Writes {
+export function writesOfItems(items: readonly (Command | ItemError)[]): Writes {
   const commands = items.filter((item): item is Command => !(item instanceof ItemError));
   const isAllValid = commands.length === items.length;
   const lookedUp = isAllValid ? [] : items.flatMap((item) => (item instanceof ItemError ? item.lookedUp : []));

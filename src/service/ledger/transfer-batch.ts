@@ -42,15 +42,15 @@ export function transferBatch(items: readonly Transfer[], reader: LedgerReader):
     item.group_conditions?.length && !item.group ? itemError('group_invalid', 'group') : transferCommand(item, reader),
   );
   const groups = transactionSpans(items);
-  const seen = new Set<string>();
+  const seenTransactionIds = new Set<string>();
   for (const group of groups) {
     addTransactionConditions(commands, group, items);
     linkTransaction(
       commands,
       group,
-      seen.has(group.id) ? itemError('group_invalid', 'group') : checkedId(group.parsedId, reader),
+      seenTransactionIds.has(group.id) ? itemError('group_invalid', 'group') : checkedId(group.parsedId, reader),
     );
-    seen.add(group.id);
+    seenTransactionIds.add(group.id);
   }
   return { commands, groups };
 }
@@ -86,12 +86,14 @@ function addTransactionConditions(
 ): void {
   const members = items.slice(first, first + count);
   if (!members.some((item) => item.group_conditions?.length)) return;
-  const all = conditionsOf(members.flatMap((item) => item.group_conditions ?? []));
+  const transactionConditions = conditionsOf(members.flatMap((item) => item.group_conditions ?? []));
   for (const index of new Set([0, count - 1])) {
     const member = commands[first + index];
     if (member === undefined || member instanceof ItemError) continue;
     const conditions =
-      all instanceof ItemError ? all : joinConditions(member.conditions, conditionsOfMember(all, index, count));
+      transactionConditions instanceof ItemError
+        ? transactionConditions
+        : joinConditions(member.conditions, conditionsOfMember(transactionConditions, index, count));
     if (conditions instanceof ItemError) commands[first + index] = conditions;
     else if (conditions.length > 0) commands[first + index] = { ...member, conditions };
   }
@@ -120,9 +122,9 @@ function linkTransaction(
  */
 export function decidingMember(group: TransactionSpan, outcomes: readonly (OutcomeRow | ItemError)[]): number {
   const { first, count } = group;
-  const failed = outcomes.slice(first, first + count).findIndex((outcome) => {
+  const failedMemberIndex = outcomes.slice(first, first + count).findIndex((outcome) => {
     if (outcome instanceof ItemError) return outcome.info.name !== 'linked_transfer_failed';
     return outcome.result !== ResultCode.OK && outcome.result !== ResultCode.LINKED_TRANSFER_FAILED;
   });
-  return failed < 0 ? first + count - 1 : first + failed;
+  return failedMemberIndex < 0 ? first + count - 1 : first + failedMemberIndex;
 }

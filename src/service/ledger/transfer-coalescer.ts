@@ -40,10 +40,11 @@ export class TransferCoalescer {
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
     // Calls are not combined if there are several partitions, because a slow partition would delay calls to the other
     // partitions.
-    const isAlone = commands.length > MAX_COMMANDS || options.trace !== undefined || this.ledger.partitionCount > 1;
+    const mustSubmitAlone =
+      commands.length > MAX_COMMANDS || options.trace !== undefined || this.ledger.partitionCount > 1;
     const open = this.chunks.get(options.subject);
-    if (open && (isAlone || !accepts(open, commands, options))) this.flush(open);
-    if (isAlone) return this.ledger.submit(commands, options);
+    if (open && (mustSubmitAlone || !canJoinChunk(open, commands, options))) this.flush(open);
+    if (mustSubmitAlone) return this.ledger.submit(commands, options);
     const chunk = this.chunks.get(options.subject) ?? this.open(options);
     for (const command of commands) chunk.commands.push(command);
     return new Promise((resolve, reject) => chunk.calls.push({ commands, options, resolve, reject }));
@@ -89,7 +90,7 @@ export class TransferCoalescer {
   }
 }
 
-function accepts(chunk: OpenChunk, commands: readonly Command[], { deadlineMs }: WriteOptions): boolean {
+function canJoinChunk(chunk: OpenChunk, commands: readonly Command[], { deadlineMs }: WriteOptions): boolean {
   return (
     chunk.commands.length + commands.length <= MAX_COMMANDS && canShareDeadline(chunk.options.deadlineMs, deadlineMs)
   );

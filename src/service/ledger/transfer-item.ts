@@ -36,7 +36,7 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   const id = transferId(item.id, reader);
   if (id instanceof ItemError) return id;
   const kind = item.kind ?? TransferKind.PLAIN;
-  const refersToAnother = refersTo(item, kind);
+  const refersToAnother = refersToOtherTransfer(item, kind);
   const debit = accountRef(item.debit_account, item.debit_handle, 'debit_account', refersToAnother);
   if (debit instanceof ItemError) return debit;
   const credit = accountRef(item.credit_account, item.credit_handle, 'credit_account', refersToAnother);
@@ -48,7 +48,7 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   const ledger = knownLedger(item.ledger, debit, credit, reader);
   if (ledger !== undefined && amount !== undefined) {
     const error = amountErrorAt(amount.text, ledger.scale, ledger.rounding);
-    if (error !== undefined) return itemError(error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
+    if (error !== undefined) return itemError(error, 'amount', item.ledger === '' ? accountUsesOf(debit, credit) : []);
   }
   return command;
 }
@@ -80,10 +80,10 @@ function withLabelsAndConditions(command: TransferItem, item: Transfer): Transfe
 }
 
 function validCommand(item: Transfer, { id, debit, credit, amount }: TransferParts, kind: number): TransferItem {
-  const { ledger: code, code: number, metadata } = item;
+  const { ledger: code, code: handleNumber, metadata } = item;
   const userData = item.user_data === '0' ? 0n : BigInt(item.user_data);
   // The object literal is duplicated because spreading the common fields costs more than the rest of this function.
-  if (refersTo(item, kind)) {
+  if (refersToOtherTransfer(item, kind)) {
     return {
       kind: 'refer',
       action: actionOf(kind),
@@ -95,7 +95,7 @@ function validCommand(item: Transfer, { id, debit, credit, amount }: TransferPar
       credit,
       amount,
       ledger: code,
-      code: number,
+      code: handleNumber,
       userData,
       metadata,
     };
@@ -110,7 +110,7 @@ function validCommand(item: Transfer, { id, debit, credit, amount }: TransferPar
     credit,
     amount,
     ledger: code,
-    code: number,
+    code: handleNumber,
     userData,
     metadata,
     flags: (kind === TransferKind.PENDING ? TransferFlag.PENDING : 0) | (item.balancing ? TransferFlag.BALANCING : 0),
@@ -130,7 +130,7 @@ export function checkedId(id: TransferId | undefined, reader: LedgerReader, fiel
   return reader.dedupAgeMs() > 0 && !hasTimestamp(id) ? itemError('id_must_carry_time', field) : id;
 }
 
-function refersTo(item: Transfer, kind: number): boolean {
+function refersToOtherTransfer(item: Transfer, kind: number): boolean {
   return changesHold(kind) || (item.reverses ?? '') !== '';
 }
 
@@ -163,11 +163,11 @@ function accountRef(
   if (refersToAnother && name === '' && handle === '0') return undefined;
   if ((name === '') === (handle === '0')) return itemError(`${side}_required`, side);
   if (name === '') {
-    const number = Number(handle);
-    return Number.isSafeInteger(number) ? { handle: number } : itemError(`${side}_invalid`, side);
+    const handleNumber = Number(handle);
+    return Number.isSafeInteger(handleNumber) ? { handle: handleNumber } : itemError(`${side}_invalid`, side);
   }
-  const normalised = normaliseName(name);
-  return normalised === undefined ? itemError(`${side}_invalid`, side) : { name: normalised };
+  const normalisedName = normaliseName(name);
+  return normalisedName === undefined ? itemError(`${side}_invalid`, side) : { name: normalisedName };
 }
 
 function amountOf(
@@ -193,18 +193,18 @@ function validateKind(item: Transfer, kind: number): ItemError | undefined {
       'amount',
     );
   }
-  const isNew = kind === TransferKind.PLAIN || kind === TransferKind.PENDING;
-  if (item.balancing && !(isNew && reverses === '')) return itemError('balancing_not_allowed', 'balancing');
+  const isNewTransfer = kind === TransferKind.PLAIN || kind === TransferKind.PENDING;
+  if (item.balancing && !(isNewTransfer && reverses === '')) return itemError('balancing_not_allowed', 'balancing');
   return undefined;
 }
 
 function validateParties(debit: Party, credit: Party): ItemError | undefined {
   if (debit === undefined || credit === undefined) return undefined;
-  const isSame =
+  const isSameAccount =
     'name' in debit
       ? 'name' in credit && debit.name === credit.name
       : 'handle' in credit && debit.handle === credit.handle;
-  return isSame ? itemError('accounts_must_be_different', 'credit_account') : undefined;
+  return isSameAccount ? itemError('accounts_must_be_different', 'credit_account') : undefined;
 }
 
 /** Checks timeouts, references and the fields that the ledger only stores. */
@@ -231,7 +231,7 @@ function numberOf(text: string | undefined): number | undefined {
   return text === undefined || text === '0' ? undefined : Number(text);
 }
 
-function usesOf(debit: Party, credit: Party): AccountUse[] {
+function accountUsesOf(debit: Party, credit: Party): AccountUse[] {
   const uses: AccountUse[] = debit ? [{ operation: 'debit', account: debit }] : [];
   return credit ? [...uses, { operation: 'credit', account: credit }] : uses;
 }

@@ -22,7 +22,7 @@ export type EncodedRequest = Readonly<Pick<PlainTransfers, 'records' | 'count'>>
 export class TransferWrites {
   /** The smallest scale among the ledgers that have been seen so far. Ledgers never change. */
   private minScale = Infinity;
-  private ledgersSeen = 0;
+  private seenLedgerCount = 0;
 
   constructor(
     private readonly ledger: Ledger,
@@ -65,9 +65,13 @@ export class TransferWrites {
    */
   isValid({ places }: PlainTransfers): boolean {
     const { reader } = this.ledger;
-    for (let next = reader.ledgerByNumber(this.ledgersSeen + 1); next; next = reader.ledgerByNumber(next.number + 1)) {
-      this.minScale = Math.min(this.minScale, next.scale);
-      this.ledgersSeen = next.number;
+    for (
+      let nextLedger = reader.ledgerByNumber(this.seenLedgerCount + 1);
+      nextLedger;
+      nextLedger = reader.ledgerByNumber(nextLedger.number + 1)
+    ) {
+      this.minScale = Math.min(this.minScale, nextLedger.scale);
+      this.seenLedgerCount = nextLedger.number;
     }
     return places <= this.minScale && reader.dedupAgeMs() === 0;
   }

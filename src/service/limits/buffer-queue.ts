@@ -33,7 +33,7 @@ const MIN_STALLED_SWEEPS = 20;
  * Maximum number of waiting calls per scope. It is limited because the transport buffers up to 64 KiB for each waiting
  * call.
  */
-const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
+const MAX_WAITERS_BY_SCOPE = { caller: 1024, public: 1024, node: 4096 } as const;
 
 export interface BufferQueueOptions {
   readonly times: BufferTimeouts;
@@ -68,7 +68,7 @@ export class BufferQueue {
 
   add(lease: Lease, request: SpaceRequest): void {
     const fullUsage = lease.fullBuffer(request.share);
-    if (request.refuse && fullUsage && fullUsage.waiting >= MAX_WAITING[fullUsage.scope]) {
+    if (request.refuse && fullUsage && fullUsage.waiting >= MAX_WAITERS_BY_SCOPE[fullUsage.scope]) {
       request.refuse(this.options.refuse(fullUsage.refusal('bufferBytes'), lease.owner));
       return;
     }
@@ -142,12 +142,14 @@ export class BufferQueue {
     }
     const lacksSpace = (usage: Usage): boolean =>
       usage.bufferBytes >= usage.quota.bufferBytes * (requestedBytes.get(usage) ?? BufferShare.WORK);
-    const holders = [...leases].filter((lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(lacksSpace));
-    const stalled = holders.filter((lease) => this.isStalled(lease));
-    for (const lease of stalled.sort((a, b) => b.bytes - a.bytes)) {
+    const leasesHoldingSpace = [...leases].filter(
+      (lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(lacksSpace),
+    );
+    const stalledLeases = leasesHoldingSpace.filter((lease) => this.isStalled(lease));
+    for (const lease of stalledLeases.sort((a, b) => b.bytes - a.bytes)) {
       if (lease.usages.some(lacksSpace)) abort(lease);
     }
-    return holders.some((lease) => lease.usages.some(lacksSpace));
+    return leasesHoldingSpace.some((lease) => lease.usages.some(lacksSpace));
   }
 
   private isStalled(lease: Lease): boolean {

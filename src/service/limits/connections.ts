@@ -23,9 +23,9 @@ export interface Connection {
 }
 
 export class Connections {
-  private total = 0;
+  private connectionCount = 0;
   /** Unclaimed connections, least recently used first. The per-address sets have the same order. */
-  private readonly unclaimed = new Set<Connection>();
+  private readonly unclaimedConnections = new Set<Connection>();
   private readonly unclaimedByAddress = new Map<string, Set<Connection>>();
 
   constructor(
@@ -39,7 +39,7 @@ export class Connections {
     // A socket that is already destroyed may never emit `close`.
     if (socket.destroyed) return connection;
     this.makeSpace(address);
-    this.total++;
+    this.connectionCount++;
     this.addUnclaimed(connection);
     socket.once('close', () => this.remove(connection));
     return connection;
@@ -61,9 +61,9 @@ export class Connections {
     const { caller, node } = this.quotas;
     const sameAddress = this.unclaimedByAddress.get(address);
     const isAddressFull = sameAddress !== undefined && sameAddress.size >= caller.connections + SPARE_CONNECTIONS;
-    const isNodeFull = this.total >= Math.ceil(node.connections * (1 + OPERATOR_RESERVE)) + SPARE_CONNECTIONS;
+    const isNodeFull = this.connectionCount >= Math.ceil(node.connections * (1 + OPERATOR_RESERVE)) + SPARE_CONNECTIONS;
     if (!isAddressFull && !isNodeFull) return;
-    const [oldest] = isAddressFull ? sameAddress : this.unclaimed;
+    const [oldest] = isAddressFull ? sameAddress : this.unclaimedConnections;
     if (oldest === undefined) return;
     this.remove(oldest);
     oldest.socket.destroy();
@@ -71,13 +71,13 @@ export class Connections {
   }
 
   private remove(connection: Connection): void {
-    if (this.removeUnclaimed(connection) || connection.owners) this.total--;
+    if (this.removeUnclaimed(connection) || connection.owners) this.connectionCount--;
     for (const usage of connection.owners ?? []) usage.connections--;
     connection.owners = undefined;
   }
 
   private addUnclaimed(connection: Connection): void {
-    this.unclaimed.add(connection);
+    this.unclaimedConnections.add(connection);
     const sameAddress = this.unclaimedByAddress.get(connection.address) ?? new Set();
     this.unclaimedByAddress.set(connection.address, sameAddress.add(connection));
   }
@@ -87,7 +87,7 @@ export class Connections {
    * @returns whether the connection was open and unclaimed
    */
   private removeUnclaimed(connection: Connection): boolean {
-    if (!this.unclaimed.delete(connection)) return false;
+    if (!this.unclaimedConnections.delete(connection)) return false;
     const sameAddress = this.unclaimedByAddress.get(connection.address);
     sameAddress?.delete(connection);
     if (sameAddress?.size === 0) this.unclaimedByAddress.delete(connection.address);

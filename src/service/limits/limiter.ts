@@ -75,22 +75,22 @@ export class Limiter {
   readonly quotas: Quotas;
   /** Combined usage of all callers. */
   readonly node: Usage;
-  private readonly publicCalls: Usage;
+  private readonly publicUsage: Usage;
   /** For each caller, the usage counters that its calls are charged to. The caller's own counter comes first. */
-  private readonly subjects = new Map<string, readonly Usage[]>();
-  private readonly addresses = new Map<string, readonly Usage[]>();
-  private pruneAt = MIN_CALLERS_TO_PRUNE;
+  private readonly usagesBySubject = new Map<string, readonly Usage[]>();
+  private readonly usagesByAddress = new Map<string, readonly Usage[]>();
+  private pruneThreshold = MIN_CALLERS_TO_PRUNE;
   private readonly leases = new Set<Lease>();
   private readonly healthChecks = new Set<Lease>();
   private readonly connections: Connections;
-  private readonly refusals = new Map<string, number>();
+  private readonly refusalCounts = new Map<string, number>();
   private readonly warnings: LogRateLimiter | undefined;
   private readonly host: LeaseHost;
 
   constructor({ quotas, times, log, now = () => performance.now() }: LimiterOptions = {}) {
     this.quotas = quotasOf(quotas);
     this.node = new Usage('node', this.quotas.node, now());
-    this.publicCalls = new Usage('public', this.quotas.caller, now());
+    this.publicUsage = new Usage('public', this.quotas.caller, now());
     this.warnings = log && new LogRateLimiter({ monotonicMs: now }, log);
     this.connections = new Connections(this.quotas, ({ address }) =>
       this.recordRefusal('CONNECTION_DROPPED', address, 'closed an unauthenticated connection to admit a newer one'),
@@ -115,7 +115,7 @@ export class Limiter {
 
   /** Counts of refused calls, aborted calls and dropped connections, keyed by reason. */
   refused(): ReadonlyMap<string, number> {
-    return this.refusals;
+    return this.refusalCounts;
   }
 
   /** Counts a client's connection until it closes. */
@@ -152,7 +152,7 @@ export class Limiter {
     admission: Promise<T>,
     call: Pick<NewCall, 'connection' | 'headerBytes' | 'holder'>,
   ): Promise<T> {
-    const usages = this.usagesAt(`admitting ${call.connection.address}`, this.host.now(), [this.node]);
+    const usages = this.usagesOfAddress(`admitting ${call.connection.address}`, this.host.now(), [this.node]);
     const fullUsage = usages.find(
       (usage) =>
         !usage.isBelow('calls', POSSIBLE_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, POSSIBLE_OPERATOR),
@@ -186,13 +186,14 @@ export class Limiter {
     { callClass, caller: { subject }, connection: { address } }: NewCall,
     now: number,
   ): readonly Usage[] {
-    if (callClass === 'public') return this.usagesAt(`public ${address}`, now, [this.publicCalls, this.node]);
-    if (subject !== '') return this.subjects.get(subject) ?? this.addCaller(this.subjects, subject, now, [this.node]);
-    return this.usagesAt(callClass === 'operations' ? `operations ${address}` : address, now, [this.node]);
+    if (callClass === 'public') return this.usagesOfAddress(`public ${address}`, now, [this.publicUsage, this.node]);
+    if (subject !== '')
+      return this.usagesBySubject.get(subject) ?? this.addCaller(this.usagesBySubject, subject, now, [this.node]);
+    return this.usagesOfAddress(callClass === 'operations' ? `operations ${address}` : address, now, [this.node]);
   }
 
-  private usagesAt(key: string, now: number, shared: readonly Usage[]): readonly Usage[] {
-    return this.addresses.get(key) ?? this.addCaller(this.addresses, key, now, shared);
+  private usagesOfAddress(key: string, now: number, shared: readonly Usage[]): readonly Usage[] {
+    return this.usagesByAddress.get(key) ?? this.addCaller(this.usagesByAddress, key, now, shared);
   }
 
   private addCaller(
@@ -201,20 +202,20 @@ export class Limiter {
     now: number,
     shared: readonly Usage[],
   ): readonly Usage[] {
-    if (this.subjects.size + this.addresses.size >= this.pruneAt) this.prune(now);
+    if (this.usagesBySubject.size + this.usagesByAddress.size >= this.pruneThreshold) this.prune(now);
     const { caller } = this.quotas;
     // All calls without credentials share one quota. A single address may use at most half of that quota.
     const halfQuota = { ...caller, calls: Math.ceil(caller.calls / 2), streams: Math.ceil(caller.streams / 2) };
-    const usages = [new Usage('caller', shared.includes(this.publicCalls) ? halfQuota : caller, now), ...shared];
+    const usages = [new Usage('caller', shared.includes(this.publicUsage) ? halfQuota : caller, now), ...shared];
     callers.set(key, usages);
     return usages;
   }
 
   private prune(now: number): void {
-    for (const callers of [this.subjects, this.addresses]) {
+    for (const callers of [this.usagesBySubject, this.usagesByAddress]) {
       for (const [key, [own]] of callers) if (own?.isIdle(now)) callers.delete(key);
     }
-    this.pruneAt = Math.max(MIN_CALLERS_TO_PRUNE, 2 * (this.subjects.size + this.addresses.size));
+    this.pruneThreshold = Math.max(MIN_CALLERS_TO_PRUNE, 2 * (this.usagesBySubject.size + this.usagesByAddress.size));
   }
 
   private abort(lease: Lease): void {
@@ -224,7 +225,7 @@ export class Limiter {
   }
 
   private recordRefusal(reason: string, caller: string, message: string): void {
-    this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
+    this.refusalCounts.set(reason, (this.refusalCounts.get(reason) ?? 0) + 1);
     this.warnings?.warn({ caller, reason }, message);
   }
 }

@@ -11,9 +11,9 @@ const SMALL_PAGE_BYTES = 32 * 1024;
  * Bytes claimed while a page is being read, because even a small page requires loading a whole log batch and its
  * outcomes.
  */
-const READ_BYTES = 2 * 1024 * 1024;
+const READ_CLAIM_BYTES = 2 * 1024 * 1024;
 /** The heap that a record takes in addition to its value and key. */
-const RECORD_BYTES = 256;
+const RECORD_OVERHEAD_BYTES = 256;
 
 export class PageBuffer {
   private claimedBytes = 0;
@@ -37,7 +37,7 @@ export class PageBuffer {
     let maxBytes = fullPageBytes;
     const begin = (): void => {
       if (lease.fullBuffer(BufferShare.FULL_PAGE)) maxBytes = SMALL_PAGE_BYTES;
-      this.setClaim(READ_BYTES);
+      this.setClaim(READ_CLAIM_BYTES);
     };
     if (lease.hasSpace(BufferShare.RECEIVE)) begin();
     else {
@@ -51,7 +51,7 @@ export class PageBuffer {
     }
     const page = await read(maxBytes);
     this.setClaim(
-      page.records.reduce((sum, { value, key }) => sum + value.length + (key?.length ?? 0) + RECORD_BYTES, 0),
+      page.records.reduce((sum, { value, key }) => sum + value.length + (key?.length ?? 0) + RECORD_OVERHEAD_BYTES, 0),
     );
     return page;
   }

@@ -15,7 +15,7 @@ export interface Claimant {
   isOperator(): boolean;
 }
 
-const REFUSALS = {
+const REFUSAL_BY_RESOURCE = {
   connections: {
     reason: 'TOO_MANY_CONNECTIONS',
     resourceName: 'open connections',
@@ -61,9 +61,9 @@ export class Usage {
 
   /** Whether less than `share` of the limit is in use. */
   isBelow(resource: CountedResource | 'bufferBytes', claimant: Claimant, share = 1): boolean {
-    const used = this[resource];
+    const usedCount = this[resource];
     const limit = this.quota[resource];
-    return used < limit * share || used < limit * (share + this.reserveOf(claimant));
+    return usedCount < limit * share || usedCount < limit * (share + this.reserveOf(claimant));
   }
 
   /** Returns the milliseconds until the rate limit allows another request, or 0 if it does now. */
@@ -88,7 +88,7 @@ export class Usage {
   }
 
   refusal(resource: keyof Quota, retryAfterMs?: number): ApiError {
-    const { reason, resourceName, advice } = REFUSALS[resource];
+    const { reason, resourceName, advice } = REFUSAL_BY_RESOURCE[resource];
     const limit = this.quota[resource];
     const message = `${LIMIT_MESSAGES[this.scope]} of ${limit} ${resourceName}; nothing was done. ${advice}`;
     return new ApiError(reason, message, {

@@ -23,13 +23,13 @@ const WRITES_AT_ONCE = 250;
 /** Maximum number of ids that are tried for a statement line. Each run whose booking is refused may use up one id. */
 const MAX_ATTEMPTS = 20;
 
-interface Target {
+interface WriteTarget {
   readonly account: ReconciledAccount;
   readonly moneyIn: MoneyIn;
   readonly book: string;
 }
 
-interface Applied {
+interface AppliedWrites {
   labelled: number;
   booked: number;
   readonly refused: Lists['refused'];
@@ -40,15 +40,15 @@ type Booking = Extract<Write, { readonly amount: bigint }>;
 export async function applyWrites(
   services: FlowServices,
   job: Job<Reconciler>,
-  target: Target,
+  target: WriteTarget,
   context: JobContext,
-): Promise<Applied> {
-  const applied: Applied = { labelled: 0, booked: 0, refused: [] };
+): Promise<AppliedWrites> {
+  const applied: AppliedWrites = { labelled: 0, booked: 0, refused: [] };
   const key = reconciledLabel(target.account.name);
   await job.call('planWrites', target.book !== '');
   for (let writes: Write[]; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
     const stepContext = { ...context, receivedAt: performance.now() };
-    const labelMatch = async ({ line, id, transfer, isDistant }: Exclude<Write, Booking>): Promise<void> => {
+    const labelMatchedTransfer = async ({ line, id, transfer, isDistant }: Exclude<Write, Booking>): Promise<void> => {
       const labels = [{ key, value: id }, ...(isDistant ? [DISTANT_LABEL] : [])];
       try {
         await labelTransfer(services, { id: transfer, labels, delete_labels: [] }, stepContext);
@@ -58,7 +58,7 @@ export async function applyWrites(
         applied.refused.push({ line, result: error.reason.toLowerCase(), message: error.message });
       }
     };
-    await Promise.all(writes.flatMap((write) => ('transfer' in write ? labelMatch(write) : [])));
+    await Promise.all(writes.flatMap((write) => ('transfer' in write ? labelMatchedTransfer(write) : [])));
     await bookLines(
       services,
       writes.filter((write) => 'amount' in write),
@@ -88,8 +88,8 @@ function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
 async function bookLines(
   { ledger, transfers }: FlowServices,
   all: readonly Booking[],
-  target: Target,
-  applied: Applied,
+  target: WriteTarget,
+  applied: AppliedWrites,
   context: JobContext,
 ): Promise<void> {
   for (let attempt = 0, lines = all; lines.length > 0; attempt++) {
@@ -120,15 +120,19 @@ async function bookLines(
 function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | ItemError, account: string): boolean {
   if (isOk(outcome)) return false;
   const isReplayed = !(outcome instanceof ItemError) && outcome.replayed;
-  const existing = isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id) : undefined;
-  if (existing === undefined || existing.result === ResultCode.TRANSFER_UNDER_WAY) return false;
-  return existing.result !== ResultCode.OK || (existing.debitAccount !== account && existing.creditAccount !== account);
+  const existingTransfer =
+    isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id) : undefined;
+  if (existingTransfer === undefined || existingTransfer.result === ResultCode.TRANSFER_UNDER_WAY) return false;
+  return (
+    existingTransfer.result !== ResultCode.OK ||
+    (existingTransfer.debitAccount !== account && existingTransfer.creditAccount !== account)
+  );
 }
 
 function transferOf(
   { id, amount, time = 0, text }: Booking,
   attempt: number,
-  { account, moneyIn, book }: Target,
+  { account, moneyIn, book }: WriteTarget,
 ): Transfer {
   const isDebit = amount > 0n === (moneyIn === 'debit');
   return {

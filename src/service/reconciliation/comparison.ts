@@ -50,24 +50,26 @@ export function compare(
   { days, sides, balance }: CompareOptions,
 ): Comparison {
   const { start, end } = rangeOf(lines);
-  const attempt = (
+  const matchWithSide = (
     moneyIn: MoneyIn,
-  ): Matching<BankLine, LedgerTransfer> & { moneyIn: MoneyIn; signed: readonly LedgerTransfer[] } => {
-    const signed =
+  ): Matching<BankLine, LedgerTransfer> & { moneyIn: MoneyIn; signedTransfers: readonly LedgerTransfer[] } => {
+    const signedTransfers =
       moneyIn === 'credit' ? transfers : transfers.map((transfer) => ({ ...transfer, amount: -transfer.amount }));
-    return { ...match(lines, signed, days * DAY_MICROS, { start, end }), moneyIn, signed };
+    return { ...match(lines, signedTransfers, days * DAY_MICROS, { start, end }), moneyIn, signedTransfers };
   };
-  const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(attempt);
-  const { signed, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
-  const matched = new Set([...best.matches.values()].map(({ transfer }) => transfer));
+  const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(matchWithSide);
+  const { signedTransfers, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
+  const matchedTransfers = new Set([...best.matches.values()].map(({ transfer }) => transfer));
   return {
     ...best,
     isSideKnown:
       sides.length > 0 || first!.matches.size !== second?.matches.size || (transfers.length === 0 && balance === 0n),
     onlyAtBank: lines.filter((line) => !best.matches.has(line)),
-    onlyInLedger: signed.filter((transfer) => !matched.has(transfer) && transfer.time >= start && transfer.time < end),
+    onlyInLedger: signedTransfers.filter(
+      (transfer) => !matchedTransfers.has(transfer) && transfer.time >= start && transfer.time < end,
+    ),
     ledgerClosing: best.moneyIn === 'credit' ? balance : -balance,
-    datedLater: sumOf([...matched].filter(({ time }) => time >= end)),
+    datedLater: sumOf([...matchedTransfers].filter(({ time }) => time >= end)),
   };
 }
 
@@ -81,16 +83,17 @@ export function rangeOf(lines: readonly BankLine[]): { start: number; end: numbe
 
 export function explainBalances({ closing }: Statement, comparison: Comparison, scale: number): Balances {
   const { ledgerClosing, datedLater } = comparison;
-  const text = (minor: bigint): string => formatMinor(minor, scale);
+  const formatAmount = (minor: bigint): string => formatMinor(minor, scale);
   const [onlyAtBank, onlyInLedger] = [sumOf(comparison.onlyAtBank), sumOf(comparison.onlyInLedger)];
   return {
-    bank: closing === undefined ? null : text(closing),
-    ledger: text(ledgerClosing),
-    difference: closing === undefined ? null : text(closing - ledgerClosing),
-    only_at_bank: text(onlyAtBank),
-    only_in_ledger: text(onlyInLedger),
-    dated_later: text(datedLater),
-    unexplained: closing === undefined ? null : text(closing - ledgerClosing - onlyAtBank + onlyInLedger - datedLater),
+    bank: closing === undefined ? null : formatAmount(closing),
+    ledger: formatAmount(ledgerClosing),
+    difference: closing === undefined ? null : formatAmount(closing - ledgerClosing),
+    only_at_bank: formatAmount(onlyAtBank),
+    only_in_ledger: formatAmount(onlyInLedger),
+    dated_later: formatAmount(datedLater),
+    unexplained:
+      closing === undefined ? null : formatAmount(closing - ledgerClosing - onlyAtBank + onlyInLedger - datedLater),
   };
 }
 

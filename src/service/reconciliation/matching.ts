@@ -56,39 +56,40 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   period: { readonly start: number; readonly end: number },
 ): Matching<Line, Transfer> {
   const matches = new Map<Line, { transfer: Transfer; by: MatchedBy }>();
-  const earlier = new Map(allTransfers.map((transfer) => [transfer.reconciledWith, transfer]));
+  const transferByEarlierLineId = new Map(allTransfers.map((transfer) => [transfer.reconciledWith, transfer]));
   for (const line of allLines) {
-    const transfer = earlier.get(line.id);
-    if (transfer?.amount === line.amount && earlier.delete(line.id)) matches.set(line, { transfer, by: 'earlier' });
+    const transfer = transferByEarlierLineId.get(line.id);
+    if (transfer?.amount === line.amount && transferByEarlierLineId.delete(line.id))
+      matches.set(line, { transfer, by: 'earlier' });
   }
   let lines = allLines.filter((line) => !matches.has(line));
   let transfers = allTransfers.filter(({ reconciledWith }) => reconciledWith === undefined);
   const matchBy = (by: MatchedBy, finder: <T extends Item>(items: readonly T[]) => Finder<T>): boolean => {
     const [findLines, findTransfers] = [finder(lines), finder(transfers)];
-    const taken = new Set<Transfer>();
+    const takenTransfers = new Set<Transfer>();
     for (const line of lines) {
       const [transfer, rival] = findTransfers(line);
       if (!transfer || rival || findLines(transfer).length > 1) continue;
       matches.set(line, { transfer, by });
-      taken.add(transfer);
+      takenTransfers.add(transfer);
     }
     lines = lines.filter((line) => !matches.has(line));
-    transfers = transfers.filter((transfer) => !taken.has(transfer));
-    return taken.size > 0;
+    transfers = transfers.filter((transfer) => !takenTransfers.has(transfer));
+    return takenTransfers.size > 0;
   };
   for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++) {
     hasMatched =
-      matchBy('reference', (items) => byReference(items, true)) ||
-      matchBy('amount', (items) => byAmount(items, windowMicros));
+      matchBy('reference', (items) => createReferenceFinder(items, true)) ||
+      matchBy('amount', (items) => createAmountFinder(items, windowMicros));
   }
   // Find the transfers of this period that were reconciled with a line that is not in this statement. Such a transfer
   // may still match a line of this statement, because the same line can have a different id in another export of the
   // statement.
-  const orphans = [...earlier.values()].filter(
+  const orphanedTransfers = [...transferByEarlierLineId.values()].filter(
     ({ reconciledWith, time }) => reconciledWith !== undefined && time >= period.start && time < period.end,
   );
-  const doubts = findAmbiguities(lines, [...transfers, ...orphans], windowMicros);
-  for (const line of lines) if (earlier.has(line.id)) doubts.set(line, 'amount_differs');
+  const doubts = findAmbiguities(lines, [...transfers, ...orphanedTransfers], windowMicros);
+  for (const line of lines) if (transferByEarlierLineId.has(line.id)) doubts.set(line, 'amount_differs');
   return { matches, doubts };
 }
 
@@ -98,15 +99,16 @@ function findAmbiguities<Line extends Item>(
   windowMicros: number,
 ): Map<Line, Doubt> {
   const [exact, near, named] = [
-    byReference(transfers, true),
-    byAmount(transfers, windowMicros),
-    byReference(transfers, false),
+    createReferenceFinder(transfers, true),
+    createAmountFinder(transfers, windowMicros),
+    createReferenceFinder(transfers, false),
   ];
-  const namedLines = byReference(lines, false);
+  const findLinesByReference = createReferenceFinder(lines, false);
   const doubts = new Map<Line, Doubt>();
   for (const line of lines) {
     if (exact(line).length + near(line).length > 0) doubts.set(line, 'several_candidates');
-    else if (named(line).some((transfer) => namedLines(transfer).length === 1)) doubts.set(line, 'amount_differs');
+    else if (named(line).some((transfer) => findLinesByReference(transfer).length === 1))
+      doubts.set(line, 'amount_differs');
   }
   return doubts;
 }
@@ -123,7 +125,7 @@ function groupByKeys<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<
   return groups;
 }
 
-function byReference<T extends Item>(items: readonly T[], needsSameAmount: boolean): Finder<T> {
+function createReferenceFinder<T extends Item>(items: readonly T[], needsSameAmount: boolean): Finder<T> {
   const keysOf = ({ amount, references }: Item): Set<string> =>
     new Set(needsSameAmount ? references.map((reference) => `${amount} ${reference}`) : references);
   const groups = groupByKeys(items, keysOf);
@@ -131,23 +133,23 @@ function byReference<T extends Item>(items: readonly T[], needsSameAmount: boole
     const found = [...keysOf(item)].map((key) => groups.get(key) ?? []);
     // Prefer references that identify a single item. A reference that many items share, such as a currency, must not
     // outweigh a unique reference.
-    const unique = found.filter(({ length }) => length === 1).flat();
-    return [...new Set(unique.length > 0 ? unique : found.flatMap((group) => group.slice(0, 2)))];
+    const uniqueCandidates = found.filter(({ length }) => length === 1).flat();
+    return [...new Set(uniqueCandidates.length > 0 ? uniqueCandidates : found.flatMap((group) => group.slice(0, 2)))];
   };
 }
 
 /**
  * Returns a function that finds items with the same amount and a nearby date. An item without a date matches any date.
  */
-function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
+function createAmountFinder<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
   const sorted = items.filter(({ time }) => time !== undefined).sort((a, b) => (a.time as number) - (b.time as number));
   const datedByAmount = groupByKeys(sorted, ({ amount }) => [amount]);
-  const undated = groupByKeys(items, ({ amount, time }) => (time === undefined ? [amount] : []));
+  const undatedByAmount = groupByKeys(items, ({ amount, time }) => (time === undefined ? [amount] : []));
   return ({ amount, time }) => {
     const group = datedByAmount.get(amount) ?? [];
     const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
     const first = lastIndexWhere(group, (item) => (item.time as number) < from) + 1;
-    const nearby = group.slice(first, first + 2).filter((candidate) => (candidate.time as number) <= to);
-    return [...nearby, ...(undated.get(amount)?.slice(0, 2) ?? [])];
+    const nearbyCandidates = group.slice(first, first + 2).filter((candidate) => (candidate.time as number) <= to);
+    return [...nearbyCandidates, ...(undatedByAmount.get(amount)?.slice(0, 2) ?? [])];
   };
 }

@@ -13,7 +13,7 @@ import { messageOf } from '../../platform/error-text';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
 import { FilePasses } from '../../readers/file-passes';
 import { scanFile } from '../../readers/first-pass';
-import { detectFileFormat, type DetectOptions, type GivenProfile } from '../../readers/import-input';
+import { detectFileFormat, type DetectOptions, type ProfileAndFlags } from '../../readers/import-input';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../readers/import-row';
 import { BUILT_IN_PROFILES } from '../../readers/profiles/built-in-profiles';
 import { type ImportProfile, withFlags } from '../../readers/profiles/import-profile';
@@ -21,7 +21,7 @@ import { parseProfile } from '../../readers/profiles/profile-text';
 import { tableOf } from '../../readers/sources/opened-input';
 import { type StatementLine } from './matching';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
-import { comparable, referencesIn } from './references';
+import { normaliseReference, extractReferences } from './references';
 
 /** Maximum number of rows in a statement. The limit is needed because all of them are kept in memory. */
 const MAX_ROWS = 200_000;
@@ -71,7 +71,7 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
     });
     const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
     return await readWithFirstFittingProfile(profilesToTry(upload), (overrides) =>
-      readWith(overrides, { ...upload, path }, form),
+      readWithProfile(overrides, { ...upload, path }, form),
     );
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
@@ -87,18 +87,18 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
 async function decompress(path: string, folder: string): Promise<string> {
   const bytes = readFileSync(path);
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== GZIP_MAGIC) return path;
-  let size = 0;
-  const sizeError = tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
+  let unpackedBytes = 0;
+  const sizeError = tooLargeError(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
   async function* limited(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const part of parts) {
-      if ((size += part.length) > MAX_STATEMENT_BYTES) throw sizeError;
+      if ((unpackedBytes += part.length) > MAX_STATEMENT_BYTES) throw sizeError;
       yield part;
     }
   }
   const target = join(folder, 'unpacked');
   await pipeline(createReadStream(path), createGunzip(), limited, createWriteStream(target)).catch(
     (error: NodeJS.ErrnoException) => {
-      if (size > MAX_STATEMENT_BYTES) throw sizeError;
+      if (unpackedBytes > MAX_STATEMENT_BYTES) throw sizeError;
       throw error.code?.startsWith('Z_')
         ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`)
         : error;
@@ -107,14 +107,14 @@ async function decompress(path: string, folder: string): Promise<string> {
   return target;
 }
 
-function profilesToTry({ account, reading }: Upload): GivenProfile[] {
+function profilesToTry({ account, reading }: Upload): ProfileAndFlags[] {
   const baseProfile = profileOf(reading.profile);
   const flags = reading.options === '' ? {} : parseProfile(reading.options, 'options');
   const set = { counter_account: PLACEHOLDER_ACCOUNT, fee_account: PLACEHOLDER_ACCOUNT, ...flags.set };
-  const asStatement = { ...flags, 'own-account': account.name, set };
-  const withBankProfile = reading.profile === '' ? [{ baseProfile: profileOf('bank'), flags: asStatement }] : [];
+  const statementFlags = { ...flags, 'own-account': account.name, set };
+  const bankProfileFallback = reading.profile === '' ? [{ baseProfile: profileOf('bank'), flags: statementFlags }] : [];
   // Try the format that names both accounts in each row last, because a file in that format is not a bank statement.
-  return [{ baseProfile, flags: asStatement }, ...withBankProfile, { baseProfile, flags }];
+  return [{ baseProfile, flags: statementFlags }, ...bankProfileFallback, { baseProfile, flags }];
 }
 
 /**
@@ -133,8 +133,8 @@ function profileOf(text: string): ImportProfile {
  * fit the file. If no profile fits, the error from the last attempt to read the file as a statement is reported.
  */
 async function readWithFirstFittingProfile(
-  profiles: readonly GivenProfile[],
-  read: (overrides: GivenProfile) => Promise<Statement>,
+  profiles: readonly ProfileAndFlags[],
+  read: (overrides: ProfileAndFlags) => Promise<Statement>,
 ): Promise<Statement> {
   const errors: UsageError[] = [];
   for (const overrides of profiles) {
@@ -148,24 +148,24 @@ async function readWithFirstFittingProfile(
   throw errors.at(-2)!;
 }
 
-async function readWith(
-  overrides: GivenProfile,
+async function readWithProfile(
+  overrides: ProfileAndFlags,
   { path, account, reading }: Upload,
   form: DetectOptions,
 ): Promise<Statement> {
   const namespace = reading.deriveIds || `reconcile:${account.name}`;
   const file = await detectFileFormat(path, overrides, form);
-  const first = new FilePasses({ signal }, file, { kind: 'transfers', ledger: account.ledger, namespace });
+  const firstPass = new FilePasses({ signal }, file, { kind: 'transfers', ledger: account.ledger, namespace });
   let rows = 0;
-  for await (const records of first.records()) {
+  for await (const records of firstPass.records()) {
     rows += records.filter(({ bytes }) => bytes.length > 0).length;
-    if (rows > MAX_ROWS + MAX_OTHER_ROWS) throw tooLarge(`${MAX_ROWS} rows`);
+    if (rows > MAX_ROWS + MAX_OTHER_ROWS) throw tooLargeError(`${MAX_ROWS} rows`);
   }
   const {
     passes,
     errors,
     figures = [],
-  } = await scanFile(first, {
+  } = await scanFile(firstPass, {
     profile: withFlags(overrides.baseProfile, overrides.flags),
     folder: form.folder,
     haveThreeDecimals: () => Promise.resolve(account.scale >= 3),
@@ -183,7 +183,7 @@ function statementError(message: string): NodeError {
   return new NodeError('FILE_HAS_MISTAKES', message, { field: 'file' });
 }
 
-function tooLarge(limit: string): NodeError {
+function tooLargeError(limit: string): NodeError {
   return new NodeError('STATEMENT_TOO_LARGE', `The statement has more than ${limit}. Split it.`, { field: 'file' });
 }
 
@@ -221,7 +221,11 @@ function lineOf(
   const text = Buffer.from(transfer.metadata ?? []).toString('utf8');
   // Banks put a reference into all kinds of columns, so the whole row is searched.
   const references = [
-    ...new Set([comparable(id), ...referencesIn(text), ...referencesIn(record.bytes.toString('utf8'))]),
+    ...new Set([
+      normaliseReference(id),
+      ...extractReferences(text),
+      ...extractReferences(record.bytes.toString('utf8')),
+    ]),
   ];
   return { id, line, text, references, amount: sign * minorUnits(amount, account), time: transfer.effectiveTime };
 }

@@ -16,7 +16,7 @@ import { accountObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { readHistory } from '../history/history-reads';
-import { retrying, transferPages } from '../jobs/history-pages';
+import { withRetries, transferPages } from '../jobs/history-pages';
 import { type Job, type JobContext, withJob } from '../jobs/job';
 import { readableAccount } from '../ledger/readable';
 import { readAt, type ReadPosition } from '../ledger/reads';
@@ -163,15 +163,15 @@ async function compareWithLedger(
     await job.call('addTransfers', page);
   }
   const distantFilter = { account: name, labels: [DISTANT_LABEL], fromTime: undefined, toTime: undefined };
-  const isMissing = ({ effectiveTime, timestamp, labels = {} }: PastTransfer): boolean => {
+  const isUnreadDistantMatch = ({ effectiveTime, timestamp, labels = {} }: PastTransfer): boolean => {
     const time = effectiveTime || timestamp;
     const wasRead = time >= (fromTime ?? -Infinity) && time < (toTime ?? Infinity);
     return !wasRead && Object.hasOwn(labels, reconciledLabel(name));
   };
   for await (const page of transferPages(ledger, distantFilter, LINEARIZABLE, context)) {
-    await job.call('addTransfers', page.filter(isMissing));
+    await job.call('addTransfers', page.filter(isUnreadDistantMatch));
   }
   const query: PastBalanceQuery = { kind: 'balance', account: handle, at: { time: end - 1, by: 'effective' } };
-  const { answer } = await retrying(context, () => readHistory(ledger, LINEARIZABLE, context, () => query));
+  const { answer } = await withRetries(context, () => readHistory(ledger, LINEARIZABLE, context, () => query));
   return job.call('compare', { days, sides, balance: parseMinorUnits(answer.balance?.posted ?? '0', scale) });
 }

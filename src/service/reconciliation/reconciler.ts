@@ -27,7 +27,7 @@ import {
   type ReconciledAccount,
   type Write,
 } from './reconciliation-types';
-import { comparable } from './references';
+import { normaliseReference } from './references';
 
 /** A match by reference may use a transfer that is dated up to this many days before or after the statement. */
 const REFERENCE_DAYS = 60;
@@ -60,10 +60,14 @@ export class Reconciler {
     this.account = upload.account;
     this.statement = await readStatement(upload, this.folder);
     const { start, end } = rangeOf(this.statement.lines);
-    const margin = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
-    const bound = (time: number): number | undefined =>
+    const marginMicros = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
+    const toTimeBound = (time: number): number | undefined =>
       time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
-    return { fromTime: bound(start - margin), toTime: bound(end + margin), end: bound(end) };
+    return {
+      fromTime: toTimeBound(start - marginMicros),
+      toTime: toTimeBound(end + marginMicros),
+      end: toTimeBound(end),
+    };
   }
 
   addTransfers(page: readonly PastTransfer[]): void {
@@ -75,14 +79,16 @@ export class Reconciler {
       if (amount === 0n) continue;
       const values = Object.entries(labels).flatMap(([key, value]) => (key.startsWith(LABEL_PREFIX) ? [] : [value]));
       const suffix = labelSuffix(transfer);
-      const stored = Object.hasOwn(labels, label) ? labels[label] : undefined;
+      const storedLabelValue = Object.hasOwn(labels, label) ? labels[label] : undefined;
       this.transfers.push({
         id,
         labelSuffix: suffix,
         amount: creditAccount === name ? amount : -amount,
         time: effectiveTime || timestamp,
-        references: [id, group, ...values].map(comparable).filter(Boolean),
-        reconciledWith: stored?.endsWith(suffix) ? stored.slice(0, stored.length - suffix.length) : undefined,
+        references: [id, group, ...values].map(normaliseReference).filter(Boolean),
+        reconciledWith: storedLabelValue?.endsWith(suffix)
+          ? storedLabelValue.slice(0, storedLabelValue.length - suffix.length)
+          : undefined,
       });
     }
     if (this.transfers.length <= MAX_TRANSFERS) return;
@@ -102,18 +108,18 @@ export class Reconciler {
 
   planWrites(booksLines: boolean): void {
     const { matches, onlyAtBank, doubts, isSideKnown } = this.comparison;
-    const unbooked = booksLines ? onlyAtBank.filter((line) => !doubts.has(line)) : [];
-    if (unbooked.length > 0 && !isSideKnown) {
+    const linesToBook = booksLines ? onlyAtBank.filter((line) => !doubts.has(line)) : [];
+    if (linesToBook.length > 0 && !isSideKnown) {
       const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
       throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
     }
-    const labelled = [...matches].flatMap(([{ line, id, time = Infinity }, { transfer, by }]) => {
+    const labelWrites = [...matches].flatMap(([{ line, id, time = Infinity }, { transfer, by }]) => {
       const isDistant = Math.abs(time - transfer.time) >= REFERENCE_DAYS * DAY_MICROS;
       return by === 'earlier' ? [] : { line, id: id + transfer.labelSuffix, transfer: transfer.id, isDistant };
     });
     this.writes = [
-      ...labelled,
-      ...unbooked.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),
+      ...labelWrites,
+      ...linesToBook.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),
     ];
   }
 

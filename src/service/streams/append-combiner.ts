@@ -41,28 +41,29 @@ export class AppendCombiner {
   ): Promise<readonly AppendedRecord[]> {
     const confirmation = confirmAppend(this.node, records, context);
     if (confirmation) await confirmation;
-    const first = records[0]!;
+    const firstRecord = records[0]!;
     const bytes = records.reduce((sum, { value, key }) => sum + value.length + key.length, 0);
     let chunk = this.chunks.get(to.group);
     // A record that may be refused as a duplicate or as out of sequence gets its own chunk, because a refusal fails the
     // whole chunk.
-    const isAlone = first.producer !== undefined || first.idempotencyKey !== '' || context.trace !== undefined;
-    if (chunk && (isAlone || !accepts(chunk, records, bytes, context))) {
+    const mustAppendAlone =
+      firstRecord.producer !== undefined || firstRecord.idempotencyKey !== '' || context.trace !== undefined;
+    if (chunk && (mustAppendAlone || !canJoinChunk(chunk, records, bytes, context))) {
       chunk.submit();
       chunk = undefined;
     }
-    if (isAlone) return commitRecords(to.port, records, context, context.receivedAt);
-    chunk ??= this.open(to, first, context);
+    if (mustAppendAlone) return commitRecords(to.port, records, context, context.receivedAt);
+    chunk ??= this.open(to, firstRecord, context);
     const end = chunk.records.push(...records);
     chunk.bytes += bytes;
     return (await chunk.committed).slice(end - records.length, end);
   }
 
-  private open({ group, port }: StreamPartition, first: ProducedRecord, context: CallContext): OpenChunk {
+  private open({ group, port }: StreamPartition, firstRecord: ProducedRecord, context: CallContext): OpenChunk {
     let resolve: (places: Promise<readonly AppendedRecord[]>) => void;
     const chunk: OpenChunk = {
       subject: context.caller.subject,
-      hasKeys: hasKeyOrProducer(first),
+      hasKeys: hasKeyOrProducer(firstRecord),
       budget: context.budget,
       records: [],
       bytes: 0,
@@ -81,7 +82,7 @@ export class AppendCombiner {
   }
 }
 
-function accepts(
+function canJoinChunk(
   chunk: OpenChunk,
   records: readonly ProducedRecord[],
   bytes: number,

@@ -31,7 +31,7 @@ const MAX_ROUND_ROBIN_STREAMS = 10_000;
 
 export class Partitions {
   /** Round-robin counter of each stream. */
-  private readonly roundRobin = new Map<string, number>();
+  private readonly roundRobinCounters = new Map<string, number>();
   private cached = new Map<string, CatalogStream>();
   private cachedCatalog: CatalogReader | undefined;
   private cachedRevision = -1;
@@ -66,13 +66,15 @@ export class Partitions {
     for (const { stream } of destinations) {
       if (stream !== '' && !streams.has(stream)) streams.set(stream, await this.stream(stream, budget));
     }
-    const roundRobin = new Map<string, number>();
+    const roundRobinCounters = new Map<string, number>();
     return destinations.map(({ stream: name, partition: requestedPartition, key }) => {
       const stream = streams.get(name);
       if (!stream && (requestedPartition ?? 0) === 0) return this.defaultPartition;
       const partition =
         requestedPartition ??
-        (key.length > 0 ? partitionOfKey(key, countOf(stream)) : this.nextRoundRobinPartition(stream, roundRobin));
+        (key.length > 0
+          ? partitionOfKey(key, partitionCountOf(stream))
+          : this.nextRoundRobinPartition(stream, roundRobinCounters));
       return { partition, group: stream?.partitions[partition]?.group ?? 0, port: this.portOf(stream, partition) };
     });
   }
@@ -83,8 +85,8 @@ export class Partitions {
     if (cached) return cached;
     // The stream may have just been created through another node.
     await catchUp(this.node.ledger, budget);
-    const created = this.lookUp(name);
-    if (created) return created;
+    const createdStream = this.lookUp(name);
+    if (createdStream) return createdStream;
     throw streamNotFound(name);
   }
 
@@ -106,7 +108,7 @@ export class Partitions {
    * @param stream undefined for the default stream
    */
   private portOf(stream: CatalogStream | undefined, partition: number): GroupPort {
-    if (partition >= countOf(stream)) throw partitionNotFound(stream, partition);
+    if (partition >= partitionCountOf(stream)) throw partitionNotFound(stream, partition);
     const group = stream?.partitions[partition]?.group;
     return this.node.streams.group(group ?? 0);
   }
@@ -120,12 +122,12 @@ export class Partitions {
     const { name } = stream;
     let counter = chosen.get(name);
     if (counter === undefined) {
-      counter = this.roundRobin.get(name) ?? 0;
-      if (this.roundRobin.size >= MAX_ROUND_ROBIN_STREAMS) this.roundRobin.clear();
-      this.roundRobin.set(name, counter + 1);
+      counter = this.roundRobinCounters.get(name) ?? 0;
+      if (this.roundRobinCounters.size >= MAX_ROUND_ROBIN_STREAMS) this.roundRobinCounters.clear();
+      this.roundRobinCounters.set(name, counter + 1);
       chosen.set(name, counter);
     }
-    return counter % countOf(stream);
+    return counter % partitionCountOf(stream);
   }
 }
 
@@ -133,7 +135,7 @@ export class Partitions {
  * Returns the number of partitions of a stream. If `stream` is undefined, it means the default stream, which has one
  * partition.
  */
-function countOf(stream: CatalogStream | undefined): number {
+function partitionCountOf(stream: CatalogStream | undefined): number {
   return stream?.partitions.length ?? 1;
 }
 
@@ -141,7 +143,11 @@ export function streamNotFound(name: string): ApiError {
   return notFound('STREAM_NOT_FOUND', `There is no stream ${JSON.stringify(name)}.`);
 }
 
-function partitionNotFound(stream: CatalogStream | undefined, partition: number, count = countOf(stream)): ApiError {
+function partitionNotFound(
+  stream: CatalogStream | undefined,
+  partition: number,
+  count = partitionCountOf(stream),
+): ApiError {
   const description = stream ? `The stream "${stream.name}"` : 'The default stream';
   const partitionsText = count === 1 ? 'only partition 0' : `the partitions 0 to ${count - 1}`;
   return notFound('PARTITION_NOT_FOUND', `${description} has ${partitionsText}, and no partition ${partition}.`);

@@ -9,7 +9,7 @@ import {
   consumerOfWebhook,
   MAX_SECRET_OVERLAP_MS,
   MAX_WEBHOOKS,
-  WEBHOOK_NAME_MAX,
+  WEBHOOK_NAME_MAX_LENGTH,
   WEBHOOK_SECRET_BYTES,
   WEBHOOK_URL_MAX_BYTES,
 } from '../../ledger/metadata/webhook-rules';
@@ -49,7 +49,7 @@ export interface WebhookView extends Pick<Webhook, 'name' | 'url' | 'createdAt' 
   readonly lag: number;
 }
 
-const STATES = {
+const STATE_NAMES = {
   [WebhookState.ACTIVE]: 'active',
   [WebhookState.FAILING]: 'failing',
   [WebhookState.PAUSED]: 'paused',
@@ -69,14 +69,14 @@ export async function createWebhook(node: Backend, spec: NewWebhook, context: Ca
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
   const { subject: createdBy } = context.caller;
   const [, ...ends] = node.ledger.partitionCount > 1 ? await endOffsets(node, context) : [];
-  const others = ends.map((end) => Math.min(from ?? end, end));
+  const otherPartitionOffsets = ends.map((end) => Math.min(from ?? end, end));
   const fields = {
     name,
     url,
     secret,
     filter: filter ? encodeFilter(filter) : Buffer.alloc(0),
     from,
-    others,
+    others: otherPartitionOffsets,
     createdBy,
   };
   const result = await submitChange(node, { kind: 'create_webhook', ...fields }, context);
@@ -167,7 +167,7 @@ function viewOf(webhook: Webhook, nextOffsets: readonly number[], lag: number): 
     nextOffsets,
     lag,
     filter: filter.length === 0 ? undefined : decodeFilter(filter),
-    state: STATES[state],
+    state: STATE_NAMES[state],
   };
 }
 
@@ -192,8 +192,8 @@ function requireFound(name: string, result: ResultCode): void {
 }
 
 function checkName(name: string): void {
-  if (isStreamName(name) && name.length <= WEBHOOK_NAME_MAX) return;
-  const message = `A webhook has a name of 1 to ${WEBHOOK_NAME_MAX} letters, digits, ".", "_" and "-".`;
+  if (isStreamName(name) && name.length <= WEBHOOK_NAME_MAX_LENGTH) return;
+  const message = `A webhook has a name of 1 to ${WEBHOOK_NAME_MAX_LENGTH} letters, digits, ".", "_" and "-".`;
   throw invalid('name', 'WEBHOOK_NAME_INVALID', message);
 }
 

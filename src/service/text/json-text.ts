@@ -12,7 +12,7 @@ export class JsonTextError extends Error {
 const MAX_SEARCHED_LENGTH = 128 * 1024;
 
 const OPENING_BRACE = 0x7b;
-const UTF8 = new TextDecoder('utf-8', { fatal: true });
+const UTF8_DECODER = new TextDecoder('utf-8', { fatal: true });
 
 /** Reads a document, with or without a byte-order mark. Throws JsonTextError. */
 export function parseJson(bytes: Buffer): unknown {
@@ -31,7 +31,7 @@ export function decodeJson(bytes: Buffer): string {
   const wideEncoding = detectWideEncoding(bytes);
   if (wideEncoding !== undefined) throw new JsonTextError(`it is ${wideEncoding}, not UTF-8`);
   try {
-    return UTF8.decode(bytes);
+    return UTF8_DECODER.decode(bytes);
   } catch {
     const line = bytes.subarray(0, firstInvalidByte(bytes)).toString('latin1').split('\n').length;
     throw new JsonTextError(`line ${line}: it is not UTF-8, but maybe Windows-1252 or Latin-1`);
@@ -49,12 +49,12 @@ function detectWideEncoding(bytes: Buffer): string | undefined {
 }
 
 function firstInvalidByte(bytes: Buffer): number {
-  const replaced = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
-  return Buffer.byteLength(replaced.slice(0, replaced.indexOf('\ufffd')), 'utf8');
+  const textWithReplacements = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+  return Buffer.byteLength(textWithReplacements.slice(0, textWithReplacements.indexOf('\ufffd')), 'utf8');
 }
 
 /** Parser states, each with the description of the expected token for error messages. */
-const EXPECTED = {
+const EXPECTED_TOKEN_TEXTS = {
   value: 'a value',
   'value or end': 'a value or ]',
   name: 'a name in double quotes',
@@ -63,7 +63,7 @@ const EXPECTED = {
   comma: 'a comma or the end of the list or object',
   nothing: 'nothing more',
 };
-type Expected = keyof typeof EXPECTED;
+type ExpectedToken = keyof typeof EXPECTED_TOKEN_TEXTS;
 
 /**
  * Describes the first syntax error in text that is known to be invalid. This is needed because Node.js 20 does not
@@ -71,16 +71,16 @@ type Expected = keyof typeof EXPECTED;
  */
 function describeSyntaxError(text: string): string {
   const openBrackets: string[] = [];
-  let expected: Expected = 'value';
+  let expected: ExpectedToken = 'value';
   let lastCommaAt = -1;
   for (let at = skipWhitespace(text, 0); ;) {
     const token = tokenAt(text, at);
-    const next: Expected | undefined = isValid(token) ? nextState(token, expected, openBrackets) : undefined;
+    const next: ExpectedToken | undefined = isValidToken(token) ? nextState(token, expected, openBrackets) : undefined;
     if (next === undefined) {
       if (lastCommaAt >= 0 && (token === '}' || token === ']'))
         return `line ${lineOf(text, lastCommaAt)}: nothing follows the comma`;
-      const found = token === '' ? 'the end' : JSON.stringify(token.slice(0, 30));
-      return `line ${lineOf(text, at)}: ${EXPECTED[expected]} is expected, not ${found}`;
+      const foundTokenText = token === '' ? 'the end' : JSON.stringify(token.slice(0, 30));
+      return `line ${lineOf(text, at)}: ${EXPECTED_TOKEN_TEXTS[expected]} is expected, not ${foundTokenText}`;
     }
     expected = next;
     lastCommaAt = token === ',' ? at : -1;
@@ -89,18 +89,18 @@ function describeSyntaxError(text: string): string {
 }
 
 /** Returns the parser state after the token, or undefined if the token is not allowed here. */
-function nextState(token: string, expected: Expected, openBrackets: string[]): Expected | undefined {
-  const afterValue = (): Expected => (openBrackets.length === 0 ? 'nothing' : 'comma');
+function nextState(token: string, expected: ExpectedToken, openBrackets: string[]): ExpectedToken | undefined {
+  const stateAfterValue = (): ExpectedToken => (openBrackets.length === 0 ? 'nothing' : 'comma');
   const isEnd = token === (openBrackets.at(-1) === '{' ? '}' : ']');
   if (isEnd && openBrackets.length > 0 && (expected === 'comma' || expected.endsWith('or end'))) {
     openBrackets.pop();
-    return afterValue();
+    return stateAfterValue();
   }
   if (expected === 'comma') return token === ',' ? (openBrackets.at(-1) === '{' ? 'name' : 'value') : undefined;
   if (expected === 'colon') return token === ':' ? 'value' : undefined;
   if (expected.startsWith('name')) return token.startsWith('"') ? 'colon' : undefined;
   if (!expected.startsWith('value') || /^[\]},:]?$/.test(token)) return undefined;
-  if (token !== '{' && token !== '[') return afterValue();
+  if (token !== '{' && token !== '[') return stateAfterValue();
   openBrackets.push(token);
   return token === '{' ? 'name or end' : 'value or end';
 }
@@ -117,7 +117,7 @@ function tokenAt(text: string, at: number): string {
   return text.slice(at, end + 1);
 }
 
-function isValid(token: string): boolean {
+function isValidToken(token: string): boolean {
   if ('{}[],:'.includes(token)) return token !== '';
   try {
     JSON.parse(token);

@@ -1,6 +1,6 @@
 /** Validators must check the length of a text first. Otherwise each of these calls would take hours. */
 import { checkJsonSize } from '../../../src/api/http/json-size';
-import { minorFromRest, normaliseAmount } from '../../../src/ledger/commands/amounts';
+import { minorFromHttpText, normaliseAmount } from '../../../src/ledger/commands/amounts';
 import { normaliseName } from '../../../src/ledger/commands/identifiers';
 
 test('a name of millions of combining marks is refused', () => {
@@ -15,7 +15,7 @@ test('the longest decomposed form of a valid name is still accepted, also with w
 
 test('an amount of millions of digits is refused', () => {
   const digits = '9'.repeat(4_000_000);
-  expect(minorFromRest(`${digits}x`, 2, 'half_up')).toEqual({ error: 'amount_too_large' });
+  expect(minorFromHttpText(`${digits}x`, 2, 'half_up')).toEqual({ error: 'amount_too_large' });
   expect(normaliseAmount(`x${digits}`)).toEqual({ error: 'amount_invalid' });
 });
 

@@ -1,5 +1,5 @@
 import { TRANSFER_WORDS } from '../../../src/ledger/tables/transfer-row';
-import { transferListOf, packFound, unpackFound } from '../../../src/group/dry-run/found-rows';
+import { transferListOf, packFoundRows, unpackFoundRows } from '../../../src/group/dry-run/found-rows';
 
 const words = (first: number): Uint32Array => Uint32Array.from({ length: TRANSFER_WORDS }, (_, i) => first + i);
 
@@ -10,14 +10,14 @@ test('rows round-trip without carrying other bytes of their blocks', () => {
     { row: 3, words: words(200), extras: undefined },
     { row: 4_000_000_000, words: words(300), extras: block.subarray(9, 10) },
   ];
-  const packed = packFound(found);
+  const packed = packFoundRows(found);
   const memory = transferListOf(packed);
   expect(memory.map(({ byteLength }) => byteLength)).toEqual([12, 12 * TRANSFER_WORDS, 12, 5]);
   const moved = structuredClone(packed, { transfer: memory });
-  expect(unpackFound(moved)).toEqual(
+  expect(unpackFoundRows(moved)).toEqual(
     found.map((row) => ({ ...row, extras: row.extras && Uint8Array.from(row.extras) })),
   );
   expect(packed.words).toHaveLength(0);
 });
 
-test('an empty list round-trips', () => expect(unpackFound(packFound([]))).toEqual([]));
+test('an empty list round-trips', () => expect(unpackFoundRows(packFoundRows([]))).toEqual([]));

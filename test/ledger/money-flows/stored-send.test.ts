@@ -6,7 +6,7 @@ import { idFieldsOf, TransferFields } from '../../../src/ledger/commands/transfe
 import { WireReader } from '../../../src/ledger/commands/wire';
 import { DecimalBytes } from '../../../src/ledger/commands/decimal-bytes';
 import { TransactionContent } from '../../../src/ledger/rules/transaction-content';
-import { legCommand, sendChoice, type Send, type SplitRequest } from '../../../src/ledger/splits/split';
+import { legCommand, sendLegSelector, type Send, type SplitRequest } from '../../../src/ledger/splits/split';
 import { readRequest, requestDigest } from '../../../src/ledger/splits/split-codec';
 import { setLegFields, storedDigest, StoredSend } from '../../../src/ledger/splits/stored-send';
 import { check } from '../random-runs';
@@ -120,7 +120,10 @@ test('the leg of a stored send has the same content as its encoded command', () 
   const property = fc.property(sends, fc.bigInt(1n, 10n ** 38n - 1n), (request, amount) => {
     const bytes = encoded(request);
     expect(send.read(bytes, 0, bytes.length)).toBe(true);
-    const leg = { selector: sendChoice(send.order.sources.length - 1, send.order.destinations.length - 1), amount };
+    const leg = {
+      selector: sendLegSelector(send.order.sources.length - 1, send.order.destinations.length - 1),
+      amount,
+    };
     const record = encodeCommand(legCommand(request, leg, { id: normaliseId(UUID)!, index: 0, size: 1 }));
     const [range, decoded, computed] = [new CommandRange(), new TransferFields(), new TransferFields()];
     range.find(record, 0, record.length);

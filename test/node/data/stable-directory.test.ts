@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { NodeFiles } from '../../../src/platform/node-files';
 import { FIRST_GROUP } from '../../../src/node/data/data-directory';
-import { openStable } from '../../../src/node/data/stable-directory';
+import { openStableStore } from '../../../src/node/data/stable-directory';
 import { StartupError } from '../../../src/platform/startup-error';
 import { LevelStableStore, type StableStore } from '../../../src/raft/stable';
 import { SeededRandom } from '../../support/seeded-random';
@@ -29,7 +29,7 @@ describe('the database and the vote file of a data directory', () => {
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   const open = (startJoinAddrs = JOIN, events = recordedEvents()): Promise<StableStore> =>
-    openStable({ config: { dataDir, nodeName: nameOf(1), startJoinAddrs }, files, events });
+    openStableStore({ config: { dataDir, nodeName: nameOf(1), startJoinAddrs }, files, events });
 
   async function expectNewNode(store: StableStore): Promise<void> {
     expect(store.identity).toMatchObject({ clusterId: CLUSTER, nodeName: nameOf(1) });

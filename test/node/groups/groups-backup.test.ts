@@ -3,7 +3,7 @@ import { Rules } from '../../../src/ledger/rules-versions';
 import { DirectorySource } from '../../../src/offline/directory-source';
 import { dumpLog } from '../../../src/offline/dump';
 import type { Finding } from '../../../src/offline/finding';
-import { restore, type Restored } from '../../../src/offline/restore';
+import { restore, type RestoreResult } from '../../../src/offline/restore';
 import { verifyDirectory } from '../../../src/offline/verify';
 import { NodeFiles } from '../../../src/platform/node-files';
 import { BackupReader, writeBackup, type BackupSource } from '../../../src/raft/backup';
@@ -39,7 +39,7 @@ describe('a backup of a node with streams', () => {
   afterAll(() => nodes.close(), 300_000);
 
   /** Starts a node on a restored directory, and checks that it has all data and accepts new writes. */
-  async function expectCompleteRestore(source: BackupSource): Promise<Restored> {
+  async function expectCompleteRestore(source: BackupSource): Promise<RestoreResult> {
     const others = new NodesInProcess();
     try {
       const restored = await restore({ ...quiet, source, dataDir: join(others.folder, 'r'), nodeName: 'r' });

@@ -1,5 +1,5 @@
 import { decodeConfiguration, encodeConfiguration, type Configuration } from '../../../src/raft/core';
-import { configurationProblem, MAX_REMOVED } from '../../../src/raft/core/membership/configuration';
+import { configurationProblem, MAX_REMOVED_SERVERS } from '../../../src/raft/core/membership/configuration';
 import { changedConfiguration } from '../../../src/raft/core/membership/configuration-change';
 import { configuration, id, server } from './memory-log';
 
@@ -37,12 +37,12 @@ describe('a permanently removed member', () => {
 
   test('is remembered up to a bound: the oldest are forgotten', () => {
     let one = three;
-    for (let n = 10; n < 10 + MAX_REMOVED + 5; n += 1) {
+    for (let n = 10; n < 10 + MAX_REMOVED_SERVERS + 5; n += 1) {
       one = changed(one, { type: 'addLearner', server: server(n) });
       one = changed(one, { type: 'remove', id: id(n), forGood: true });
     }
-    expect(one.removed).toHaveLength(MAX_REMOVED);
-    expect(one.removed!.at(-1)!.id).toBe(id(10 + MAX_REMOVED + 4));
+    expect(one.removed).toHaveLength(MAX_REMOVED_SERVERS);
+    expect(one.removed!.at(-1)!.id).toBe(id(10 + MAX_REMOVED_SERVERS + 4));
     expect(one.removed!.some((removed) => removed.id === id(10))).toBe(false);
   });
 

@@ -72,8 +72,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: WAITERS,
-        original: `rejectProposal(proposal, outcomeUnknown());`,
-        replacement: `rejectProposal(proposal, notCommitted());`,
+        original: `rejectProposal(proposal, outcomeUnknownError());`,
+        replacement: `rejectProposal(proposal, notCommittedError());`,
       },
     ],
   },
@@ -85,8 +85,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: WAITERS,
-        original: `this.reject(waiting.proposals, outcomeUnknown());`,
-        replacement: `this.reject(waiting.proposals, notCommitted());`,
+        original: `this.reject(waiting.proposals, outcomeUnknownError());`,
+        replacement: `this.reject(waiting.proposals, notCommittedError());`,
       },
     ],
   },
@@ -224,9 +224,9 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/posting.ts',
-        original: `    copy128(s, RIGHT, creditPage, c + HotWord.CREDITS_POSTED);
-    add128(s, RIGHT, amount, 0);`,
-        replacement: `    copy128(s, RIGHT, creditPage, c + HotWord.CREDITS_POSTED);`,
+        original: `    copy128(s, RIGHT_OPERAND, creditPage, c + HotWord.CREDITS_POSTED);
+    add128(s, RIGHT_OPERAND, amount, 0);`,
+        replacement: `    copy128(s, RIGHT_OPERAND, creditPage, c + HotWord.CREDITS_POSTED);`,
       },
     ],
   },

@@ -52,7 +52,7 @@ export const COMMIT_MUTATIONS: readonly Mutation[] = [
       PROBES_FURTHER_BACK,
       {
         file: 'src/raft/core/follower.ts',
-        original: `log.commitTo(Math.min(m.commit, lastMatched));`,
+        original: `log.commitTo(Math.min(m.commit, lastMatchedIndex));`,
         replacement: `log.commitTo(Math.min(m.commit, log.lastIndex));`,
       },
     ],

@@ -12,8 +12,8 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: JUDGEMENT,
-        original: `> mark.zeroSectors) return this.cut(dirtyEnd);`,
-        replacement: `> mark.zeroSectors) return this.cut(dirtyEnd, this.expectedIndex);`,
+        original: `> mark.zeroSectors) return this.cutVerdict(dirtyEnd);`,
+        replacement: `> mark.zeroSectors) return this.cutVerdict(dirtyEnd, this.expectedIndex);`,
       },
     ],
   },
@@ -25,7 +25,7 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
       {
         file: JUDGEMENT,
         original: `return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expectedIndex, validIndex - 1) };`,
-        replacement: `return this.cut(this.size);`,
+        replacement: `return this.cutVerdict(this.size);`,
       },
     ],
   },
@@ -36,8 +36,8 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: JUDGEMENT,
-        original: `return lostAcknowledged === undefined ? cut : { ...cut, lostAcknowledged };`,
-        replacement: `return cut;`,
+        original: `return lostAcknowledged === undefined ? cutVerdict : { ...cutVerdict, lostAcknowledged };`,
+        replacement: `return cutVerdict;`,
       },
     ],
   },

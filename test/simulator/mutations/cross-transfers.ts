@@ -338,7 +338,11 @@ import { type Tables }`,
     source: 'consistent cuts (Chandy and Lamport)',
     breaks: 'A backup ends each partition where its log ends, so a restore makes or loses money.',
     edits: [
-      { file: 'src/partitions/consistent-cut.ts', original: `if (!unsatisfied) continue;`, replacement: `continue;` },
+      {
+        file: 'src/partitions/consistent-cut.ts',
+        original: `if (!firstUnsatisfiedEntry) continue;`,
+        replacement: `continue;`,
+      },
     ],
   },
 ];

@@ -6,7 +6,7 @@ const FLUSH = `    await file.write(parts, position);
 
 const WRITES_NOTHING_AGAIN: Edit = {
   file: 'src/log/recovery.ts',
-  original: `      if (newer <= 1) await this.writeLastAgain(path, scan.lastMark);`,
+  original: `      if (newer <= 1) await this.rewriteHeaderAndLastFlush(path, scan.lastMark);`,
   replacement: ``,
 };
 
@@ -82,7 +82,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/stable/vote-file.ts',
-        original: `    for (const slot of [0, 1]) await rewrite(opened, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
+        original: `    for (const slot of [0, 1]) await rewrite(openedFile, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
 `,
         replacement: ``,
       },
@@ -124,8 +124,8 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/replica/snapshotter.ts',
-        original: `if (total - segment.bytes < maxBytes || segment.lastIndex > index) break;`,
-        replacement: `if (total - segment.bytes < retentionBytes) break;`,
+        original: `if (totalBytes - segment.bytes < maxBytes || segment.lastIndex > index) break;`,
+        replacement: `if (totalBytes - segment.bytes < retentionBytes) break;`,
       },
     ],
   },

@@ -74,8 +74,8 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: QUORUM,
-        original: `return Math.min(incoming, majorityIndex(configuration.votersOutgoing, ackOf));`,
-        replacement: `return incoming;`,
+        original: `return Math.min(incomingResult, majorityIndex(configuration.votersOutgoing, ackOf));`,
+        replacement: `return incomingResult;`,
       },
     ],
   },
@@ -86,10 +86,10 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: QUORUM,
-        original: `if (configuration.votersOutgoing.length === 0) return incoming;
-  const outgoing`,
-        replacement: `if (configuration.voters.length > 0) return incoming;
-  const outgoing`,
+        original: `if (configuration.votersOutgoing.length === 0) return incomingResult;
+  const outgoingResult`,
+        replacement: `if (configuration.voters.length > 0) return incomingResult;
+  const outgoingResult`,
       },
     ],
   },
@@ -100,8 +100,9 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/core/ticking.ts',
-        original: `const active = voteResult(r.configuration,`,
-        replacement: `const active = voteResult({ ...r.configuration, votersOutgoing: [] },`,
+        original: `const activityVote = voteResult(
+    r.configuration,`,
+        replacement: `const activityVote = voteResult({ ...r.configuration, votersOutgoing: [] },`,
       },
     ],
   },
@@ -124,8 +125,8 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/replica/snapshotter.ts',
-        original: `configuration: this.attached.configurationAt(end.index),`,
-        replacement: `configuration: this.options.stable.snapshot(this.options.group)?.configuration ?? this.attached.configurationAt(end.index),`,
+        original: `configuration: this.attachedReplica.configurationAt(end.index),`,
+        replacement: `configuration: this.options.stable.snapshot(this.options.group)?.configuration ?? this.attachedReplica.configurationAt(end.index),`,
       },
     ],
   },

@@ -53,8 +53,8 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/condition-rules.ts',
-        original: `if (failed === undefined) return result;`,
-        replacement: `if (result === ResultCode.OK || failed === undefined) return result;`,
+        original: `if (failedCondition === undefined) return result;`,
+        replacement: `if (result === ResultCode.OK || failedCondition === undefined) return result;`,
       },
     ],
   },

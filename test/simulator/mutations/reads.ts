@@ -26,8 +26,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: READ_INDEX,
-        original: `const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? ownRound : (r.progress.get(id)?.readRound ?? 0)));`,
-        replacement: `const upTo = ownRound;`,
+        original: `id === r.id ? ownRound : (r.progress.get(id)?.readRound ?? 0),`,
+        replacement: `(id ? ownRound : 0),`,
       },
     ],
   },
@@ -55,8 +55,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: ROUNDS,
-        original: `      this.waiting.push({ deadlineAt, resolve, reject });`,
-        replacement: `      (this.round?.readers ?? this.waiting).push({ deadlineAt, resolve, reject });`,
+        original: `      this.waitingReads.push({ deadlineAt, resolve, reject });`,
+        replacement: `      (this.round?.readers ?? this.waitingReads).push({ deadlineAt, resolve, reject });`,
       },
     ],
   },
@@ -67,8 +67,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/api/grpc/batch-calls.ts',
-        original: `      const context = this.contextOf(first.call, first.method, shared);`,
-        replacement: `      const context = this.contextOf(first.call, first.method, shared);
+        original: `      const context = this.contextOf(first.call, first.method, sharedContext);`,
+        replacement: `      const context = this.contextOf(first.call, first.method, sharedContext);
       if (first.method.shortName === 'GetBalance' && first.request.consistency.level === 0) {
         const api: typeof this.api & { confirming?: Promise<void> } = this.api;
         const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.workMs);
@@ -111,9 +111,9 @@ export const READ_MUTATIONS: readonly Mutation[] = [
       {
         file: 'src/raft/replica/replica.ts',
         original: `    await this.applier.waitFor(index, deadlineAt);
-    this.freshAt`,
+    this.lastKnownCurrentAt`,
         replacement: `    if (index < 0) await this.applier.waitFor(index, deadlineAt);
-    this.freshAt`,
+    this.lastKnownCurrentAt`,
       },
     ],
   },
@@ -136,8 +136,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/replica/replica.ts',
-        original: `this.freshAt = Math.max(this.freshAt, startedAt);`,
-        replacement: `this.freshAt = this.options.clock.monotonicMs();`,
+        original: `this.lastKnownCurrentAt = Math.max(this.lastKnownCurrentAt, startedAt);`,
+        replacement: `this.lastKnownCurrentAt = this.options.clock.monotonicMs();`,
       },
     ],
   },

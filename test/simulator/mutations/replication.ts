@@ -50,7 +50,11 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     breaks: 'A follower acknowledges its whole log, also what the append has not confirmed.',
     edits: [
       PROBES_FURTHER_BACK,
-      { file: FOLLOWER, original: `accept(r, m.from, lastMatched);`, replacement: `accept(r, m.from, log.lastIndex);` },
+      {
+        file: FOLLOWER,
+        original: `accept(r, m.from, lastMatchedIndex);`,
+        replacement: `accept(r, m.from, log.lastIndex);`,
+      },
     ],
   },
   {
@@ -126,7 +130,7 @@ function dispatch`,
       {
         file: 'src/raft/core/peer-responses.ts',
         original: `peer.inflights.freeUpTo(index);`,
-        replacement: `if (advanced) peer.inflights.freeUpTo(index - 1);`,
+        replacement: `if (hasAdvanced) peer.inflights.freeUpTo(index - 1);`,
       },
     ],
   },
@@ -137,7 +141,7 @@ function dispatch`,
     edits: [
       {
         file: 'src/raft/core/log/uncommitted-tail.ts',
-        original: `return this.total === 0 || this.total + bytes <= this.maxBytes;`,
+        original: `return this.totalBytes === 0 || this.totalBytes + bytes <= this.maxBytes;`,
         replacement: `return bytes >= 0;`,
       },
     ],

@@ -39,8 +39,8 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: WRITER,
-        original: `const hot = accounts.hot.freeze();`,
-        replacement: `const hot = accounts.hot.freeze(); accounts.hot.thaw(hot);`,
+        original: `const hotAccountRows = accounts.hot.freeze();`,
+        replacement: `const hotAccountRows = accounts.hot.freeze(); accounts.hot.thaw(hotAccountRows);`,
       },
     ],
   },
@@ -76,8 +76,8 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: SNAPSHOTTER,
-        original: `this.attached.stateReplaced(stored.meta.index);`,
-        replacement: `this.attached.stateReplaced(stored.meta.index + 1);`,
+        original: `this.attachedReplica.stateReplaced(stored.meta.index);`,
+        replacement: `this.attachedReplica.stateReplaced(stored.meta.index + 1);`,
       },
     ],
   },
@@ -124,9 +124,9 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/snapshot/snapshot-store.ts',
-        original: `    await this.options.files.rename(temporary, this.pathOf(name));
+        original: `    await this.options.files.rename(temporaryPath, this.pathOf(name));
     await this.options.files.syncDirectory(this.options.directory);`,
-        replacement: `    await this.options.files.rename(temporary, this.pathOf(name));`,
+        replacement: `    await this.options.files.rename(temporaryPath, this.pathOf(name));`,
       },
     ],
   },

@@ -11,7 +11,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: CHECK,
-        original: `if (decision === 'append') this.unapplied.push(next);`,
+        original: `if (decision === 'append') this.unappliedBatches.push(batchChanges);`,
         replacement: ``,
       },
     ],
@@ -35,12 +35,12 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: CHECK,
-        original: `if (term !== this.term) this.unapplied = [];`,
+        original: `if (term !== this.term) this.unappliedBatches = [];`,
         replacement: ``,
       },
       {
         file: CHECK,
-        original: `this.unapplied = this.unapplied.filter(({ index }) => index > appliedIndex);`,
+        original: `this.unappliedBatches = this.unappliedBatches.filter(({ index }) => index > appliedIndex);`,
         replacement: ``,
       },
     ],

@@ -48,7 +48,8 @@ export const VOTE_MUTATIONS: readonly Mutation[] = [
       {
         file: ELECTION,
         original: `const granted =
-    canVote && r.log.isUpToDate(candidate) &&`,
+    canVote &&
+    r.log.isUpToDate(candidateLogEnd) &&`,
         replacement: `const granted = canVote &&`,
       },
     ],
@@ -141,7 +142,7 @@ function dispatch`,
       {
         file: ELECTION,
         original: `const canVote = r.vote`,
-        replacement: `const canVote = preVote || r.vote`,
+        replacement: `const canVote = isPreVote || r.vote`,
       },
     ],
   },

@@ -158,7 +158,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
       return;
     }
     try {
-      const headerBytes = checkedSize(metadata);
+      const headerBytes = checkedMetadataBytes(metadata);
       const authorization = metadata.get('authorization')[0]?.toString();
       const access = api.admission.admit(method.name, { connection: client.caller, authorization });
       if (access instanceof Promise) {
@@ -208,7 +208,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
 }
 
 /** Returns the size of the headers. Throws INVALID_ARGUMENT if they are too large. */
-function checkedSize(metadata: Metadata): number {
+function checkedMetadataBytes(metadata: Metadata): number {
   let bytes = 0;
   const headers = metadata.toJSON();
   for (const name in headers) for (const value of headers[name]!) bytes += name.length + value.length;

@@ -15,29 +15,29 @@ export interface ClientConnection {
  * per call.
  */
 export class ConnectionCallers {
-  private readonly byPeer = new Map<string, ClientConnection>();
-  private readonly bySession = new WeakMap<Http2Session, ClientConnection>();
+  private readonly connectionsByPeer = new Map<string, ClientConnection>();
+  private readonly connectionsBySession = new WeakMap<Http2Session, ClientConnection>();
 
   add(connection: Connection): void {
     const { socket } = connection;
     const key = keyOf(socket);
     const peer = `${socket.remoteAddress}:${socket.remotePort}`;
     const client = { peer, caller: callerOfCertificate(socket), connection };
-    this.byPeer.set(key, client);
+    this.connectionsByPeer.set(key, client);
     socket.once('close', () => {
       // A new connection from the same port may already have replaced this entry.
-      if (this.byPeer.get(key) === client) this.byPeer.delete(key);
+      if (this.connectionsByPeer.get(key) === client) this.connectionsByPeer.delete(key);
     });
   }
 
   /** Returns the client connection of an HTTP/2 session, or undefined if the connection has closed. */
   of(session: Http2Session | undefined): ClientConnection | undefined {
     if (session === undefined) return undefined;
-    let client = this.bySession.get(session);
+    let client = this.connectionsBySession.get(session);
     if (client === undefined && !session.destroyed) {
       // A session exposes only a proxy of its socket, so look the connection up by address.
-      client = this.byPeer.get(keyOf(session.socket));
-      if (client) this.bySession.set(session, client);
+      client = this.connectionsByPeer.get(keyOf(session.socket));
+      if (client) this.connectionsBySession.set(session, client);
     }
     return client;
   }

@@ -3,15 +3,15 @@
  * it and every request is answered, an error occurs, or the server closes.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
-import { Oversized } from '../../../proto/oversized';
-import { shuttingDown } from '../../../service/errors';
+import { OversizedRequest } from '../../../proto/oversized';
+import { shuttingDownError } from '../../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
-import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { waitForDrain, lifetimeOf, StreamEnded } from './stream-writer';
 import { undecodedRequestError } from './undecoded-request';
 
 export abstract class DuplexSession<Request, Response> {
   /** Set once no more requests are accepted: the caller half-closed, an error occurred, or the server is closing. */
-  private ending: { readonly error: Error | undefined } | undefined;
+  private endReason: { readonly error: Error | undefined } | undefined;
   private wake: (() => void) | undefined;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
 
@@ -43,7 +43,7 @@ export abstract class DuplexSession<Request, Response> {
    * Handles a request that was too large to decode. By default this ends the stream; a subclass may refuse only that
    * request.
    */
-  protected enqueueOversized(request: Oversized): void {
+  protected enqueueOversized(request: OversizedRequest): void {
     throw undecodedRequestError(request);
   }
   /**
@@ -76,34 +76,34 @@ export abstract class DuplexSession<Request, Response> {
    */
   protected write(response: Response, onSent?: () => void): Promise<void> | undefined {
     this.throwIfDisconnected();
-    return this.call.write(response, onSent) ? undefined : drained(this.call, this.lifetime.signal);
+    return this.call.write(response, onSent) ? undefined : waitForDrain(this.call, this.lifetime.signal);
   }
 
   /** Resumes reading if the queue has space. Subclasses call this after removing requests from their queue. */
   protected resumeUnlessFull(): void {
-    if (this.ending === undefined && !this.isFull()) this.call.resume();
+    if (this.endReason === undefined && !this.isFull()) this.call.resume();
   }
 
   private async run(): Promise<void> {
-    const stop = this.api.calls.stopSignal;
-    const disconnected = this.lifetime.signal;
-    const onStop = (): void => this.endWith(shuttingDown());
+    const shutdownSignal = this.api.calls.stopSignal;
+    const disconnectSignal = this.lifetime.signal;
+    const onStop = (): void => this.endWith(shuttingDownError());
     const onDisconnect = (): void => this.notify();
-    stop.addEventListener('abort', onStop, { once: true });
-    disconnected.addEventListener('abort', onDisconnect, { once: true });
-    if (stop.aborted) onStop();
+    shutdownSignal.addEventListener('abort', onStop, { once: true });
+    disconnectSignal.addEventListener('abort', onDisconnect, { once: true });
+    if (shutdownSignal.aborted) onStop();
     try {
       await this.answerAll();
-      if (this.ending?.error !== undefined) this.reportEnd(this.ending.error);
+      if (this.endReason?.error !== undefined) this.reportEnd(this.endReason.error);
       this.call.end(this.api.leaderMetadata());
     } catch (error) {
       if (!(error instanceof StreamEnded)) failStream(this.call, this.api.failure(this.failure(error), this.name));
     } finally {
-      this.ending ??= { error: undefined };
+      this.endReason ??= { error: undefined };
       // Read and discard any further requests. Otherwise the caller would never receive the status.
       this.call.resume();
-      stop.removeEventListener('abort', onStop);
-      disconnected.removeEventListener('abort', onDisconnect);
+      shutdownSignal.removeEventListener('abort', onStop);
+      disconnectSignal.removeEventListener('abort', onDisconnect);
     }
   }
 
@@ -112,16 +112,16 @@ export abstract class DuplexSession<Request, Response> {
     for (;;) {
       this.throwIfDisconnected();
       if (await this.answerNext()) continue;
-      if (this.ending !== undefined) return;
+      if (this.endReason !== undefined) return;
       await new Promise<void>((resolve) => (this.wake = resolve));
     }
   }
 
   private receive(request: Request): void {
-    if (this.ending !== undefined) return;
+    if (this.endReason !== undefined) return;
     try {
       this.api.accessOf(this.call).revalidate();
-      if (request instanceof Oversized) this.enqueueOversized(request);
+      if (request instanceof OversizedRequest) this.enqueueOversized(request);
       else this.enqueue(requireDecoded(request));
     } catch (error) {
       this.endWith(this.api.apiError(error, this.name));
@@ -136,7 +136,7 @@ export abstract class DuplexSession<Request, Response> {
   }
 
   private endWith(error: Error | undefined): void {
-    this.ending ??= { error };
+    this.endReason ??= { error };
     this.notify();
   }
 

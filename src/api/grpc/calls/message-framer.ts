@@ -2,17 +2,17 @@
 
 /** Size of a message's prefix: one byte that says whether the message is compressed, and four for its length. */
 const PREFIX_BYTES = 5;
-const EMPTY = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 export class MessageFramer {
   /** Whether the current message is compressed, according to the prefix that was read last. */
   isCompressed = false;
-  private chunk: Buffer = EMPTY;
+  private chunk: Buffer = EMPTY_BUFFER;
   private at = 0;
   private prefixBytes = 0;
   private length = 0;
   private body: Buffer | undefined;
-  private filled = 0;
+  private filledBodyBytes = 0;
 
   /** Whether data has arrived that no call of `nextLength` or `nextBody` has consumed. */
   get hasUnread(): boolean {
@@ -42,20 +42,20 @@ export class MessageFramer {
   nextBody(): Buffer | undefined {
     // Copy the bytes, so that the message does not keep the socket's much larger read buffer alive.
     const body = (this.body ??= Buffer.allocUnsafe(this.length));
-    const count = Math.min(this.length - this.filled, this.chunk.length - this.at);
-    if (count > 0) this.chunk.copy(body, this.filled, this.at, this.at + count);
+    const count = Math.min(this.length - this.filledBodyBytes, this.chunk.length - this.at);
+    if (count > 0) this.chunk.copy(body, this.filledBodyBytes, this.at, this.at + count);
     this.at += count;
-    this.filled += count;
-    if (!this.hasUnread) this.push(EMPTY);
-    if (this.filled < this.length) return undefined;
+    this.filledBodyBytes += count;
+    if (!this.hasUnread) this.push(EMPTY_BUFFER);
+    if (this.filledBodyBytes < this.length) return undefined;
     this.body = undefined;
-    this.prefixBytes = this.length = this.filled = 0;
+    this.prefixBytes = this.length = this.filledBodyBytes = 0;
     return body;
   }
 
   /** Discards all buffered data. */
   clear(): void {
-    this.chunk = EMPTY;
+    this.chunk = EMPTY_BUFFER;
     this.body = undefined;
   }
 }

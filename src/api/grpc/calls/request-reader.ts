@@ -17,10 +17,10 @@ import { type ServedMethod } from './served-method';
  * Estimated heap overhead, in addition to the size on the wire. The first constant applies to a decoded request, and
  * the second to each string or number in the request's lists.
  */
-const REQUEST_BYTES = 512;
+const REQUEST_OVERHEAD_BYTES = 512;
 const SCALAR_BYTES = 256;
 /** A stream stops reading ahead when its unanswered requests exceed both of these limits. */
-const READ_AHEAD = { requests: 10, bytes: 16 * 1024 * 1024 };
+const READ_AHEAD_LIMITS = { requests: 10, bytes: 16 * 1024 * 1024 };
 const MAX_BACKOFF_MS = 1000;
 
 const DECOMPRESSORS = new Map([
@@ -45,12 +45,12 @@ export class RequestReader {
   private claimedBytes = 0;
   private body: Buffer | undefined;
   /** Bytes claimed for each request of a stream. The entries from index `answered` on are still unanswered. */
-  private unanswered: number[] = [];
-  private answered = 0;
+  private claimedBytesPerRequest: number[] = [];
+  private answeredCount = 0;
   private unansweredBytes = 0;
   private backoffMs = 0;
-  private isFirst = true;
-  private isWanted = false;
+  private isFirstRequest = true;
+  private isRequestWanted = false;
   private isWaiting = false;
   private isReading = false;
   private isStopped = false;
@@ -81,17 +81,17 @@ export class RequestReader {
 
   /** Asks for the next request, or for the half-close if there are no more. */
   requestNext(): void {
-    this.isWanted = true;
+    this.isRequestWanted = true;
     this.read();
   }
 
   /** Called when a response has been sent. It releases the bytes claimed for the oldest unanswered request. */
   onAnswered(): void {
-    const bytes = this.unanswered[this.answered];
+    const bytes = this.claimedBytesPerRequest[this.answeredCount];
     if (bytes === undefined) return;
-    if (++this.answered * 2 >= this.unanswered.length) {
-      this.unanswered = this.unanswered.slice(this.answered);
-      this.answered = 0;
+    if (++this.answeredCount * 2 >= this.claimedBytesPerRequest.length) {
+      this.claimedBytesPerRequest = this.claimedBytesPerRequest.slice(this.answeredCount);
+      this.answeredCount = 0;
     }
     this.unansweredBytes -= bytes;
     this.lease.release(bytes);
@@ -114,7 +114,7 @@ export class RequestReader {
     if (this.isReading) return;
     this.isReading = true;
     try {
-      while (this.isWanted && !this.isWaiting && !this.isStopped && this.advance());
+      while (this.isRequestWanted && !this.isWaiting && !this.isStopped && this.advance());
     } finally {
       this.isReading = false;
     }
@@ -151,12 +151,15 @@ export class RequestReader {
       this.sink.fail(status.RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs ${maxRequestBytes})`);
       return false;
     }
-    if (this.unanswered.length - this.answered > READ_AHEAD.requests && this.unansweredBytes > READ_AHEAD.bytes) {
+    if (
+      this.claimedBytesPerRequest.length - this.answeredCount > READ_AHEAD_LIMITS.requests &&
+      this.unansweredBytes > READ_AHEAD_LIMITS.bytes
+    ) {
       return false;
     }
     // The first request was already counted against the rate limit when the call was admitted. A later request that
     // exceeds the limit is delayed rather than refused, because a refusal would end the stream.
-    const delayMs = this.isFirst ? 0 : this.lease.takeRequest();
+    const delayMs = this.isFirstRequest ? 0 : this.lease.takeRequest();
     if (delayMs > 0) {
       this.isWaiting = true;
       // Many streams may compete for the same rate limit. Exponential backoff keeps them from busy polling.
@@ -206,7 +209,7 @@ export class RequestReader {
       },
       // Only the first request can be refused. For a later request, earlier requests may already be in flight, so a
       // refusal would wrongly tell the caller that nothing was done.
-      refuse: this.isFirst ? (apiError) => this.sink.refuse(apiError) : undefined,
+      refuse: this.isFirstRequest ? (apiError) => this.sink.refuse(apiError) : undefined,
     });
     return false;
   }
@@ -230,12 +233,12 @@ export class RequestReader {
     this.lease.claim(retainedBytes - this.claimedBytes);
     this.claimedBytes = 0;
     if (this.method.answersEachRequest) {
-      this.unanswered.push(retainedBytes);
+      this.claimedBytesPerRequest.push(retainedBytes);
       this.unansweredBytes += retainedBytes;
     } else if (this.method.requestStream) this.lease.release(retainedBytes);
     this.body = undefined;
     this.step = 'prefix';
-    this.isFirst = this.isWanted = false;
+    this.isFirstRequest = this.isRequestWanted = false;
     this.sink.onRequest(request);
   }
 
@@ -269,8 +272,8 @@ export class RequestReader {
 export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
   if (request instanceof PlainTransfers || request instanceof PlainSend)
-    return REQUEST_BYTES + request.count * ITEM_BYTES;
-  let bytes = REQUEST_BYTES;
+    return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES;
+  let bytes = REQUEST_OVERHEAD_BYTES;
   for (const name in request) {
     const value = (request as Record<string, unknown>)[name];
     if (!Array.isArray(value)) bytes += heapBytesOf(value);

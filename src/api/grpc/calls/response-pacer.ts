@@ -6,8 +6,8 @@
 const RESPONSES_PER_ITERATION = 32;
 
 export class ResponsePacer {
-  private sent = 0;
-  private readonly waiting: (() => void)[] = [];
+  private responsesThisIteration = 0;
+  private readonly waiters: (() => void)[] = [];
 
   /**
    * Creates the pacer.
@@ -17,17 +17,18 @@ export class ResponsePacer {
 
   /** Returns undefined if a response may be sent now, and otherwise a promise that resolves when it may. */
   turn(): Promise<void> | undefined {
-    if (this.sent === RESPONSES_PER_ITERATION) return new Promise((resolve) => this.waiting.push(resolve));
-    if (this.sent++ === 0) this.defer(() => this.nextIteration());
+    if (this.responsesThisIteration === RESPONSES_PER_ITERATION)
+      return new Promise((resolve) => this.waiters.push(resolve));
+    if (this.responsesThisIteration++ === 0) this.defer(() => this.nextIteration());
     return undefined;
   }
 
   private nextIteration(): void {
     // The longer the queue, the more responses are released per iteration. Otherwise the queue could grow without bound
     // when calls arrive quickly.
-    const admitted = this.waiting.splice(0, Math.max(RESPONSES_PER_ITERATION, this.waiting.length >>> 3));
-    this.sent = Math.min(admitted.length, RESPONSES_PER_ITERATION);
-    if (this.sent > 0) this.defer(() => this.nextIteration());
-    for (const resolve of admitted) resolve();
+    const admittedWaiters = this.waiters.splice(0, Math.max(RESPONSES_PER_ITERATION, this.waiters.length >>> 3));
+    this.responsesThisIteration = Math.min(admittedWaiters.length, RESPONSES_PER_ITERATION);
+    if (this.responsesThisIteration > 0) this.defer(() => this.nextIteration());
+    for (const resolve of admittedWaiters) resolve();
   }
 }

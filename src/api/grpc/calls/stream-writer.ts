@@ -6,7 +6,7 @@ import { raceAbort } from '../../../platform/waiting';
  * Resolves when the stream can accept more writes. Rejects when `signal` is aborted, because a stream whose reader has
  * disconnected never drains.
  */
-export function drained(call: StreamingCall, signal: AbortSignal): Promise<void> {
+export function waitForDrain(call: StreamingCall, signal: AbortSignal): Promise<void> {
   let onDrain: () => void;
   const drain = new Promise<void>((resolve) => call.once('drain', (onDrain = resolve)));
   return raceAbort(drain, signal, () => new StreamEnded()).finally(() => call.off('drain', onDrain));
@@ -27,20 +27,20 @@ export class StreamEnded extends Error {
  */
 export function lifetimeOf(
   call: StreamingCall,
-  ...outer: readonly AbortSignal[]
+  ...outerSignals: readonly AbortSignal[]
 ): { signal: AbortSignal; release: () => void } {
   const lifetime = new AbortController();
   const end = (): void => lifetime.abort();
   call.once('cancelled', end);
   call.once('close', end);
-  for (const signal of outer) signal.addEventListener('abort', end, { once: true });
-  if (outer.some(({ aborted }) => aborted) || call.cancelled) end();
+  for (const signal of outerSignals) signal.addEventListener('abort', end, { once: true });
+  if (outerSignals.some(({ aborted }) => aborted) || call.cancelled) end();
   return {
     signal: lifetime.signal,
     release: () => {
       call.off('cancelled', end);
       call.off('close', end);
-      for (const signal of outer) signal.removeEventListener('abort', end);
+      for (const signal of outerSignals) signal.removeEventListener('abort', end);
     },
   };
 }

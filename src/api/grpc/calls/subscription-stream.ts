@@ -1,9 +1,9 @@
 /** Shutdown and backpressure handling shared by all open-ended server streams. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { raceAbort } from '../../../platform/waiting';
-import { shuttingDown } from '../../../service/errors';
+import { shuttingDownError } from '../../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
-import { drained, lifetimeOf, StreamEnded, type StreamingCall } from './stream-writer';
+import { waitForDrain, lifetimeOf, StreamEnded, type StreamingCall } from './stream-writer';
 
 export type SubscriptionCall<Request, Response> = ServerWritableStream<Request, Response>;
 
@@ -36,7 +36,7 @@ export async function serveStream(
     await work(lifetime.signal);
   } catch (error) {
     if (call.cancelled) return;
-    failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (accessWatch.lost.reason ?? error), name));
+    failStream(call, api.failure(api.calls.stopping ? shuttingDownError() : (accessWatch.lost.reason ?? error), name));
     // Read and discard any further requests. Otherwise the caller would never receive the status.
     if ('resume' in call) call.resume();
   } finally {
@@ -47,13 +47,13 @@ export async function serveStream(
 }
 
 /** Writes a response, and resolves when the stream can accept more. */
-export async function writeTo<Response>(
+export async function writeWithBackpressure<Response>(
   call: SubscriptionCall<unknown, Response>,
   response: Response,
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted) throw new StreamEnded();
-  if (!call.write(response)) await drained(call, signal);
+  if (!call.write(response)) await waitForDrain(call, signal);
 }
 
 /**
@@ -77,7 +77,7 @@ export function writeAndFlush<Response>(
 export function serveUntilShutdown(api: GrpcApi, name: string, call: StreamingCall, onEnd?: () => void): void {
   const { calls } = api;
   const endCall = calls.enter();
-  const stop = (): void => failStream(call, api.failure(shuttingDown(), name));
+  const stop = (): void => failStream(call, api.failure(shuttingDownError(), name));
   const end = (): void => {
     onEnd?.();
     calls.stopSignal.removeEventListener('abort', stop);

@@ -1,11 +1,11 @@
 /** The errors of requests that were refused before they were decoded. */
 import { DEFAULT_LIMITS } from '../../../group/limits';
-import { type Malformed } from '../../../proto/malformed';
-import { Oversized } from '../../../proto/oversized';
+import { type MalformedRequest } from '../../../proto/malformed';
+import { OversizedRequest } from '../../../proto/oversized';
 import { ApiError, invalid } from '../../../service/errors';
 
-export function undecodedRequestError(request: Malformed): ApiError {
-  if (!(request instanceof Oversized)) {
+export function undecodedRequestError(request: MalformedRequest): ApiError {
+  if (!(request instanceof OversizedRequest)) {
     return new ApiError('MALFORMED_REQUEST', `The request is not a valid message: ${request.reason}.`);
   }
   const { field, unit, size, limit, containsMessages: holdsMessages } = request.excess;

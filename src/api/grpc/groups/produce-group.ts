@@ -9,16 +9,22 @@ import { type GrpcApi } from '../grpc-api';
 import { destinationOf, producedRecord, produceResponse } from '../record-codec';
 
 export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceResponseOut> {
-  private readonly appends: AppendCombiner;
+  private readonly appendCombiner: AppendCombiner;
 
   constructor(private readonly api: GrpcApi) {
-    this.appends = new AppendCombiner(api.node);
+    this.appendCombiner = new AppendCombiner(api.node);
   }
 
   canJoin(first: ProduceRequest, next: ProduceRequest): boolean {
     const hasFixedPartition = first.stream === '' || first.partition !== undefined;
     const hasSameDestination = first.stream === next.stream && first.partition === next.partition;
-    return hasFixedPartition && hasSameDestination && isPlain(first) && isPlain(next) && hasKey(first) === hasKey(next);
+    return (
+      hasFixedPartition &&
+      hasSameDestination &&
+      hasNoDeduplication(first) &&
+      hasNoDeduplication(next) &&
+      hasKey(first) === hasKey(next)
+    );
   }
 
   async handle(
@@ -28,14 +34,14 @@ export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceRespons
     const { limits, partitions } = this.api;
     const first = requests[0]!;
     context.access.authorize('produce', streamObject(first.stream));
-    const checked = mapCalls(requests, (request) => producedRecord(request, limits));
-    const records = checked.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
-    if (records[0] === undefined) return checked.filter((record) => record instanceof FailedCall);
+    const recordsOrFailures = mapCalls(requests, (request) => producedRecord(request, limits));
+    const records = recordsOrFailures.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
+    if (records[0] === undefined) return recordsOrFailures.filter((record) => record instanceof FailedCall);
     const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);
-    const places = await this.appends.append(to!, records, context);
+    const appendedRecords = await this.appendCombiner.append(to!, records, context);
     let next = 0;
-    return checked.map((record) =>
-      record instanceof FailedCall ? record : produceResponse(places[next++]!, to!.partition),
+    return recordsOrFailures.map((record) =>
+      record instanceof FailedCall ? record : produceResponse(appendedRecords[next++]!, to!.partition),
     );
   }
 }
@@ -44,7 +50,7 @@ export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceRespons
  * Whether a record has no idempotency key and no producer. A record that has either can be refused as a duplicate or as
  * out of sequence, and that refusal would fail every record in the same chunk.
  */
-function isPlain({ idempotency_key: idempotencyKey, producer_id: producer }: ProduceRequest): boolean {
+function hasNoDeduplication({ idempotency_key: idempotencyKey, producer_id: producer }: ProduceRequest): boolean {
   return idempotencyKey === '' && producer === '0';
 }
 

@@ -4,7 +4,7 @@ import { type SplitCommand, type SplitRequest } from '../../../ledger/splits/spl
 import { MONEY_FLOWS_VERSION } from '../../../ledger/tables/tables';
 import { type SendRequest, type TransactionResponseOut } from '../../../proto/ledger-v1';
 import { serverDefinition } from '../../../proto/load';
-import { Malformed } from '../../../proto/malformed';
+import { MalformedRequest } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { PlainSend, PlainSendReader } from '../../../service/flows/plain-send';
@@ -54,17 +54,17 @@ export class SendGroup implements GroupHandler<GroupedSend, TransactionResponseO
     const { outcomes, token, baseOffset } = await this.api.transfers.submitPlain(sends, context);
     let end = 0;
     return sends.map((send) => {
-      const ownOutcomes = outcomes.slice(end, (end += send.count));
+      const sendOutcomes = outcomes.slice(end, (end += send.count));
       const position = { token, offset: baseOffset + end - 1 };
-      if (send instanceof PlainSend) return encodeSendResponse(send, ownOutcomes, position);
-      return flowToWire(splitResult(send.split, send.commands, { outcomes: ownOutcomes, balances: [], position }));
+      if (send instanceof PlainSend) return encodeSendResponse(send, sendOutcomes, position);
+      return flowToWire(splitResult(send.split, send.commands, { outcomes: sendOutcomes, balances: [], position }));
     });
   }
 
   private decodeFully(bytes: Buffer, access: Access): DecodedSend | undefined {
-    const request = this.method.requestDeserialize(bytes) as SendRequest | Malformed;
+    const request = this.method.requestDeserialize(bytes) as SendRequest | MalformedRequest;
     // Dry runs and conditions reveal balances, which requires another permission.
-    if (request instanceof Malformed || request.dry_run || request.conditions.length > 0) return undefined;
+    if (request instanceof MalformedRequest || request.dry_run || request.conditions.length > 0) return undefined;
     const split = knownSend(request, this.api.node.ledger.reader, access);
     return split && new DecodedSend(split);
   }

@@ -20,13 +20,13 @@ const idText = new Uint8Array(UUID_TEXT_LENGTH);
  * @param outcomes one for each record of the send
  */
 export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRow[], position: ReadPosition): Buffer {
-  let legs = 0;
-  while (outcomes[legs]?.leg !== undefined) legs++;
-  const deciding = outcomes[decidingMember({ id: '', first: 0, count: Math.max(1, legs) }, outcomes)]!;
+  let legCount = 0;
+  while (outcomes[legCount]?.leg !== undefined) legCount++;
+  const decidingOutcome = outcomes[decidingMember({ id: '', first: 0, count: Math.max(1, legCount) }, outcomes)]!;
   return encodeWith((writer) => {
     writeRange(writer, 1, send, 0);
-    writeItemResult(writer, 2, itemResult(deciding));
-    for (let index = 0; index < legs; index++) writeLeg(writer, send, index, outcomes[index]!);
+    writeItemResult(writer, 2, itemResult(decidingOutcome));
+    for (let index = 0; index < legCount; index++) writeLeg(writer, send, index, outcomes[index]!);
     const start = writer.beginMessage(5);
     writer.textField(1, position.token);
     writer.uintField(2, position.offset);
@@ -37,17 +37,17 @@ export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRo
 function writeLeg(writer: ProtobufWriter, send: PlainSend, index: number, outcome: OutcomeRow): void {
   const { selector } = outcome.leg!;
   const { result, amount_moved: moved, amount_held: held } = transferResult(outcome);
-  const leg = writer.beginMessage(3);
+  const legStart = writer.beginMessage(3);
   writeUuidText(send.records, idText, send.legIds[index]);
   writer.bytesField(1, idText);
   writeRange(writer, 2, send, 1 + (selector >>> 8));
   writeRange(writer, 3, send, 1 + send.sourceCount + (selector % 256));
-  const transfer = writer.beginMessage(4);
+  const transferStart = writer.beginMessage(4);
   writeItemResult(writer, 1, result!);
   writer.textField(2, moved);
   writer.textField(3, held);
-  writer.endMessage(transfer);
-  writer.endMessage(leg);
+  writer.endMessage(transferStart);
+  writer.endMessage(legStart);
 }
 
 /** Copies the id or a name from the request. */

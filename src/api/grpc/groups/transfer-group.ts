@@ -14,8 +14,10 @@ export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfe
 
   decode(bytes: Buffer, access: Access): PlainTransfers | undefined {
     const { limits, transfers } = this.api;
-    const plain = transfers.mayTransferAll(access) ? this.reader.read(bytes) : undefined;
-    return plain && transfers.isValid(plain) && isSmallWrite(plain, limits) ? plain : undefined;
+    const plainTransfers = transfers.mayTransferAll(access) ? this.reader.read(bytes) : undefined;
+    return plainTransfers && transfers.isValid(plainTransfers) && isSmallWrite(plainTransfers, limits)
+      ? plainTransfers
+      : undefined;
   }
 
   canJoin(first: object, next: object): boolean {
@@ -26,9 +28,14 @@ export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfe
     const { outcomes, token, baseOffset } = await this.api.transfers.submitPlain(requests, context);
     let end = 0;
     return requests.map(({ count, transaction }) => {
-      const ownOutcomes = outcomes.slice(end, (end += count));
-      const groups = transaction === '' ? [] : [transactionResult({ id: transaction, first: 0, count }, ownOutcomes)];
-      return { results: ownOutcomes.map(transferResult), position: { token, offset: baseOffset + end - 1 }, groups };
+      const requestOutcomes = outcomes.slice(end, (end += count));
+      const groups =
+        transaction === '' ? [] : [transactionResult({ id: transaction, first: 0, count }, requestOutcomes)];
+      return {
+        results: requestOutcomes.map(transferResult),
+        position: { token, offset: baseOffset + end - 1 },
+        groups,
+      };
     });
   }
 }

@@ -10,7 +10,7 @@ import { openAccountCommand, updateAccountCommand } from '../../../service/ledge
 import { accountPage, checkPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
-import { ItemError, singleOutcome, valid } from '../../../service/ledger/item-error';
+import { ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
@@ -117,7 +117,7 @@ export const ACCOUNT_ROUTES = [
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
       };
-      const openCommand = valid(openAccountCommand(spec, services.node.ledger.reader));
+      const openCommand = unwrapOrThrow(openAccountCommand(spec, services.node.ledger.reader));
       const command = max === null ? { ...openCommand, max: { kind: 'none' } as const } : openCommand;
       return writeAccount(services, request, command, command.name);
     },
@@ -209,15 +209,19 @@ async function writeAccount(
   const outcome = singleOutcome(outcomes);
   if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
   // The leader has applied the write; wait until this node has applied it too.
-  const read = await readAt(ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) => {
+  const accountRead = await readAt(ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) => {
     const account = reader.account(normaliseName(name) ?? '');
     if (!account) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(name)}.`);
     return stateOf(reader, account);
   });
   const status = command.kind === 'open_account' ? 201 : 200;
   // The response to a repeated opening or to an update includes the balance only if the caller may read the account.
-  const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(read.value.account);
-  const json = { ...ACCOUNT_VIEW.json(read.value), ...(!showsBalance && { balance: undefined }), ...read.position };
+  const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(accountRead.value.account);
+  const json = {
+    ...ACCOUNT_VIEW.json(accountRead.value),
+    ...(!showsBalance && { balance: undefined }),
+    ...accountRead.position,
+  };
   return ok(json, status, replayHeaders(outcome.replayed));
 }
 

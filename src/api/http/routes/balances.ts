@@ -24,11 +24,11 @@ const AMOUNT_FIELDS = [
   'credits_pending',
 ] as const;
 
-function amountFieldsWith<T>(value: T): Record<(typeof AMOUNT_FIELDS)[number], T> {
+function amountFieldsAllSetTo<T>(value: T): Record<(typeof AMOUNT_FIELDS)[number], T> {
   return Object.fromEntries(AMOUNT_FIELDS.map((name) => [name, value])) as Record<(typeof AMOUNT_FIELDS)[number], T>;
 }
 
-const NO_BALANCE = { ledger: null, ...amountFieldsWith(null), version: 0 };
+const NO_BALANCE = { ledger: null, ...amountFieldsAllSetTo(null), version: 0 };
 
 const BalancesSchema = namedSchema(
   'Balances',
@@ -39,7 +39,7 @@ const BalancesSchema = namedSchema(
           account: Text,
           ledger: Text.nullable(),
           ...BALANCE_VIEW.shape,
-          ...amountFieldsWith(Text.nullable()),
+          ...amountFieldsAllSetTo(Text.nullable()),
         }),
       )
       .describe('In the order of the request. The ledger and amounts are null for an account that does not exist.'),
@@ -106,12 +106,12 @@ export const BALANCE_ROUTES = [
 ];
 
 function parseAccountNames(query: URLSearchParams, limits: Limits): string[] {
-  const requested = query.getAll('account');
-  if (requested.length === 0)
+  const requestedNames = query.getAll('account');
+  if (requestedNames.length === 0)
     throw invalid('account', 'QUERY_INVALID', 'Name the accounts: ?account=Alice&account=Bob.');
-  if (requested.length > limits.pageItems) {
-    const message = `At most ${limits.pageItems} accounts can be requested at once, not ${requested.length}.`;
+  if (requestedNames.length > limits.pageItems) {
+    const message = `At most ${limits.pageItems} accounts can be requested at once, not ${requestedNames.length}.`;
     throw invalid('account', 'PAGE_TOO_LARGE', message);
   }
-  return requested.map((text) => checkedAccountName(text, 'account'));
+  return requestedNames.map((text) => checkedAccountName(text, 'account'));
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type GroupStatusView, type MemberView, type PartitionView } from '../../../group/node-port';
 import { REPLICAS } from '../../../ledger/metadata/replication';
-import { NEEDS_CREDENTIALS, everything } from '../../../security/permissions/call-permissions';
+import { NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
 import * as field from '../fields';
@@ -123,7 +123,7 @@ export const CLUSTER_ROUTES = [
   route('POST /api/v1/cluster/leader', {
     id: 'transferLeadership',
     summary: 'Transfer leadership to another node',
-    permission: everything('admin'),
+    permission: needsOnAllObjects('admin'),
     body: requestBody('LeaderRequest', { node: newLeaderField }, { example: { node: 'node-2' } }),
     responses: {
       200: ['The new leader.', namedSchema('Leader', z.object({ leader: Text }))],
@@ -134,7 +134,7 @@ export const CLUSTER_ROUTES = [
   route('POST /api/v1/cluster/snapshots', {
     id: 'takeSnapshot',
     summary: 'Take a snapshot on this node now',
-    permission: everything('admin'),
+    permission: needsOnAllObjects('admin'),
     body: requestBody('SnapshotRequest', {}, { example: {} }),
     responses: { 201: ['The newest snapshot.', SnapshotSchema] },
     // This call has no timeout, because a snapshot of a large state takes longer than the usual timeout. The caller can
@@ -156,13 +156,23 @@ export const CLUSTER_ROUTES = [
     },
     handle({ access: { caller, grants }, query }) {
       const [ledger, from, to] = [query.get('ledger'), query.get('from'), query.get('to')];
-      const everywhere = ACTIONS.filter((action) => grants.allowsAll(action));
-      const somewhere = ACTIONS.filter((action) => grants.allowsAny(action));
-      if (!ledger || !from || !to) return ok({ subject: caller.subject, everywhere, somewhere });
-      const transfer =
+      const actionsAllowedEverywhere = ACTIONS.filter((action) => grants.allowsAll(action));
+      const actionsAllowedSomewhere = ACTIONS.filter((action) => grants.allowsAny(action));
+      if (!ledger || !from || !to)
+        return ok({
+          subject: caller.subject,
+          everywhere: actionsAllowedEverywhere,
+          somewhere: actionsAllowedSomewhere,
+        });
+      const mayTransfer =
         grants.allows('transfer', accountObject('debit', ledger, from)) &&
         grants.allows('transfer', accountObject('credit', ledger, to));
-      return ok({ subject: caller.subject, everywhere, somewhere, transfer });
+      return ok({
+        subject: caller.subject,
+        everywhere: actionsAllowedEverywhere,
+        somewhere: actionsAllowedSomewhere,
+        transfer: mayTransfer,
+      });
     },
   }),
 ];

@@ -1,5 +1,5 @@
 /** Balances and records as server-sent events, which a browser's EventSource resumes by itself. */
-import { onObjects, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { needsOnListedObjects, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { watchBalances, watchedNames, type BalanceChanges } from '../../../service/follow/balance-watch';
 import { recordFeed } from '../../../service/follow/record-feed';
@@ -41,7 +41,7 @@ export const EVENT_ROUTES = [
   route('GET /api/v1/records/events', {
     id: 'followRecords',
     summary: 'Stream the records of the log from an offset as server-sent events',
-    permission: onObjects('the stream', 'consume'),
+    permission: needsOnListedObjects('the stream', 'consume'),
     query: {
       from: Integer.optional().describe('The first offset. If omitted, only new records are sent.'),
       stream: optionalText("The stream to read; the ledger's log if omitted."),

@@ -146,8 +146,8 @@ export async function getPastBalance(
 
 async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
   const { query } = request;
-  const checked = checkTransferQuery(parseListRequest(query, name), limits);
-  const page = await readTransferPage(node.ledger, checked, () => consistencyOf(query), request);
+  const checkedQuery = checkTransferQuery(parseListRequest(query, name), limits);
+  const page = await readTransferPage(node.ledger, checkedQuery, () => consistencyOf(query), request);
   refuseTimesAsOffsets(query, page.answer.asOf.offset);
   return page;
 }
@@ -158,17 +158,17 @@ async function readPage(node: Backend, limits: Limits, request: HttpRequest, nam
 async function readAllPages(node: Backend, limits: Limits, request: HttpRequest, name: string): Promise<TransferPage> {
   const query = new URLSearchParams(request.query);
   query.set('page_size', String(limits.pageItems));
-  const first = await readPage(node, limits, { ...request, query }, name);
-  const transfers = [...first.answer.transfers];
+  const firstPage = await readPage(node, limits, { ...request, query }, name);
+  const transfers = [...firstPage.answer.transfers];
   const deadline = request.receivedAt + request.budget.workMs;
-  let { nextPageToken } = first;
+  let { nextPageToken } = firstPage;
   while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && performance.now() < deadline) {
     query.set('page_token', nextPageToken);
     const page = await readPage(node, limits, { ...request, query }, name);
     transfers.push(...page.answer.transfers);
     ({ nextPageToken } = page);
   }
-  return { ...first, answer: { ...first.answer, transfers }, nextPageToken };
+  return { ...firstPage, answer: { ...firstPage.answer, transfers }, nextPageToken };
 }
 
 async function getStatement(
@@ -195,7 +195,7 @@ async function getStatement(
  */
 function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLSearchParams): Reply<string> {
   const { opening, closing, transfers } = answer;
-  const isFirst = !query.has('page_token');
+  const isFirstPage = !query.has('page_token');
   const openingLine = opening ? csvBalance('opening', opening.posted) : '';
   const closingLine = closing ? csvBalance('closing', closing.posted) : '';
   const [top, bottom] = parseNewestFirst(query) ? [closingLine, openingLine] : [openingLine, closingLine];
@@ -212,7 +212,7 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
       otherAccount: counterpartyOf(past),
     });
   });
-  const body = [...(isFirst ? [csvHeader(), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
+  const body = [...(isFirstPage ? [csvHeader(), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
   return text(body.join(''), 'text/csv; charset=utf-8', {
     'Ledger-Offset': String(position.offset),
     'Ledger-Token': position.token,

@@ -26,7 +26,7 @@ import { TRANSFER_ROUTES } from './transfers';
 import { WEBHOOK_ROUTES } from './webhooks';
 
 /** The OpenAPI document. It is built on first use, so that a node starts sooner. */
-let document: string | undefined;
+let cachedOpenApiJson: string | undefined;
 
 export const ROUTES: readonly Route[] = [
   ...TRANSFER_ROUTES,
@@ -55,6 +55,9 @@ export const ROUTES: readonly Route[] = [
     permission: NEEDS_NOTHING,
     responses: {},
     handle: (_, { node }) =>
-      text((document ??= JSON.stringify(openApiDocument(ROUTES, node.cluster.info.version))), 'application/json'),
+      text(
+        (cachedOpenApiJson ??= JSON.stringify(openApiDocument(ROUTES, node.cluster.info.version))),
+        'application/json',
+      ),
   }),
 ];

@@ -8,7 +8,7 @@ import { type LedgerSpec } from '../../../proto/ledger-v1';
 import { CREATE_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
-import { singleOutcome, valid } from '../../../service/ledger/item-error';
+import { singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { readAt } from '../../../service/ledger/reads';
 import { submitItems } from '../../../service/ledger/submit-items';
 import { formatLimit } from '../account-json';
@@ -88,15 +88,20 @@ export const LEDGER_ROUTES = [
       409: 'A ledger with this code exists with different settings.',
     },
     async handle(request, { node, limits }) {
-      const command = valid(createLedgerCommand(specOf(request.body)));
+      const command = unwrapOrThrow(createLedgerCommand(specOf(request.body)));
       const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'ledger', request);
       const outcome = singleOutcome(outcomes);
       if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
       // The leader has applied the write; wait until this node has applied it too.
       const at = { level: 'AT_LEAST', token: position.token } as const;
-      const read = await readAt(node.ledger, at, request.budget, (reader) => reader.ledger(command.code));
-      if (read.value === undefined) throw new Error(`The ledger ${command.code} was created but cannot be found.`);
-      return ok({ ...LEDGER_VIEW.json(read.value), ...read.position }, 201, replayHeaders(outcome.replayed));
+      const ledgerRead = await readAt(node.ledger, at, request.budget, (reader) => reader.ledger(command.code));
+      if (ledgerRead.value === undefined)
+        throw new Error(`The ledger ${command.code} was created but cannot be found.`);
+      return ok(
+        { ...LEDGER_VIEW.json(ledgerRead.value), ...ledgerRead.position },
+        201,
+        replayHeaders(outcome.replayed),
+      );
     },
   }),
 ];

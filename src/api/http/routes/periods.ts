@@ -57,7 +57,7 @@ const BalanceProofSchema = namedSchema(
   }),
 );
 
-const CloseRequest = requestBody(
+const ClosePeriodBody = requestBody(
   'CloseRequest',
   { before: field.text('2026-12-01').default('').describe('A date or a time that is not in the future.') },
   { required: ['before'], example: { before: '2020-01-01T00:00:00Z' } },
@@ -68,7 +68,7 @@ export const PERIOD_ROUTES = [
     id: 'closePeriod',
     summary: 'Refuse transfers that are dated before a time, and seal the closing balances; this cannot be undone',
     permission: CREATE_LEDGERS,
-    body: CloseRequest,
+    body: ClosePeriodBody,
     responses: {
       201: [
         'The closed period.',

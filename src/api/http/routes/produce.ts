@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
 import { groupBy } from '../../../platform/values';
-import { onObjects } from '../../../security/permissions/call-permissions';
+import { needsOnListedObjects } from '../../../security/permissions/call-permissions';
 import { streamObject } from '../../../security/permissions/objects';
 import { appendRecords, checkProduced } from '../../../service/streams/append-records';
 import { invalid } from '../../../service/errors';
@@ -47,10 +47,10 @@ const RecordPlaceSchema = namedSchema(
   'RecordPlace',
   z.object({ partition: Integer, offset: Integer, replayed: z.boolean().optional() }),
 );
-const ProducedSchema = namedSchema('Produced', z.object({ records: z.array(RecordPlaceSchema) }));
+const ProduceResponseSchema = namedSchema('Produced', z.object({ records: z.array(RecordPlaceSchema) }));
 
 const PRODUCE_DEFINITION = {
-  permission: onObjects('the stream', 'produce'),
+  permission: needsOnListedObjects('the stream', 'produce'),
   body: requestBody(
     'ProduceRequest',
     { records: field.listOf(NewRecord) },
@@ -59,7 +59,7 @@ const PRODUCE_DEFINITION = {
   maxItems: MAX_RECORDS,
   idempotencyKey: 'idempotency_key',
   responses: {
-    201: ['The partition and offset of each record, in the order of the request.', ProducedSchema],
+    201: ['The partition and offset of each record, in the order of the request.', ProduceResponseSchema],
     409: 'An idempotency key belongs to another record.',
   },
 } as const;
@@ -86,7 +86,7 @@ async function produce(
   stream: string,
   request: HttpRequest<BodyOf<typeof PRODUCE_DEFINITION.body>>,
   { node, limits, partitions }: Services,
-): Promise<Reply<Json<typeof ProducedSchema>>> {
+): Promise<Reply<Json<typeof ProduceResponseSchema>>> {
   const rawRecords = request.body.records;
   if (rawRecords.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
   if (request.idempotencyKey !== undefined && rawRecords.length > 1) {
@@ -106,20 +106,20 @@ async function produce(
     destinations.push({ stream, partition: fields.partition ?? undefined, key });
     return record;
   });
-  const chosen = await partitions.choose(destinations, request.budget);
-  const appended = new Array<Json<typeof RecordPlaceSchema>>(records.length);
-  const groups = groupBy(chosen.keys(), (i) => chosen[i]!.group);
+  const chosenPartitions = await partitions.choose(destinations, request.budget);
+  const recordPlaces = new Array<Json<typeof RecordPlaceSchema>>(records.length);
+  const groups = groupBy(chosenPartitions.keys(), (i) => chosenPartitions[i]!.group);
   await Promise.all(
     [...groups.values()].map(async (indexes) => {
-      const { port: to, partition } = chosen[indexes[0]!]!;
+      const { port: to, partition } = chosenPartitions[indexes[0]!]!;
       const batch = indexes.map((i) => records[i]!);
       const results = await appendRecords(node, to, batch, request);
       for (const [n, { offset, replayed }] of results.entries()) {
-        appended[indexes[n]!] = { partition, offset, ...(replayed && { replayed }) };
+        recordPlaces[indexes[n]!] = { partition, offset, ...(replayed && { replayed }) };
       }
     }),
   );
-  return ok({ records: appended }, 201, replayHeaders(appended.every((place) => place.replayed)));
+  return ok({ records: recordPlaces }, 201, replayHeaders(recordPlaces.every((place) => place.replayed)));
 }
 
 function recordOf(fields: BodyOf<typeof NewRecord>): ProducedRecord {

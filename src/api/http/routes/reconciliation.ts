@@ -50,13 +50,14 @@ export const ReconciliationSchema = namedSchema(
 
 /** Writes the parts as one JSON object. */
 async function* asJson(parts: AsyncIterable<ReconciliationPart>): AsyncGenerator<string> {
-  let list: string | undefined;
+  let currentListName: string | undefined;
   for await (const part of parts) {
     if ('summary' in part) yield JSON.stringify({ ...part.summary, ...part.position }).slice(0, -1);
     else {
-      const start = part.list === list ? ',' : `${list === undefined ? '' : ']'},"${part.list}":[`;
-      yield start + JSON.stringify(part.rows).slice(1, -1);
-      list = part.list;
+      const jsonPrefix =
+        part.list === currentListName ? ',' : `${currentListName === undefined ? '' : ']'},"${part.list}":[`;
+      yield jsonPrefix + JSON.stringify(part.rows).slice(1, -1);
+      currentListName = part.list;
     }
   }
   yield ']}';

@@ -75,7 +75,7 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
     responses: { 200: ['The report.', ReportSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { query } = request;
-      const report = {
+      const reportRequest = {
         kind,
         ledger: query.get('ledger') ?? '',
         from: parseTime(query.get('from'), 'from'),
@@ -84,8 +84,8 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
         depth: wholeNumber(query, 'depth'),
         prefix: query.get('prefix') ?? '',
       };
-      const { value, position } = await readReport(node.ledger, report, consistencyOf(query), request);
-      return ok({ ledger: report.ledger, ...value, ...position });
+      const { value, position } = await readReport(node.ledger, reportRequest, consistencyOf(query), request);
+      return ok({ ledger: reportRequest.ledger, ...value, ...position });
     },
   });
 }

@@ -1,6 +1,6 @@
 /** `/api/v1/sagas`: cross-partition transfers that are in progress. */
 import { z } from 'zod';
-import { everything } from '../../../security/permissions/call-permissions';
+import { needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { sagasOf } from '../../../service/ledger/sagas';
 import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText, PARTITION_PARAMETER, wholeNumber } from '../query';
 import { ok } from '../reply';
@@ -32,7 +32,7 @@ export const SAGA_ROUTES = [
   route('GET /api/v1/sagas', {
     id: 'listSagas',
     summary: 'List the cross-partition transfers in progress, as seen by one partition',
-    permission: everything('read'),
+    permission: needsOnAllObjects('read'),
     query: {
       ...PARTITION_PARAMETER,
       id: optionalText('Instead of a partition: both sides of the transfer with this id, also after it has ended.'),

@@ -96,11 +96,11 @@ export const STREAM_ROUTES = [
     permission: LIST_STREAMS,
     responses: { 200: ['The stream.', StreamDescriptionSchema], 404: 'There is no such stream.' },
     async handle(request, { node, partitions }) {
-      const found = await describeStream(node, partitions, request.params.name, request);
-      const positions = found.positions.map(CONSUMER_POSITION_VIEW.json);
+      const streamView = await describeStream(node, partitions, request.params.name, request);
+      const positions = streamView.positions.map(CONSUMER_POSITION_VIEW.json);
       return ok({
-        ...STREAM_VIEW.json(found.stream),
-        partitions: found.partitions.map(PARTITION_VIEW.json),
+        ...STREAM_VIEW.json(streamView.stream),
+        partitions: streamView.partitions.map(PARTITION_VIEW.json),
         positions,
       });
     },
@@ -138,7 +138,10 @@ function consumerRoutes(
   noun: string,
 ): Route[] {
   const errors = { 404: 'There is no such consumer.', 422: 'The consumer has active members.' };
-  const nameOf = ({ consumer, name = '' }: { consumer: string; name?: string }) => ({ consumer, stream: name });
+  const consumerAndStreamOf = ({ consumer, name = '' }: { consumer: string; name?: string }) => ({
+    consumer,
+    stream: name,
+  });
   return [
     route(`POST ${path}/reset`, {
       id: `reset${noun}`,
@@ -148,7 +151,7 @@ function consumerRoutes(
       responses: { 200: ['The new positions.', ResetPositionsSchema], ...errors },
       async handle(request, { node, partitions }) {
         const { to, offset, partition } = request.body;
-        const reset = { ...nameOf(request.params), to, offset, partition };
+        const reset = { ...consumerAndStreamOf(request.params), to, offset, partition };
         return ok({
           positions: (await resetConsumer(node, partitions, reset, request)).map(CONSUMER_POSITION_VIEW.json),
         });
@@ -160,7 +163,7 @@ function consumerRoutes(
       permission: CHANGE_STREAM,
       responses: { 200: ['The consumer was deleted.', DeletedConsumerSchema], ...errors },
       async handle(request, { node }) {
-        await deleteConsumer(node, nameOf(request.params), request);
+        await deleteConsumer(node, consumerAndStreamOf(request.params), request);
         return ok({ deleted: request.params.consumer });
       },
     }),

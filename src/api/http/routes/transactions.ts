@@ -125,7 +125,7 @@ export const TRANSACTION_ROUTES = [
       if (body.id === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
       if (body.send !== undefined) {
         if (body.transfers !== undefined) throw invalidJson('a transaction has either transfers or send, not both');
-        const order = {
+        const flowRequest = {
           ...flowFieldsOf(body),
           ...sendFieldsOf(body.send),
           id: body.id,
@@ -134,7 +134,7 @@ export const TRANSACTION_ROUTES = [
         };
         return flowReply(
           ledger,
-          await send({ ledger, transfers: services.transfers }, order, request),
+          await send({ ledger, transfers: services.transfers }, flowRequest, request),
           body.dry_run,
           request,
         );
@@ -189,14 +189,14 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
       // Validate the id here. The service would report an invalid id as an error in the body field `id`, but in this
       // route `id` is a path parameter.
       if (normaliseId(id) === undefined) throw fieldError('id_invalid', 'request_id');
-      const order = {
+      const flowRequest = {
         ...flowFieldsOf(request.body),
         id,
         transaction: request.params.id,
         keep_rest,
         ...(amount !== undefined && { amount }),
       };
-      return flowReply(ledger, await followUp({ ledger, transfers }, action, order, request), dry_run, request);
+      return flowReply(ledger, await followUp({ ledger, transfers }, action, flowRequest, request), dry_run, request);
     },
   });
 }

@@ -1,7 +1,7 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
 import { z } from 'zod';
 import { checkedId, readTransfer } from '../../../service/ledger/readable';
-import { formatMinor, MAX_SCALE, minorFromRest, normaliseAmount } from '../../../ledger/commands/amounts';
+import { formatMinor, MAX_SCALE, minorFromHttpText, normaliseAmount } from '../../../ledger/commands/amounts';
 import {
   formatId,
   isLedgerCode,
@@ -17,12 +17,12 @@ import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../securit
 import { type CallContext } from '../../../service/call-context';
 import { type Budget } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
-import { infoOf, ItemError, singleOutcome, valid } from '../../../service/ledger/item-error';
+import { infoOf, ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
-import { type NamedTransfer, plainPayment } from '../plain-payment';
+import { type TransferByAccountNames, plainPayment } from '../plain-payment';
 import { type JsonObject } from '../body';
 import { type Backend } from '../../../service/backend';
 import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
@@ -166,9 +166,9 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
   if (id?.kind !== 'uuid') throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
-  const refersToAnother =
+  const refersToEarlierTransfer =
     (item.kind !== TransferKind.PLAIN && item.kind !== TransferKind.PENDING) || item.reverses !== '';
-  if (refersToAnother) return submitFollowUp(services, request, item);
+  if (refersToEarlierTransfer) return submitFollowUp(services, request, item);
   const ledger = request.body.ledger ?? (await ledgerOfAccounts(node, item, request));
   const command = await readPayment(node, id, { ...item, ledger }, request.budget);
   return submitPayment(services, request, command, request.json);
@@ -178,20 +178,20 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
 async function submitPayment(
   { node, transfers }: Services,
   context: CallContext,
-  command: NamedTransfer,
+  command: TransferByAccountNames,
   json: JsonObject,
 ): Promise<PaymentReply> {
-  let submitted = await transfers.submit([command], 'transfer', context);
-  const isInferred = typeof json['ledger'] !== 'string' && command.ledger !== DEFAULT_LEDGER;
-  if (isInferred && singleOutcome(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
+  let submission = await transfers.submit([command], 'transfer', context);
+  const isLedgerInferred = typeof json['ledger'] !== 'string' && command.ledger !== DEFAULT_LEDGER;
+  if (isLedgerInferred && singleOutcome(submission.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
     // An earlier attempt may have used the default ledger because the payment's accounts did not exist yet. Resubmit
     // with the default ledger to get the result of that attempt. The id is already taken, so no money can move.
-    submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', context);
+    submission = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', context);
   }
-  if (hasExtendedFields(json)) return detailedReply(node, context, command, submitted);
-  const outcome = singleOutcome(submitted.outcomes);
-  const replayed = replayHeaders(outcome.replayed);
-  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayed);
+  if (hasExtendedFields(json)) return detailedReply(node, context, command, submission);
+  const outcome = singleOutcome(submission.outcomes);
+  const replayedHeaders = replayHeaders(outcome.replayed);
+  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayedHeaders);
   const { debit, credit } = command;
   const answer = {
     request_id: formatId(command.id),
@@ -199,7 +199,7 @@ async function submitPayment(
     amount: formatMinor(outcome.amountMoved, outcome.scale),
     to: credit.name,
   };
-  return ok(answer, 201, replayed);
+  return ok(answer, 201, replayedHeaders);
 }
 
 async function submitFollowUp(
@@ -219,23 +219,28 @@ async function detailedReply(
   { outcomes, position }: SubmittedItems,
 ): Promise<DetailedReply> {
   const outcome = singleOutcome(outcomes);
-  const replayed = replayHeaders(outcome.replayed);
-  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayed);
+  const replayedHeaders = replayHeaders(outcome.replayed);
+  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayedHeaders);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { value } = await readAt(node.ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
     COMPLETED_TRANSFER_VIEW.json({ command, outcome, reader }),
   );
-  return ok({ ...value, token: position.token }, 201, replayed);
+  return ok({ ...value, token: position.token }, 201, replayedHeaders);
 }
 
 /** Validates a payment. Clients rely on which error is reported first, so the order of the checks is fixed. */
-async function readPayment(node: Backend, id: TransferId, item: Transfer, budget: Budget): Promise<NamedTransfer> {
+async function readPayment(
+  node: Backend,
+  id: TransferId,
+  item: Transfer,
+  budget: Budget,
+): Promise<TransferByAccountNames> {
   const from = item.debit_account.trim();
   const to = item.credit_account.trim();
   const { ledger: code } = item;
   if (from === '') throw errorForResult(refusalInfo('from_required'), 'from');
   const ledger = isLedgerCode(code) ? await findLedger(node, code, budget) : undefined;
-  const amount = minorFromRest(item.amount, ledger?.scale ?? MAX_SCALE, ledger?.rounding ?? 'half_up');
+  const amount = minorFromHttpText(item.amount, ledger?.scale ?? MAX_SCALE, ledger?.rounding ?? 'half_up');
   if ('error' in amount) throw amountError(amount.error, ledger);
   if (to === '') throw errorForResult(refusalInfo('to_required'), 'to');
   const debit = normaliseName(from);
@@ -247,10 +252,10 @@ async function readPayment(node: Backend, id: TransferId, item: Transfer, budget
   if (ledger === undefined) throw errorForResult(resultInfo(ResultCode.LEDGER_NOT_FOUND), 'ledger');
   if (node.ledger.reader.dedupAgeMs() > 0 && !hasTimestamp(id))
     throw errorForResult(refusalInfo('id_must_carry_time'), 'id');
-  const normalised = normaliseAmount(amount.text);
-  if ('error' in normalised) throw amountError(normalised.error, ledger);
-  const parts = { id, debit: { name: debit }, credit: { name: credit }, amount: normalised };
-  const command = valid(commandFromParts(item, parts));
+  const normalisedAmount = normaliseAmount(amount.text);
+  if ('error' in normalisedAmount) throw amountError(normalisedAmount.error, ledger);
+  const paymentFields = { id, debit: { name: debit }, credit: { name: credit }, amount: normalisedAmount };
+  const command = unwrapOrThrow(commandFromParts(item, paymentFields));
   if (command.kind !== 'transfer') throw errorForResult(refusalInfo('flags_invalid'), 'kind');
   return { ...command, debit: { name: debit }, credit: { name: credit } };
 }

@@ -1,6 +1,6 @@
 /** `/api/v1/webhooks`: creates, shows, pauses and deletes webhooks. */
 import { z } from 'zod';
-import { everything } from '../../../security/permissions/call-permissions';
+import { needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { type FilterRequest } from '../../../service/follow/record-filter';
 import {
@@ -23,7 +23,7 @@ import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
  * Managing webhooks requires the admin permission, because a webhook sends its records without further permission
  * checks.
  */
-const permission = everything('admin');
+const permission = needsOnAllObjects('admin');
 
 /**
  * The schema of a list in a filter. Each item may be a number or text, because handles and types can be written either
@@ -31,9 +31,9 @@ const permission = everything('admin');
  */
 function filterList(type: 'string' | 'integer'): z.ZodOptional<z.ZodType<readonly (string | number)[]>> {
   const isScalar = (item: unknown): boolean => typeof item === 'string' || typeof item === 'number';
-  const notAList = failWith((name) => invalidJson(`filter.${name} must be a list`));
+  const notAListFailure = failWith((name) => invalidJson(`filter.${name} must be a list`));
   return z
-    .custom<readonly (string | number)[]>((value) => Array.isArray(value) && value.every(isScalar), notAList)
+    .custom<readonly (string | number)[]>((value) => Array.isArray(value) && value.every(isScalar), notAListFailure)
     .meta({ type: 'array', items: { type } })
     .optional();
 }
@@ -141,9 +141,9 @@ export const WEBHOOK_ROUTES = [
       return ok({ name, secret }, 201);
     },
   }),
-  changeRoute('DELETE /api/v1/webhooks/{name}', 'Delete a webhook', 'deleted'),
-  changeRoute('POST /api/v1/webhooks/{name}/pause', 'Pause the deliveries of a webhook', 'paused'),
-  changeRoute('POST /api/v1/webhooks/{name}/resume', 'Resume deliveries from where they were paused', 'resumed'),
+  webhookChangeRoute('DELETE /api/v1/webhooks/{name}', 'Delete a webhook', 'deleted'),
+  webhookChangeRoute('POST /api/v1/webhooks/{name}/pause', 'Pause the deliveries of a webhook', 'paused'),
+  webhookChangeRoute('POST /api/v1/webhooks/{name}/resume', 'Resume deliveries from where they were paused', 'resumed'),
   route('POST /api/v1/webhooks/{name}/rotate-secret', {
     id: 'rotateWebhookSecret',
     summary: 'Give a webhook a new secret',
@@ -158,7 +158,7 @@ export const WEBHOOK_ROUTES = [
   }),
 ];
 
-function changeRoute(
+function webhookChangeRoute(
   call: `${'POST' | 'DELETE'} /api/v1/webhooks/{name}${'' | '/pause' | '/resume'}`,
   summary: string,
   action: keyof typeof WEBHOOK_CHANGES,

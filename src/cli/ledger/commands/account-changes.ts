@@ -4,14 +4,14 @@ import { type AccountChange } from '../../../client';
 import { definedFields } from '../../../platform/values';
 import { type LimitOptions, limitOrNone } from '../arguments';
 import { type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 import { labelChangeOf } from '../label-options';
 
 /**
  * Adds the subcommands that change an account.
  * @param account the parent command, `ledger account`
  */
-export function addAccountChanges(account: Command, session: () => Session): void {
+export function addAccountChangeCommands(account: Command, session: () => Session): void {
   account
     .command('close')
     .description('close accounts to new debits and credits; existing holds can still be posted and voided')
@@ -60,6 +60,7 @@ async function updateAccounts(session: Session, names: readonly string[], update
     ['account', 'result'],
     results.map(({ name, result }) => [name, result]),
   );
-  const refused = results.find((outcome) => outcome.result !== 'ok');
-  if (refused) throw new Refused(refused.result, `${refused.name}: ${refused.message}`);
+  const refusedOutcome = results.find((outcome) => outcome.result !== 'ok');
+  if (refusedOutcome)
+    throw new CommandRefusedError(refusedOutcome.result, `${refusedOutcome.name}: ${refusedOutcome.message}`);
 }

@@ -113,18 +113,18 @@ async function listLedgers(session: Session): Promise<void> {
     ledger.defaultMaxBalance ?? 'none',
     ledger.closedBefore === undefined ? undefined : timeText(ledger.closedBefore),
   ]);
-  const head = ['ledger', 'scale', 'auto open', 'rounding', 'min balance', 'max balance', 'closed before'];
-  session.output.list({ ledgers }, head, rows);
+  const columnNames = ['ledger', 'scale', 'auto open', 'rounding', 'min balance', 'max balance', 'closed before'];
+  session.output.list({ ledgers }, columnNames, rows);
 }
 
-async function setChart(session: Session, file: string, flag: string | undefined): Promise<void> {
+async function setChart(session: Session, file: string, ledgerFlag: string | undefined): Promise<void> {
   const { parseChart } = await import('../chart-file.js');
   const { ledger: ledgerOption, chart } = parseChart(file, await readDocument(session.terminal, 'chart set', file));
-  if (flag !== undefined && ledgerOption !== undefined && flag !== ledgerOption) {
-    throw new UsageError(`chart set: the file is for the ledger ${ledgerOption}, but --ledger says ${flag}`);
+  if (ledgerFlag !== undefined && ledgerOption !== undefined && ledgerFlag !== ledgerOption) {
+    throw new UsageError(`chart set: the file is for the ledger ${ledgerOption}, but --ledger says ${ledgerFlag}`);
   }
   const [ledger, stored] = await session.withClient(async (client) => {
-    const code = flag ?? ledgerOption ?? (await chosenLedger(client, undefined)).code;
+    const code = ledgerFlag ?? ledgerOption ?? (await chosenLedger(client, undefined)).code;
     return [code, await client.accounting.setChart(code, chart)] as const;
   });
   session.output.record({ ledger, ...stored }, [
@@ -134,9 +134,9 @@ async function setChart(session: Session, file: string, flag: string | undefined
   ]);
 }
 
-async function showChart(session: Session, flag: string | undefined): Promise<void> {
+async function showChart(session: Session, ledgerFlag: string | undefined): Promise<void> {
   const [ledger, chart] = await session.withClient(async (client) => {
-    const { code } = await chosenLedger(client, flag);
+    const { code } = await chosenLedger(client, ledgerFlag);
     return [code, await client.accounting.chart(code)] as const;
   });
   if (session.output.json) return session.output.document({ ledger, ...chart });
@@ -148,9 +148,9 @@ function periodJson({ seal, totalsSalt, ...period }: ClosedPeriod): object {
   return { ...period, totalsSalt: totalsSalt.toString('hex'), seal: seal ? sealJson(seal) : null };
 }
 
-async function closePeriod(session: Session, flag: string | undefined, before: number): Promise<void> {
+async function closePeriod(session: Session, ledgerFlag: string | undefined, before: number): Promise<void> {
   const period = await session.withClient(async (client) =>
-    client.accounting.closePeriod(flag ?? (await chosenLedger(client, undefined)).code, before),
+    client.accounting.closePeriod(ledgerFlag ?? (await chosenLedger(client, undefined)).code, before),
   );
   session.output.record(periodJson(period), [
     ['closed before', timeText(period.before)],
@@ -159,9 +159,9 @@ async function closePeriod(session: Session, flag: string | undefined, before: n
   ]);
 }
 
-async function listPeriods(session: Session, flag: string | undefined): Promise<void> {
+async function listPeriods(session: Session, ledgerFlag: string | undefined): Promise<void> {
   const periods = await session.withClient(async (client) =>
-    client.accounting.closedPeriods((await chosenLedger(client, flag)).code),
+    client.accounting.closedPeriods((await chosenLedger(client, ledgerFlag)).code),
   );
   const rows = periods.map(({ before, closedAt, seal }) => [
     timeText(before),

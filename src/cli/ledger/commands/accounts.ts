@@ -23,8 +23,8 @@ import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '.
 import { accountExportRow, accountListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
-import { Refused, throwIfInterrupted, UsageError } from '../terminal';
-import { addAccountChanges } from './account-changes';
+import { CommandRefusedError, throwIfInterrupted, UsageError } from '../terminal';
+import { addAccountChangeCommands } from './account-changes';
 import { addLabel, labelRows } from '../label-options';
 import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS } from '../../../readers/sources/export-columns';
 
@@ -66,14 +66,14 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option('--max-balance <amount>', 'default maximum balance of its accounts (default: none)')
     .action((code: string, options: LedgerOptions) => createLedger(session(), code, options));
   const account = program.command('account').description('open, show, list and change accounts');
-  const open = account
+  const openCommand = account
     .command('open')
     .description('open accounts')
     .argument('<name...>', 'account names, which must be unique in the cluster')
     .option('--ledger <code>', 'the ledger of the accounts', 'USD')
     .option('--min-balance <amount|none>', "minimum balance (default: the ledger's)")
     .option('--max-balance <amount>', "maximum balance (default: the ledger's)");
-  addUserDataOptions(open)
+  addUserDataOptions(openCommand)
     .option(
       '--imported-time <time>',
       'for imported history: when the account was opened in the previous system',
@@ -94,7 +94,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     )
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => listAccounts(session(), options));
-  addAccountChanges(account, session);
+  addAccountChangeCommands(account, session);
 }
 
 async function createLedger(session: Session, code: string, options: LedgerOptions): Promise<void> {
@@ -107,7 +107,7 @@ async function createLedger(session: Session, code: string, options: LedgerOptio
     ['ledger', code],
     ['result', replayed ? `${result} (it existed before)` : result],
   ]);
-  if (result !== 'ok') throw new Refused(result, message);
+  if (result !== 'ok') throw new CommandRefusedError(result, message);
 }
 
 async function openAccounts(session: Session, names: readonly string[], options: OpenOptions): Promise<void> {
@@ -126,14 +126,15 @@ async function openAccounts(session: Session, names: readonly string[], options:
       replayed ? `${result} (it existed before)` : result,
     ]),
   );
-  const refused = results.find((outcome) => outcome.result !== 'ok');
-  if (refused) throw new Refused(refused.result, `${refused.name}: ${refused.message}`);
+  const refusedOutcome = results.find((outcome) => outcome.result !== 'ok');
+  if (refusedOutcome)
+    throw new CommandRefusedError(refusedOutcome.result, `${refusedOutcome.name}: ${refusedOutcome.message}`);
 }
 
 async function getAccount(session: Session, name: string, options: ConsistencyOptions): Promise<void> {
   const consistency = consistencyOf(options);
-  const found = await session.withClient((client) => client.account(name, { consistency }));
-  const { account, balance, position } = found;
+  const accountView = await session.withClient((client) => client.account(name, { consistency }));
+  const { account, balance, position } = accountView;
   session.output.record({ account: accountJson(account), balance: balanceJson(balance), ...position }, [
     ...accountRows(account),
     ...balanceRows(balance),

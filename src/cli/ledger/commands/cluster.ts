@@ -8,7 +8,7 @@ export function addClusterCommands(program: Command, session: () => Session): vo
   program
     .command('members')
     .description('list the members of the cluster')
-    .action(() => members(session()));
+    .action(() => printMembers(session()));
   program
     .command('status')
     .description('show the state of every node')
@@ -79,7 +79,7 @@ async function runSnapshot(session: Session, node: string): Promise<void> {
   session.output.record({ index }, [['snapshot at entry', index]]);
 }
 
-async function members(session: Session): Promise<void> {
+async function printMembers(session: Session): Promise<void> {
   const list = await session.withClient((client) => client.members());
   session.output.list(
     { members: list },

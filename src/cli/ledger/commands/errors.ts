@@ -28,11 +28,11 @@ function printExplanation(session: Session, name: string): void {
 }
 
 function list(session: Session): void {
-  const all = explainedNames().map((name) => explain(name)!);
+  const explanations = explainedNames().map((name) => explain(name)!);
   session.output.list(
-    { errors: all.map(json) },
+    { errors: explanations.map(json) },
     ['name', 'means'],
-    all.map(({ name, meaning }) => [name, meaning]),
+    explanations.map(({ name, meaning }) => [name, meaning]),
   );
 }
 

@@ -35,7 +35,7 @@ const ACTION_DESCRIPTIONS = {
 } as const;
 
 export function addFlowCommands(program: Command, session: () => Session): void {
-  const send = program
+  const sendCommand = program
     .command('send')
     .description('move an amount from several accounts to several others, all or nothing')
     .argument('<amount>', 'a decimal, or "all" for whatever the sources have available')
@@ -52,7 +52,7 @@ export function addFlowCommands(program: Command, session: () => Session): void 
     .option('--hold', 'make holds, to be posted or voided later', false)
     .option('--expires-in <duration>', 'with --hold: release the holds after this time, such as 30m or 7d')
     .option('--ledger <code>', 'ledger of the send (default: that of its accounts)');
-  addFlowOptions(send).action((amount: string, options: SendOptions) => {
+  addFlowOptions(sendCommand).action((amount: string, options: SendOptions) => {
     const { from, to, hold: pending, ledger } = options;
     const sendFields = {
       amount,
@@ -144,23 +144,23 @@ async function runFlow(
 
 async function lookup(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
   const { output } = session;
-  const { position, ...found } = await session.withClient((client) =>
+  const { position, ...transactionView } = await session.withClient((client) =>
     client.getTransaction(id, { consistency: consistencyOf(options) }),
   );
-  const transfers = found.transfers.map((leg) => ({
+  const transfers = transactionView.transfers.map((leg) => ({
     ...leg,
     hold: leg.hold ?? null,
     metadata: leg.metadata.toString('base64'),
   }));
-  if (output.json) return output.document({ ...found, transfers, asOf: position });
+  if (output.json) return output.document({ ...transactionView, transfers, asOf: position });
   output.record({}, [
-    ['id', found.id],
-    ['result', found.result],
-    ['held', amountCell(found.held)],
-    ['posted', amountCell(found.posted)],
-    ['reversed', amountCell(found.reversed)],
-    ...labelRows(found.labels),
-    ['time', timeText(found.timestamp)],
+    ['id', transactionView.id],
+    ['result', transactionView.result],
+    ['held', amountCell(transactionView.held)],
+    ['posted', amountCell(transactionView.posted)],
+    ['reversed', amountCell(transactionView.reversed)],
+    ...labelRows(transactionView.labels),
+    ['time', timeText(transactionView.timestamp)],
   ]);
   output.line('');
   output.list(

@@ -52,7 +52,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
       .command('statement')
       .description('list the transfers of an account with its opening, running and closing balances')
       .argument('<name>'),
-  ).action((name: string, options: RangeOptions) => statement(session(), name, options));
+  ).action((name: string, options: RangeOptions) => runStatement(session(), name, options));
   addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
     .option('--account <name>', 'only transfers from or to this account')
     .option(
@@ -110,9 +110,9 @@ async function* pagesOf(
   let pageToken = options.pageToken ?? '';
   let transfers = 0;
   do {
-    const list = () => client.listTransfers({ ...options, pageSize: MAX_PAGE_SIZE, pageToken });
+    const fetchPage = () => client.listTransfers({ ...options, pageSize: MAX_PAGE_SIZE, pageToken });
     // Only the first page can take long, so only it gets a waiting indicator.
-    const page = await (transfers === 0 ? session.waiting('waiting for the first page', list) : list());
+    const page = await (transfers === 0 ? session.waiting('waiting for the first page', fetchPage) : fetchPage());
     rejectTimesParsedAsOffsets(range, page.position.offset);
     transfers += page.transfers.length;
     if (session.output.format === 'csv') session.reportPrinted(transfers, 'transfers');
@@ -124,7 +124,7 @@ async function* pagesOf(
   session.progress.clear();
 }
 
-async function statement(session: Session, name: string, options: RangeOptions): Promise<void> {
+async function runStatement(session: Session, name: string, options: RangeOptions): Promise<void> {
   const query = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
   await session.connected(async (client) => {
     if (session.output.format === 'csv')

@@ -29,7 +29,7 @@ interface HoldOptions extends TransferOptions {
   readonly expiresIn?: string;
 }
 
-export type SendTransfer = (transfer: TransferInput, options: CommonOptions) => Promise<void>;
+export type TransferSubmitter = (transfer: TransferInput, options: CommonOptions) => Promise<void>;
 
 export function addTransferCommands(program: Command, session: () => Session): void {
   addTransferKinds(program, (transfer, options) => send(session(), transfer, options));
@@ -53,7 +53,7 @@ export function addTransferCommands(program: Command, session: () => Session): v
  * Adds the commands that move money. Inside a transaction in the shell, `submit` collects the transfers instead of
  * sending them.
  */
-export function addTransferKinds(program: Command, submit: SendTransfer): void {
+export function addTransferKinds(program: Command, submit: TransferSubmitter): void {
   const transfer = program.command('transfer').description('move money from one account to another');
   addTransferOptions(transfer).action((from: string, to: string, amount: string, options: TransferOptions) =>
     submit(transferInput(from, to, amount, options), options),
@@ -65,12 +65,12 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
       const timeout = timeoutOf(options);
       return submit({ ...transferInput(from, to, amount, options), kind: 'pending', ...timeout }, options);
     });
-  const post = program
+  const postCommand = program
     .command('post')
     .description('post a hold: move the amount, and release the rest')
     .argument('<hold>', 'id of the hold')
     .argument('[amount]', 'partial amount (default: the whole amount)');
-  addCommonOptions(post)
+  addCommonOptions(postCommand)
     .option('--keep-rest', 'leave the rest on hold, for further posts')
     .action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
       submit(
@@ -78,28 +78,28 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
         options,
       ),
     );
-  const release = program.command('void').description('release a hold').argument('<hold>', 'id of the hold');
-  addCommonOptions(release).action((pendingId: string, options: CommonOptions) =>
+  const voidCommand = program.command('void').description('release a hold').argument('<hold>', 'id of the hold');
+  addCommonOptions(voidCommand).action((pendingId: string, options: CommonOptions) =>
     submit({ ...commonInput(options), kind: 'void', pendingId: requireEarlierId(pendingId) }, options),
   );
   addAdjustCommand(program, submit);
-  const reverse = program
+  const reverseCommand = program
     .command('reverse')
     .description('reverse a transfer, fully or in part')
     .argument('<transfer>', 'id of the transfer; for a posted hold, the id of the post')
     .argument('[amount]', 'partial amount (default: the whole amount)');
-  addCommonOptions(reverse).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
+  addCommonOptions(reverseCommand).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
     submit({ ...commonInput(options), reverses: requireEarlierId(reverses), ...optionalAmount(amount) }, options),
   );
 }
 
-function addAdjustCommand(program: Command, submit: SendTransfer): void {
-  const adjust = program
+function addAdjustCommand(program: Command, submit: TransferSubmitter): void {
+  const adjustCommand = program
     .command('adjust')
     .description('change the amount or the expiry of a hold')
     .argument('<hold>', 'id of the hold')
     .argument('[amount]', 'the new amount on hold');
-  addCommonOptions(adjust)
+  addCommonOptions(adjustCommand)
     .option('--expires-in <duration>', 'release the hold after this time from now, such as 30m or 7d')
     .action((pendingId: string, amount: string | undefined, options: HoldOptions) => {
       const change = { ...optionalAmount(amount), ...timeoutOf(options) };
@@ -133,9 +133,9 @@ async function lookup(session: Session, id: string, options: ConsistencyOptions)
   printTransfer(session, await session.withClient((client) => client.getTransfer(id, { consistency })));
 }
 
-function printTransfer(session: Session, found: TransferView & { readonly position: ReadPosition }): void {
+function printTransfer(session: Session, transferView: TransferView & { readonly position: ReadPosition }): void {
   // The transfer has its own `offset` field, so the log position at which it was read is nested under `asOf`.
-  const { position, ...transfer } = found;
+  const { position, ...transfer } = transferView;
   const { hold = null, metadata } = transfer;
   const { token } = position;
   session.output.record({ ...transfer, hold, metadata: metadata.toString('base64'), asOf: position, token }, [

@@ -30,7 +30,7 @@ import { timeParser, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { timeText } from '../output';
 import { type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 
 /** Each ledger partition has its own log, kept by the Raft group with the same number. */
 const PARTITION_OPTION = [
@@ -68,7 +68,7 @@ export function addProofCommands(program: Command, session: () => Session): void
     .description('print the signed head (size and root hash) of the log on one node')
     .option('--node <name>', 'node to query (default: the first address in --addr)')
     .option(...PARTITION_OPTION)
-    .action((options: HeadFlags) => head(session(), options));
+    .action((options: HeadFlags) => printHead(session(), options));
   addConsistencyOptions(
     proof
       .command('consistency')
@@ -83,7 +83,7 @@ export function addProofCommands(program: Command, session: () => Session): void
     .description('print the head as a checkpoint, a signed note that public witnesses can sign')
     .option('--node <name>', 'node to query (default: the first address in --addr)')
     .option(...PARTITION_OPTION)
-    .action((options: HeadFlags) => checkpoint(session(), options));
+    .action((options: HeadFlags) => printCheckpoint(session(), options));
   proof
     .command('witness-request')
     .description('print the request that asks a witness to sign a checkpoint')
@@ -123,7 +123,7 @@ async function proveBalance(session: Session, name: string, before: number | und
   );
 }
 
-async function head(session: Session, { node, partition }: HeadFlags): Promise<void> {
+async function printHead(session: Session, { node, partition }: HeadFlags): Promise<void> {
   session.output.document(headJson(await session.withClient((client) => client.head(node, { partition }))));
 }
 
@@ -140,7 +140,7 @@ async function proveConsistency(
   session.output.document(consistencyJson(proof));
 }
 
-async function checkpoint(session: Session, { node, partition }: HeadFlags): Promise<void> {
+async function printCheckpoint(session: Session, { node, partition }: HeadFlags): Promise<void> {
   session.output.bytes(Buffer.from(await session.withClient((client) => client.checkpoint(node, { partition }))));
 }
 
@@ -149,14 +149,14 @@ async function printWitnessRequest(
   file: string,
   { old, partition }: { readonly old: number; readonly partition: number },
 ): Promise<void> {
-  const note = readText(file);
-  const size = refuseOnProofError(() => checkpointSize(note));
+  const checkpointText = readText(file);
+  const size = refuseOnProofError(() => checkpointSize(checkpointText));
   // No proof is needed in these cases: every log is consistent with the empty log and with itself.
   const needsNoProof = old === 0 || old === size;
   const path = needsNoProof
     ? []
     : await session.withClient((client) => client.consistencyPath(old, size, { partition }));
-  session.output.bytes(Buffer.from(witnessRequest(old, path, note)));
+  session.output.bytes(Buffer.from(witnessRequest(old, path, checkpointText)));
 }
 
 /**
@@ -166,8 +166,8 @@ async function printWitnessRequest(
 async function keys(session: Session, partition: number): Promise<void> {
   const servers = await session.withClient((client) => client.status());
   const statuses = servers.flatMap(({ status }) => (status && status.publicKey !== '' ? [status] : []));
-  const unreachable = servers.filter(({ status }) => status === undefined);
-  if (statuses.length === 0) throw new Refused('no_node_key', 'No node returned a public key.');
+  const unreachableServers = servers.filter(({ status }) => status === undefined);
+  if (statuses.length === 0) throw new CommandRefusedError('no_node_key', 'No node returned a public key.');
   session.output.document({
     cluster: statuses[0]!.clusterId,
     keys: statuses.map(({ clusterId, nodeId, nodeName, publicKey }) => ({
@@ -177,7 +177,8 @@ async function keys(session: Session, partition: number): Promise<void> {
       verifierKey: verifierKey(originOf({ clusterId, group: partition }), Buffer.from(publicKey, 'base64')),
     })),
   });
-  for (const { address } of unreachable) session.output.note(`${address} did not respond, so its key is missing`);
+  for (const { address } of unreachableServers)
+    session.output.note(`${address} did not respond, so its key is missing`);
 }
 
 function verify(session: Session, file: string, keysFile: string): void {
@@ -236,7 +237,7 @@ function refuseOnProofError<T>(check: () => T): T {
   try {
     return check();
   } catch (error) {
-    if (error instanceof ProofError) throw new Refused('proof_invalid', error.message);
+    if (error instanceof ProofError) throw new CommandRefusedError('proof_invalid', error.message);
     throw error;
   }
 }

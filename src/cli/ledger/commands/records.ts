@@ -79,7 +79,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .action((options: ConsumeFlags) => {
       if (options.group !== undefined) return consumeInGroup(session(), options.group, options);
       const isDefaultLog = options.stream === undefined && options.partition === undefined;
-      return (isDefaultLog ? consume : consumeNamed)(session(), options);
+      return (isDefaultLog ? consume : consumeNamedStream)(session(), options);
     });
 }
 
@@ -132,7 +132,7 @@ async function consume(session: Session, options: ConsumeFlags): Promise<void> {
  * Reads a named stream. Without --partition, it reads the partitions one after another, or concurrently if --follow is
  * given.
  */
-async function consumeNamed(session: Session, options: ConsumeFlags): Promise<void> {
+async function consumeNamedStream(session: Session, options: ConsumeFlags): Promise<void> {
   const { stream: name, follow } = options;
   await session.connected(async (client) => {
     const stream = client.stream(name);
@@ -172,18 +172,18 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
   if (conflictingFlag)
     throw new UsageError(`--group: the cluster decides what this member reads; leave out --${conflictingFlag}`);
   await session.connected(async (client) => {
-    const end = follow ? undefined : await ConsumerEndWatcher.find(group, () => client.describeStream(name));
-    const signal = end ? AbortSignal.any([terminal.signal, end.signal]) : terminal.signal;
-    const onAssigned = (partitions: readonly AssignedPartition[]): void => end?.onAssigned(partitions);
+    const endWatcher = follow ? undefined : await ConsumerEndWatcher.find(group, () => client.describeStream(name));
+    const signal = endWatcher ? AbortSignal.any([terminal.signal, endWatcher.signal]) : terminal.signal;
+    const onAssigned = (partitions: readonly AssignedPartition[]): void => endWatcher?.onAssigned(partitions);
     const read = async (): Promise<void> => {
       let count = 0;
       for await (const record of client.stream(name).join(group, { signal, onAssigned })) {
         print(session, record, record.partition);
         session.reportPrinted(++count, 'records');
-        end?.onPrinted(record);
+        endWatcher?.onPrinted(record);
       }
     };
-    await Promise.all([read().finally(() => end?.stop()), end?.watch(signal)]);
+    await Promise.all([read().finally(() => endWatcher?.stop()), endWatcher?.watch(signal)]);
   });
 }
 

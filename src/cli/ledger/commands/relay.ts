@@ -55,13 +55,13 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
   const { output, terminal } = session;
   const { signal } = terminal;
   const { group, stream } = flags;
-  const open = destinationOf(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
+  const connectToBroker = brokerConnectorFor(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
   const { progress } = session;
-  let sent = 0;
+  let sentCount = 0;
   await session.connected(async (client) => {
     // Before connecting to the broker, check that the stream exists and that the caller may read it.
     await client.stream(stream).range();
-    const broker = await open();
+    const broker = await connectToBroker();
     try {
       await relay({
         join: () => client.stream(stream).joinInBatches(group, { signal }),
@@ -69,8 +69,8 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
         stream: stream ?? '',
         signal,
         onSent: (records) => {
-          sent += records;
-          progress.showText(`${sent} records sent`);
+          sentCount += records;
+          progress.showText(`${sentCount} records sent`);
         },
         onRetry: (message) => {
           progress.clear();
@@ -82,11 +82,11 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
       await broker.close();
     }
   });
-  output.record({ sent }, [['sent', sent]]);
+  output.record({ sent: sentCount }, [['sent', sentCount]]);
 }
 
 /** Returns a function that connects to the broker. Throws a UsageError if the options are inconsistent. */
-function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise<Broker> {
+function brokerConnectorFor(flags: RelayFlags, to: string | undefined): () => Promise<Broker> {
   const { topic, subject, toCa, toCert, toKey, toCredentials } = flags;
   const address = to === undefined ? undefined : parseBrokerAddress(to);
   // The URL may contain a password, so the message does not quote it.

@@ -11,7 +11,7 @@ import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
 
 const BY_OPTION = '--by <posting|effective>';
-const parseBy = oneOf('--by', ['posting', 'effective']);
+const parseTimeBasis = oneOf('--by', ['posting', 'effective']);
 
 interface TotalsFlags extends ConsistencyOptions {
   readonly ledger?: string;
@@ -46,8 +46,8 @@ export function addReportCommands(program: Command, session: () => Session): voi
       .argument('<pattern>', "account name in which * stands for one segment, such as 'sellers:*:payable'")
       .option(...LEDGER_OPTION)
       .option('--at <time|offset>', 'point in the past (default: now)', pointParser('--at'))
-      .option(BY_OPTION, 'which time of a transfer --at refers to (default: posting)', parseBy),
-  ).action((pattern: string, flags: TotalsFlags) => totals(session(), pattern, flags));
+      .option(BY_OPTION, 'which time of a transfer --at refers to (default: posting)', parseTimeBasis),
+  ).action((pattern: string, flags: TotalsFlags) => printTotals(session(), pattern, flags));
   const reportCommand = program.command('report').description('print financial reports');
   for (const [name, definition] of Object.entries(REPORTS)) {
     const command = reportCommand
@@ -57,7 +57,7 @@ export function addReportCommands(program: Command, session: () => Session): voi
     if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range', timeParser('--from'));
     command
       .option('--to <time>', 'time before which the range ends', timeParser('--to'))
-      .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseBy)
+      .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseTimeBasis)
       .option(
         '--depth <number>',
         'group accounts by this many segments of their names',
@@ -68,7 +68,7 @@ export function addReportCommands(program: Command, session: () => Session): voi
   }
 }
 
-async function totals(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
+async function printTotals(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
   const { at, by } = flags;
   if (by !== undefined && !(at && 'time' in at)) throw new UsageError('totals: --by needs a time in --at');
   const options = { consistency: consistencyOf(flags), ...(at && { at: by ? { ...at, by } : at }) };

@@ -4,7 +4,7 @@ import { type Saga } from '../../../client';
 import { wholeNumberParser } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
-import { Refused } from '../terminal';
+import { CommandRefusedError } from '../terminal';
 
 const MAX_PARTITION = 65_535;
 
@@ -45,7 +45,7 @@ async function list(session: Session, partition: number): Promise<void> {
 async function show(session: Session, id: string): Promise<void> {
   const sagas = await session.withClient((client) => client.sagas({ id }));
   if (sagas.length === 0) {
-    throw new Refused(
+    throw new CommandRefusedError(
       'transfer_not_found',
       `no transfer ${id} between partitions is known; see also \`ledger lookup\``,
     );

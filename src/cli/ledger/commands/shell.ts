@@ -10,7 +10,7 @@ import { printable } from '../printable';
 import { HistoryFile, MAX_HISTORY_LINES } from '../shell/history-file';
 import { Interpreter, type StepResult } from '../shell/interpreter';
 import { StatementReader } from '../shell/statement-reader';
-import { Refused, type Terminal } from '../terminal';
+import { CommandRefusedError, type Terminal } from '../terminal';
 
 const NOT_COMMITTED_MESSAGE = 'the transaction was not committed: nothing happened';
 
@@ -61,8 +61,11 @@ class Shell {
       if (isInTransaction) this.printError(NOT_COMMITTED_MESSAGE);
     } else if (result === 'failed') {
       const stopMessage = `the script stopped at line ${this.reader.line}`;
-      throw new Refused('script_failed', isInTransaction ? `${stopMessage}; ${NOT_COMMITTED_MESSAGE}` : stopMessage);
-    } else if (isInTransaction) throw new Refused('script_failed', NOT_COMMITTED_MESSAGE);
+      throw new CommandRefusedError(
+        'script_failed',
+        isInTransaction ? `${stopMessage}; ${NOT_COMMITTED_MESSAGE}` : stopMessage,
+      );
+    } else if (isInTransaction) throw new CommandRefusedError('script_failed', NOT_COMMITTED_MESSAGE);
   }
 
   private async step(): Promise<StepResult> {
@@ -122,7 +125,7 @@ class Shell {
   private async execute(words: readonly string[], input = ''): Promise<boolean> {
     this.command = new AbortController();
     const isOtherCluster = words.some((word) => /^--(?:addr|context)(?:=|$)/.test(word));
-    const seen = {
+    const tokenTracker = {
       token: this.token,
       observe: (token: string) => (this.token = mergedToken(this.token, token) ?? token),
     };
@@ -130,7 +133,7 @@ class Shell {
       ...this.terminal,
       stdin: Readable.from([Buffer.from(input)]),
       signal: this.command.signal,
-      ...(!isOtherCluster && { seen }),
+      ...(!isOtherCluster && { seen: tokenTracker }),
     });
     this.command = undefined;
     return status === 0;

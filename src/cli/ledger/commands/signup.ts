@@ -4,7 +4,7 @@ import { type LedgerClient, newKsuid } from '../../../client';
 import { linesOf } from '../line-splitter';
 import { printable } from '../printable';
 import { type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 
 interface SignupOptions {
   readonly ledger: string;
@@ -35,7 +35,10 @@ async function signUp(session: Session, names: readonly string[], options: Signu
     return count;
   });
   if (takenCount > 0)
-    throw new Refused('name_taken', `${takenCount === 1 ? 'one name is' : `${takenCount} names are`} taken`);
+    throw new CommandRefusedError(
+      'name_taken',
+      `${takenCount === 1 ? 'one name is' : `${takenCount} names are`} taken`,
+    );
 }
 
 async function* linesFrom({ terminal }: Session): AsyncGenerator<string> {
@@ -54,7 +57,7 @@ async function signUpOne(
   const [outcome] = await client.openAccounts([{ name, ledger, metadata: Buffer.from(requestId) }]);
   const { result, message, offset } = outcome!;
   const success = result === 'ok';
-  if (!success && !result.startsWith('exists')) throw new Refused(result, `${name}: ${message}`);
+  if (!success && !result.startsWith('exists')) throw new CommandRefusedError(result, `${name}: ${message}`);
   if (output.json) output.document({ requestId, name, success, offset });
   else output.line(`0:${offset} ${requestId} ${printable(name.trim())} ${success ? '✅' : '❌'}`);
   return success;

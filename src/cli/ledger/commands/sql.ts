@@ -3,7 +3,7 @@ import { type Command } from 'commander';
 import { collectRepeated, wholeNumberParser } from '../arguments';
 import { csvLines } from '../output';
 import { type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 
 const MAX_ROWS = 10_000;
 const MAX_STATEMENT_BYTES = 1024 * 1024;
@@ -34,7 +34,7 @@ export function addSqlCommand(program: Command, session: () => Session): void {
 }
 
 async function sql(session: Session, argument: string, options: SqlArguments): Promise<void> {
-  const statement = argument === '-' ? await readAll(session) : argument;
+  const statement = argument === '-' ? await readAllStdin(session) : argument;
   const { maxRows, node, param: parameters = [], token = session.terminal.seen?.token ?? '' } = options;
   const { output, terminal } = session;
   const isCsv = options.csv || output.format === 'csv';
@@ -56,12 +56,15 @@ async function sql(session: Session, argument: string, options: SqlArguments): P
   if (!result.truncated) return;
   if (isCsv && rows.length !== maxRows) {
     const advice = 'read it in parts with ORDER BY, LIMIT and OFFSET, or export it with ledger transfers --output csv';
-    throw new Refused('result_too_large', `the CSV has only the first ${rows.length} rows of the result; ${advice}`);
+    throw new CommandRefusedError(
+      'result_too_large',
+      `the CSV has only the first ${rows.length} rows of the result; ${advice}`,
+    );
   }
   if (!output.json) output.note(`There are more than these ${rows.length} rows.`);
 }
 
-async function readAll({ terminal }: Session): Promise<string> {
+async function readAllStdin({ terminal }: Session): Promise<string> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   for await (const piece of terminal.stdin) {

@@ -27,10 +27,10 @@ export function addTopCommand(program: Command, session: () => Session): void {
     .description('show a live view of all nodes, until Ctrl-C')
     .option('--interval <duration>', 'time between refreshes', '1s')
     .option('--count <n>', 'exit after this many refreshes', wholeNumberParser('--count', 1, 2 ** 31 - 1))
-    .action((options: TopOptions) => top(session(), options));
+    .action((options: TopOptions) => runTop(session(), options));
 }
 
-async function top(session: Session, { interval, count = Infinity }: TopOptions): Promise<void> {
+async function runTop(session: Session, { interval, count = Infinity }: TopOptions): Promise<void> {
   const { signal, stdout } = session.terminal;
   const intervalMs = durationMs('--interval', interval, MIN_MS_WITHOUT_UNIT);
   const isTerminal = 'isTTY' in stdout && stdout.isTTY === true;
@@ -39,10 +39,10 @@ async function top(session: Session, { interval, count = Infinity }: TopOptions)
     for (let refreshes = 0; refreshes < count && !signal.aborted; refreshes++) {
       if (refreshes > 0) await sleep(intervalMs, signal);
       if (signal.aborted) return;
-      const now = { at: performance.now(), servers: await fetchStatus(client) };
+      const currentSample = { at: performance.now(), servers: await fetchStatus(client) };
       if (isTerminal && session.output.format === 'table') stdout.write(CLEAR_SCREEN);
-      print(session, now, previous);
-      previous = now;
+      print(session, currentSample, previous);
+      previous = currentSample;
     }
   });
 }
@@ -55,31 +55,33 @@ async function fetchStatus(client: LedgerClient): Promise<readonly ServerStatus[
   return client.status({ timeoutMs: 2_000 }).catch(() => []);
 }
 
-function print({ output }: Session, now: Sample, previous: Sample | undefined): void {
-  const { servers } = now;
+function print({ output }: Session, currentSample: Sample, previous: Sample | undefined): void {
+  const { servers } = currentSample;
   const leader = servers.find(({ status }) => status?.groups[0]?.role === 'leader')?.status;
-  const unreachable = servers.filter(({ status }) => !status).length;
-  const json = { leader: leader?.nodeName ?? null, recordsPerSecond: rateOf(now, previous) ?? null, servers };
+  const unreachableCount = servers.filter(({ status }) => !status).length;
+  const json = { leader: leader?.nodeName ?? null, recordsPerSecond: rateOf(currentSample, previous) ?? null, servers };
   if (output.json) return output.document(json);
   output.line(leader ? `${leader.nodeName} leads, ${json.recordsPerSecond ?? '-'} records/s` : 'no leader: no writes');
-  if (unreachable > 0)
-    output.line(`${unreachable} of ${servers.length} nodes don't answer${quorumWarning(servers.length, unreachable)}`);
-  const committed = leader?.groups[0]?.commitIndex ?? 0;
+  if (unreachableCount > 0)
+    output.line(
+      `${unreachableCount} of ${servers.length} nodes don't answer${quorumWarning(servers.length, unreachableCount)}`,
+    );
+  const leaderCommitIndex = leader?.groups[0]?.commitIndex ?? 0;
   output.list(
     json,
     ['node', 'role', 'term', 'records', 'entries behind', 'rows behind', 'disk free'],
-    servers.map((server) => rowOf(server, committed)),
+    servers.map((server) => rowOf(server, leaderCommitIndex)),
   );
 }
 
-function quorumWarning(nodes: number, unreachable: number): string {
-  const reachable = nodes - unreachable;
+function quorumWarning(nodes: number, unreachableCount: number): string {
+  const reachableCount = nodes - unreachableCount;
   const majority = Math.floor(nodes / 2) + 1;
-  if (reachable < majority) return '';
-  return reachable === majority ? '; writes stop if one more fails' : '';
+  if (reachableCount < majority) return '';
+  return reachableCount === majority ? '; writes stop if one more fails' : '';
 }
 
-function rowOf({ address, status, error }: ServerStatus, committed: number): Cell[] {
+function rowOf({ address, status, error }: ServerStatus, leaderCommitIndex: number): Cell[] {
   if (!status) return [address, error.reason.toLowerCase()];
   const [group] = status.groups;
   const freeDiskText = `${(status.diskFreeBytes / GIBIBYTE).toFixed(1)} GiB`;
@@ -88,16 +90,19 @@ function rowOf({ address, status, error }: ServerStatus, committed: number): Cel
     group?.role,
     group?.term,
     group?.nextOffset,
-    Math.max(0, committed - (group?.appliedIndex ?? 0)),
+    Math.max(0, leaderCommitIndex - (group?.appliedIndex ?? 0)),
     status.projectionLagRecords,
     status.diskFull ? `FULL, ${freeDiskText}` : freeDiskText,
   ];
 }
 
 /** Returns the records per second appended to the ledger log since the previous sample. */
-function rateOf(now: Sample, previous: Sample | undefined): number | undefined {
+function rateOf(currentSample: Sample, previous: Sample | undefined): number | undefined {
   const newestOffsetOf = ({ servers }: Sample): number =>
     Math.max(-1, ...servers.map(({ status }) => status?.groups[0]?.nextOffset ?? -1));
-  if (!previous || newestOffsetOf(previous) < 0 || newestOffsetOf(now) < newestOffsetOf(previous)) return undefined;
-  return Math.round(((newestOffsetOf(now) - newestOffsetOf(previous)) * 1_000) / (now.at - previous.at));
+  if (!previous || newestOffsetOf(previous) < 0 || newestOffsetOf(currentSample) < newestOffsetOf(previous))
+    return undefined;
+  return Math.round(
+    ((newestOffsetOf(currentSample) - newestOffsetOf(previous)) * 1_000) / (currentSample.at - previous.at),
+  );
 }

@@ -25,11 +25,11 @@ export function addTransactionCommand(program: Command, session: () => Session):
     )
     .option('--id <id>', 'transaction id; each id is applied only once (default: the one in the file, or a new UUID)')
     .option('--dry-run', 'show the result and the resulting balances without changing anything', false)
-    .action((file: string | undefined, options: TransactionOptions) => transaction(session(), file, options));
+    .action((file: string | undefined, options: TransactionOptions) => runTransaction(session(), file, options));
   addFlowCommands(program, session);
 }
 
-async function transaction(session: Session, file: string | undefined, options: TransactionOptions): Promise<void> {
+async function runTransaction(session: Session, file: string | undefined, options: TransactionOptions): Promise<void> {
   if (options.id === '') throw new UsageError('transaction: --id is empty; an id has 1 to 64 bytes');
   const {
     dryRun,

@@ -23,7 +23,7 @@ import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '.
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 import { balanceJson, balanceRows } from './accounts';
 import {
   TRANSFER_ATTRIBUTES,
@@ -69,7 +69,7 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
       oneOf('--by', TIME_BASES),
       'posting',
     )
-    .action((name: string, options: BalanceOptions) => balance(session(), name, options));
+    .action((name: string, options: BalanceOptions) => printBalance(session(), name, options));
 }
 
 /**
@@ -149,8 +149,8 @@ export async function send(session: Session, transfer: TransferInput, { dryRun }
  * Converts an outcome to an error. The ledger remembers some refusals and returns them again for the same id, so the
  * message of a replayed refusal advises a new id.
  */
-export function refusalOf({ message, replayed, result }: ItemOutcome): Refused {
-  return new Refused(
+export function refusalOf({ message, replayed, result }: ItemOutcome): CommandRefusedError {
+  return new CommandRefusedError(
     result,
     replayed ? `${message} This id was refused before and stays refused: use a new id.` : message,
   );
@@ -162,7 +162,7 @@ function expiryRow({ kind, timeoutMs = 0 }: TransferInput, { result, timestamp }
   return [['expires at', timeText(timestamp + timeoutMs * 1000)]];
 }
 
-async function balance(session: Session, name: string, options: BalanceOptions): Promise<void> {
+async function printBalance(session: Session, name: string, options: BalanceOptions): Promise<void> {
   requireTimeForEffectiveBasis(options);
   const consistency = consistencyOf(options);
   const { at } = options;

@@ -5,7 +5,7 @@ import { definedFields } from '../../../platform/values';
 import { durationMs, wholeNumberParser } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
-import { Refused } from '../terminal';
+import { CommandRefusedError } from '../terminal';
 import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-filter';
 
 interface CreateFlags extends RecordFilterFlags {
@@ -43,10 +43,10 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .option('--full-urls', FULL_URLS_HELP, false)
     .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
   webhookCommand('pause', 'stop deliveries until the webhook is resumed').action((name: string) =>
-    change(session(), 'paused', name),
+    changeWebhookState(session(), 'paused', name),
   );
   webhookCommand('resume', 'resume deliveries from where they were paused').action((name: string) =>
-    change(session(), 'resumed', name),
+    changeWebhookState(session(), 'resumed', name),
   );
   webhookCommand('rotate-secret', 'replace the signing secret and print the new one, which is shown only once')
     .option(
@@ -55,7 +55,7 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
       parseOverlap,
     )
     .action((name: string, { overlap }: { overlap?: number }) => rotate(session(), name, overlap));
-  webhookCommand('delete', 'delete a webhook').action((name: string) => change(session(), 'deleted', name));
+  webhookCommand('delete', 'delete a webhook').action((name: string) => changeWebhookState(session(), 'deleted', name));
 }
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
@@ -92,7 +92,7 @@ async function list(session: Session, { fullUrls }: ShowFlags): Promise<void> {
 async function describe(session: Session, name: string, { fullUrls }: ShowFlags): Promise<void> {
   const webhooks = await session.withClient((client) => client.webhooks({ fullUrls }));
   const webhook = webhooks.find((candidate) => candidate.name === name);
-  if (!webhook) throw new Refused('webhook_not_found', `There is no webhook "${name}".`);
+  if (!webhook) throw new CommandRefusedError('webhook_not_found', `There is no webhook "${name}".`);
   const { url, state, reason, since, nextOffsets, lag, createdAt, createdBy } = webhook;
   session.output.record(webhook, [
     ['name', name],
@@ -113,7 +113,11 @@ function filterText({ filter }: WebhookView): string {
   return criteria.length === 0 ? 'all' : criteria.map(([name, list]) => `${name}: ${String(list)}`).join('; ');
 }
 
-async function change(session: Session, action: 'paused' | 'resumed' | 'deleted', name: string): Promise<void> {
+async function changeWebhookState(
+  session: Session,
+  action: 'paused' | 'resumed' | 'deleted',
+  name: string,
+): Promise<void> {
   await session.withClient((client) => {
     if (action === 'deleted') return client.deleteWebhook(name);
     return action === 'paused' ? client.pauseWebhook(name) : client.resumeWebhook(name);

@@ -1,5 +1,5 @@
 import { type LedgerClient, uuidV7 } from '../../../client';
-import { type FileCheck, type NamedRow } from '../../../readers/file-check';
+import { type FileCheck, type TransferAtLine } from '../../../readers/file-check';
 import { type ValidationErrors } from '../../../readers/validation-errors';
 
 const NAMES_PER_CALL = 1000;
@@ -20,12 +20,12 @@ export async function checkAccounts(
   errors: ValidationErrors,
 ): Promise<void> {
   const names = [...accounts.keys()];
-  const found = new Set<string>();
+  const existingNames = new Set<string>();
   for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
-    for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
+    for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) existingNames.add(name);
   }
   const rowsWithUnknownAccounts = [
-    ...new Set([...accounts].filter(([name]) => !found.has(name)).map(([, row]) => row)),
+    ...new Set([...accounts].filter(([name]) => !existingNames.has(name)).map(([, row]) => row)),
   ];
   const absentCodes = await absentLedgers(client, rowsWithUnknownAccounts, errors);
   const rows = rowsWithUnknownAccounts.filter(
@@ -61,15 +61,16 @@ export async function checkAccounts(
  */
 async function absentLedgers(
   client: LedgerClient,
-  rows: readonly NamedRow[],
+  rows: readonly TransferAtLine[],
   errors: ValidationErrors,
 ): Promise<ReadonlySet<string>> {
-  const first = new Map<string, number>();
+  const firstLineByLedger = new Map<string, number>();
   for (const { line, transfer } of rows) {
     const { ledger } = transfer;
-    if (ledger !== undefined && !first.has(ledger) && first.size < MAX_LEDGERS) first.set(ledger, line);
+    if (ledger !== undefined && !firstLineByLedger.has(ledger) && firstLineByLedger.size < MAX_LEDGERS)
+      firstLineByLedger.set(ledger, line);
   }
-  const codes = [...first.keys()].filter((code) => LEDGER_CODE_PATTERN.test(code));
+  const codes = [...firstLineByLedger.keys()].filter((code) => LEDGER_CODE_PATTERN.test(code));
   if (codes.length === 0) return new Set();
   const candidates = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
   // Check whether each ledger exists by opening an account in it in a dry run. Opening the account fails if the ledger
@@ -82,7 +83,7 @@ async function absentLedgers(
     const advice = absentCodes.has(upperCaseCode)
       ? ''
       : `; did you mean ${upperCaseCode}? Add --set ledger=${upperCaseCode}`;
-    errors.add(first.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
+    errors.add(firstLineByLedger.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
   }
   return absentCodes;
 }

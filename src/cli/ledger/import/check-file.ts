@@ -18,17 +18,17 @@ interface CheckContext {
 }
 
 /** Scans the file, and adds the checks that need the cluster. Throws a UsageError if the file's format is ambiguous. */
-export async function checkFile(first: FilePasses, context: CheckContext): Promise<CheckedFile> {
+export async function checkFile(initialPasses: FilePasses, context: CheckContext): Promise<CheckedFile> {
   const { session, options, profile, folder } = context;
-  const scanned = await scanFile(first, {
+  const scannedFile = await scanFile(initialPasses, {
     profile,
     folder,
     isResumed: options.resume,
     statementFlags: { 'opening-balance': options.openingBalance, 'check-balance': options.checkBalance || undefined },
     haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
   });
-  const { passes, skipped, check, errors, notes, figures: accountFigures } = scanned;
-  if (accountFigures) return new CheckedStatement(scanned, accountFigures, context);
+  const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;
+  if (accountFigures) return new CheckedStatement(scannedFile, accountFigures, context);
   return {
     passes,
     skipped,

@@ -1,4 +1,4 @@
-import { type GivenProfile } from '../../../readers/import-input';
+import { type ProfileAndFlags } from '../../../readers/import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, PROFILE_SCHEMA } from '../../../readers/profiles/import-profile';
 import { loadProfile } from './profile-files';
@@ -7,7 +7,7 @@ import { loadProfile } from './profile-files';
  * Returns the settings given as flags, and the profile named by `--profile`. Every profile key has a flag of the same
  * name.
  */
-export function profileFromOptions(options: ImportOptions): GivenProfile {
+export function profileFromOptions(options: ImportOptions): ProfileAndFlags {
   const optionValues = options as unknown as Readonly<Record<string, unknown>>;
   const flags = Object.keys(PROFILE_SCHEMA.shape).map((flag) => [
     flag,

@@ -6,7 +6,7 @@ import { type BalanceView, type LedgerClient } from '../../../client';
 import { balanceJson } from '../commands/accounts';
 import { printBalances } from '../dry-run';
 import { type Session } from '../session';
-import { Refused } from '../terminal';
+import { CommandRefusedError } from '../terminal';
 import { type CheckedFile } from './checked-file';
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
@@ -60,14 +60,15 @@ export async function dryRunImport(
     const isDone = await run.run(input.stream);
     line.end();
     const { tally } = run;
-    if (!isDone) throw new Refused('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
+    if (!isDone) throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
     const report = await checked.report(client, false);
     if (isJson) await printJson(session, { ...tally, ...report }, lines, dryRunner);
     else {
       await printTables(session, tally, lines, dryRunner);
       printReport(session.output, report);
     }
-    if (tally.refused > 0) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows would be refused`);
+    if (tally.refused > 0)
+      throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows would be refused`);
   } finally {
     line.end();
     dryRunner.close();
@@ -105,8 +106,10 @@ async function printJson(
   lines: RefusedLines,
   dryRunner: RowDryRunner,
 ): Promise<void> {
-  const head = { dryRun: true, ...tally, lines: lines.first };
-  await session.output.longDocument(head, 'balances', documentsOf(dryRunner), () => ({ ...dryRunner.position }));
+  const leadingFields = { dryRun: true, ...tally, lines: lines.first };
+  await session.output.longDocument(leadingFields, 'balances', documentsOf(dryRunner), () => ({
+    ...dryRunner.position,
+  }));
 }
 
 async function* documentsOf(dryRunner: RowDryRunner): AsyncGenerator<readonly object[]> {
@@ -128,13 +131,13 @@ async function printTables(
     output.line(`and ${tally.refused - MAX_TABLE_ROWS} more; --refused FILE writes all of them`);
   }
   const balances: BalanceView[] = [];
-  let accounts = 0;
+  let accountCount = 0;
   for await (const page of dryRunner.balances()) {
-    accounts += page.length;
+    accountCount += page.length;
     balances.push(...page.slice(0, MAX_TABLE_ROWS - balances.length));
   }
   const { position } = dryRunner;
-  if (position) printBalances(output, { balances, position }, accounts - balances.length);
+  if (position) printBalances(output, { balances, position }, accountCount - balances.length);
 }
 
 export function printTally(session: Session, { results, repeats: duplicateCount, rows, skipped }: ImportTally): void {

@@ -1,14 +1,14 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
 import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
 import { type CheckedFile } from './checked-file';
 import { FilePasses } from '../../../readers/file-passes';
 import { checkFile } from './check-file';
 import { profileFromOptions } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
-import { detectFileFormat, type GivenProfile } from '../../../readers/import-input';
+import { detectFileFormat, type ProfileAndFlags } from '../../../readers/import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, withFlags } from '../../../readers/profiles/import-profile';
 import { ImportProgressLine } from './import-progress';
@@ -42,7 +42,7 @@ async function importFile(
   session: Session,
   file: string,
   options: ImportOptions,
-  overrides: GivenProfile,
+  overrides: ProfileAndFlags,
 ): Promise<void> {
   if (options.dryRun) rejectResumeOptions(options);
   const profile = withFlags(overrides.baseProfile, overrides.flags);
@@ -86,8 +86,8 @@ function describeSheet(
 ): void {
   const sheet = JSON.stringify(name);
   if (otherSheets.length > 0 && !isChosen) {
-    const rest = otherSheets.map((other) => JSON.stringify(other)).join(', ');
-    terminal.stderr.write(`ledger: reads the sheet ${sheet}; --sheet reads another: ${rest}\n`);
+    const otherSheetsText = otherSheets.map((other) => JSON.stringify(other)).join(', ');
+    terminal.stderr.write(`ledger: reads the sheet ${sheet}; --sheet reads another: ${otherSheetsText}\n`);
   }
   const { count, first } = hiddenRows;
   if (count === 0) return;
@@ -117,7 +117,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress !== undefined));
     const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
-    const line = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
+    const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
       sink: checked.wrapSink(client, new RowSender(client)),
       reader: checked.passes.reader,
@@ -127,15 +127,15 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       from: savedProgress,
       signal: terminal.signal,
       progress: { clusterId, reading },
-      onProgress: (done, tally) => line.show(done, tally),
+      onProgress: (done, tally) => progressLine.show(done, tally),
     });
     try {
       const isDone = await run.run(stream);
-      line.end();
-      const end = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
-      reportResult(session, run.tally, await checked.report(client, isDone), end);
+      progressLine.end();
+      const importEnd = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
+      reportResult(session, run.tally, await checked.report(client, isDone), importEnd);
     } finally {
-      line.end();
+      progressLine.end();
       refused.close();
     }
   }, BULK_OPTIONS);
@@ -147,8 +147,8 @@ async function send(session: Session, file: string, options: ImportOptions, prep
  */
 function serializeReadOptions({ format, kind, ledger, namespace }: ReaderOptions, profile: ImportProfile): string {
   const { kind: _kind, ledger: _ledger, description: _description, ...otherOptions } = profile;
-  const extra = Object.keys(otherOptions).length === 0 ? [] : [otherOptions];
-  return JSON.stringify([format, kind ?? '', ledger ?? '', namespace ?? '', ...extra]);
+  const extraOptions = Object.keys(otherOptions).length === 0 ? [] : [otherOptions];
+  return JSON.stringify([format, kind ?? '', ledger ?? '', namespace ?? '', ...extraOptions]);
 }
 
 interface ImportEnd {
@@ -158,8 +158,8 @@ interface ImportEnd {
   readonly canResume: boolean;
 }
 
-function reportResult(session: Session, tally: ImportTally, report: ImportReport, end: ImportEnd): void {
-  const { isDone, isJson, refusedFile, canResume } = end;
+function reportResult(session: Session, tally: ImportTally, report: ImportReport, importEnd: ImportEnd): void {
+  const { isDone, isJson, refusedFile, canResume } = importEnd;
   const file = tally.refused === 0 ? undefined : refusedFile;
   if (isJson) session.output.document({ ...tally, done: isDone, refusedFile: file ?? null, ...report });
   else {
@@ -168,9 +168,10 @@ function reportResult(session: Session, tally: ImportTally, report: ImportReport
   }
   if (!isDone) {
     const advice = canResume ? '; go on with --resume' : '';
-    throw new Refused('interrupted', `stopped after ${tally.rows} rows${advice}`);
+    throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows${advice}`);
   }
-  if (file !== undefined) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
+  if (file !== undefined)
+    throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
 }
 
 function rejectResumeOptions({ resume, state }: ImportOptions): void {

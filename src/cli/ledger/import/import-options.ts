@@ -27,7 +27,7 @@ export interface ImportOptions {
 
 /** Adds the options that say how a file is read. `ledger reconcile` has the same options. */
 export function addReadingOptions(command: Command): Command {
-  const builtIn = [...BUILT_IN_PROFILES.keys()].join(', ');
+  const builtInNames = [...BUILT_IN_PROFILES.keys()].join(', ');
   return addStatementFlags(addProfileFlags(command))
     .option(
       '--format <csv|ndjson>',
@@ -41,7 +41,7 @@ export function addReadingOptions(command: Command): Command {
     )
     .option(
       '--profile <name|file>',
-      `parsing options for a known export format: ${builtIn}, or a profile file; other options override it`,
+      `parsing options for a known export format: ${builtInNames}, or a profile file; other options override it`,
     );
 }
 

@@ -45,7 +45,7 @@ export class ChunkBuilder {
   /** The unit that the next row may join. `transaction` is undefined while the unit has only unreadable rows. */
   private openUnit: { transaction: string | undefined; rows: ImportRow[] } | undefined;
   /** Input that follows the last complete unit and has not been hashed yet. */
-  private unhashed: Buffer[] = [];
+  private unhashedBuffers: Buffer[] = [];
   private bytes = 0;
   private line = 1;
   /** Whether a chunk has already been returned. */
@@ -61,7 +61,7 @@ export class ChunkBuilder {
       this.closeUnit(record.line);
       if (this.rows >= MAX_ROWS || this.rowBytes >= MAX_BYTES) fullChunk = this.emitChunk(false);
     }
-    this.unhashed.push(record.raw);
+    this.unhashedBuffers.push(record.raw);
     if (row) this.append(row);
     return fullChunk;
   }
@@ -96,11 +96,11 @@ export class ChunkBuilder {
   }
 
   private closeUnit(nextLine: number): void {
-    for (const raw of this.unhashed) {
+    for (const raw of this.unhashedBuffers) {
       this.hash.update(raw);
       this.bytes += raw.length;
     }
-    this.unhashed = [];
+    this.unhashedBuffers = [];
     this.line = nextLine;
     if (!this.openUnit) return;
     const { transaction = '', rows } = this.openUnit;

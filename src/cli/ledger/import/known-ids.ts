@@ -24,15 +24,15 @@ export function transferBytes({ id, debitAccount = '', creditAccount = '', metad
  */
 export async function knownIds(
   client: LedgerClient,
-  all: readonly NamedTransfer[],
+  allTransfers: readonly NamedTransfer[],
 ): Promise<ReadonlyMap<string, IdState>> {
   const statesById = new Map<string, IdState>();
-  const sendable = all.filter((transfer) => whyUnsendable(transfer) === undefined);
+  const sendableTransfers = allTransfers.filter((transfer) => whyUnsendable(transfer) === undefined);
   const counts = new Map<string, number>();
-  for (const { id } of sendable) counts.set(id, (counts.get(id) ?? 0) + 1);
+  for (const { id } of sendableTransfers) counts.set(id, (counts.get(id) ?? 0) + 1);
   // Remove duplicates, because the second use of an id within one dry run would look like a replay.
-  const distinct = [...new Map(sendable.map((transfer) => [transfer.id, transfer])).values()];
-  for (const transfers of requestsOf(distinct)) {
+  const distinctTransfers = [...new Map(sendableTransfers.map((transfer) => [transfer.id, transfer])).values()];
+  for (const transfers of requestsOf(distinctTransfers)) {
     const outcome = await client.dryRun({ transfers });
     for (const [i, { result, replayed }] of outcome.transfers.entries()) {
       const { id } = transfers[i] as NamedTransfer;

@@ -17,8 +17,8 @@ export async function haveThreeDecimals(client: LedgerClient, owners: readonly A
     const { balances } = await client.dryRun({ accounts: ledgers.map((ledger) => ({ name: uuidV7(), ledger })) });
     scales.push(...balances.filter(({ ledger }) => ledger !== '').map(({ posted }) => decimalsOf(posted)));
   }
-  const references = unresolvedOwners.flatMap(({ transfer }) => transfer ?? []);
-  for (const view of await lookUp(client, references)) if (view) scales.push(decimalsOf(view.amountMoved));
+  const referencedTransferIds = unresolvedOwners.flatMap(({ transfer }) => transfer ?? []);
+  for (const view of await lookUp(client, referencedTransferIds)) if (view) scales.push(decimalsOf(view.amountMoved));
   return scales.length > 0 && scales.every((scale) => scale >= 3);
 }
 

@@ -46,8 +46,10 @@ export class PackableRows {
     const names = [...missingNames];
     for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
       // A recently opened account may not be visible yet. Transfers with such an account are sent as messages.
-      const found = await this.client.accountHandles(names.slice(i, i + NAMES_PER_CALL), { consistency: 'at-least' });
-      for (const account of found) this.handles.set(account.name, account);
+      const foundHandles = await this.client.accountHandles(names.slice(i, i + NAMES_PER_CALL), {
+        consistency: 'at-least',
+      });
+      for (const account of foundHandles) this.handles.set(account.name, account);
     }
   }
 

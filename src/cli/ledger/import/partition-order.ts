@@ -22,24 +22,26 @@ export class PartitionOrder {
       return;
     }
     const funds = await this.fundsOfPayers(rows);
-    const received = new Map<string, Decimal>();
+    const receivedByAccount = new Map<string, Decimal>();
     const ids = new Set<string>();
     let start = 0;
     for (const [i, { transfer }] of rows.entries()) {
       if (!transfer) continue;
       const { id, debitAccount = '', creditAccount = '', pendingId, reverses, balancing, kind } = transfer;
       const amount = parseExact(transfer.amount ?? '') ?? ZERO;
-      const needsFunds = received.has(debitAccount) && (balancing === true || funds.get(debitAccount)?.lt(amount));
+      const needsFunds =
+        receivedByAccount.has(debitAccount) && (balancing === true || funds.get(debitAccount)?.lt(amount));
       // The accounts of a post, void or reversal are unknown here, so the next row must wait until such a transfer has
       // been applied.
       const previous = rows[i - 1]?.transfer;
-      const followsReference =
+      const comesAfterFollowUpRow =
         i > start && (previous?.pendingId ?? previous?.reverses) !== undefined && !pendingId && !reverses;
-      if (needsFunds || followsReference || ids.has(id) || ids.has(pendingId ?? reverses ?? '')) {
+      if (needsFunds || comesAfterFollowUpRow || ids.has(id) || ids.has(pendingId ?? reverses ?? '')) {
         yield rows.slice(start, i);
         start = i;
-        for (const [name, sum] of received) if (funds.has(name)) funds.set(name, sum.plus(funds.get(name) ?? 0));
-        received.clear();
+        for (const [name, sum] of receivedByAccount)
+          if (funds.has(name)) funds.set(name, sum.plus(funds.get(name) ?? 0));
+        receivedByAccount.clear();
         ids.clear();
       }
       ids.add(id);
@@ -47,7 +49,10 @@ export class PartitionOrder {
       if (pendingId !== undefined) ids.add(pendingId);
       if (funds.has(debitAccount)) funds.set(debitAccount, (funds.get(debitAccount) ?? ZERO).minus(amount));
       const creditsFullAmount = kind !== 'pending' && balancing !== true;
-      received.set(creditAccount, (received.get(creditAccount) ?? ZERO).plus(creditsFullAmount ? amount : 0));
+      receivedByAccount.set(
+        creditAccount,
+        (receivedByAccount.get(creditAccount) ?? ZERO).plus(creditsFullAmount ? amount : 0),
+      );
     }
     yield rows.slice(start);
   }

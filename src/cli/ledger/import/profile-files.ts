@@ -11,8 +11,8 @@ import { parseProfile } from '../../../readers/profiles/profile-text';
  * @param name the name of a built-in profile, or the path of a profile file
  */
 export function loadProfile(name: string): ImportProfile {
-  const builtIn = BUILT_IN_PROFILES.get(name);
-  if (builtIn) return builtIn;
+  const builtInProfile = BUILT_IN_PROFILES.get(name);
+  if (builtInProfile) return builtInProfile;
   if (!existsSync(name)) {
     const builtInNames = [...BUILT_IN_PROFILES.keys()].join(', ');
     throw new UsageError(`--profile: there is no file ${name}, and the built-in profiles are ${builtInNames}`);

@@ -6,7 +6,7 @@ import { REFUSED_ROW_COLUMNS, withOccurrence } from '../../../readers/profiles/c
 import { csvFields } from '../../../readers/formats/csv-fields';
 import { type RowResult } from './row-sender';
 import { type ImportFormat } from '../../../readers/row-reader';
-import { formatLine } from '../../../readers/formats/table-layout';
+import { describeInferredFormats } from '../../../readers/formats/table-layout';
 import { type TableOptions } from '../../../readers/formats/table-options';
 
 /**
@@ -65,15 +65,15 @@ export class RefusedRows {
   add(refused: readonly RowResult[], header: Buffer | undefined): void {
     if (refused.length === 0) return;
     this.fd ??= openSync(this.path, 'w');
-    const begin = this.length === 0 ? this.preamble(header) : '';
-    this.append(Buffer.from(begin + refused.map((refusedRow) => this.lineOf(refusedRow)).join(''), 'utf8'));
+    const leadingText = this.length === 0 ? this.preamble(header) : '';
+    this.append(Buffer.from(leadingText + refused.map((refusedRow) => this.lineOf(refusedRow)).join(''), 'utf8'));
   }
 
   private preamble(header: Buffer | undefined): string {
     const byteOrderMark = this.hasByteOrderMark ? '\ufeff' : '';
     if (!header || !this.table) return byteOrderMark;
-    const ownHeader = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
-    return `${byteOrderMark}${formatLine(this.table)}${ownHeader}${this.escapeFormulas(header.toString('utf8'))}\n`;
+    const refusalColumnsHeader = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
+    return `${byteOrderMark}${describeInferredFormats(this.table)}${refusalColumnsHeader}${this.escapeFormulas(header.toString('utf8'))}\n`;
   }
 
   close(): void {
@@ -92,9 +92,9 @@ export class RefusedRows {
     const parsed = hasQuotes ? csvFields(row, separator) : row.split(separator);
     const isParsed = typeof parsed !== 'string';
     const cells = isParsed ? parsed : row.split(separator);
-    const escaped = cells.map((cell) => escapeUnlessNumber(unescapeFormula(cell)));
-    if (escaped.every((cell, i) => cell === cells[i])) return row;
-    return escaped.map((cell) => (isParsed ? this.cell(cell) : cell)).join(separator);
+    const escapedCells = cells.map((cell) => escapeUnlessNumber(unescapeFormula(cell)));
+    if (escapedCells.every((cell, i) => cell === cells[i])) return row;
+    return escapedCells.map((cell) => (isParsed ? this.cell(cell) : cell)).join(separator);
   }
 
   private cell(text: string): string {

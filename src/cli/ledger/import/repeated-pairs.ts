@@ -13,11 +13,11 @@ function split(option: string, example: string, pair: string): readonly [name: s
 export function collectPairs(
   option: string,
   example: string,
-): (pair: string, before?: ValuesByName<string | string[]>) => ValuesByName<string | string[]> {
-  return (pair, before = {}) => {
+): (pair: string, earlierPairs?: ValuesByName<string | string[]>) => ValuesByName<string | string[]> {
+  return (pair, earlierPairs = {}) => {
     const [name, text] = split(option, example, pair);
-    const earlier = Object.hasOwn(before, name) ? before[name] : undefined;
-    return { ...before, [name]: earlier === undefined ? text : [earlier, text].flat() };
+    const earlierValue = Object.hasOwn(earlierPairs, name) ? earlierPairs[name] : undefined;
+    return { ...earlierPairs, [name]: earlierValue === undefined ? text : [earlierValue, text].flat() };
   };
 }
 
@@ -28,10 +28,10 @@ export function collectPairs(
 export function collectLastPairs(
   option: string,
   example: string,
-): (pair: string, before?: ValuesByName<string>) => ValuesByName<string> {
-  return (pair, before = {}) => {
+): (pair: string, earlierPairs?: ValuesByName<string>) => ValuesByName<string> {
+  return (pair, earlierPairs = {}) => {
     const [name, text] = split(option, example, pair);
-    return { ...before, [name]: text };
+    return { ...earlierPairs, [name]: text };
   };
 }
 
@@ -39,11 +39,11 @@ export function collectLastPairs(
 export function collectWordMeanings(
   option: string,
   choices: readonly string[],
-): (pair: string, before?: ValuesByName<string>) => ValuesByName<string> {
-  return (pair, before = {}) => {
+): (pair: string, earlierPairs?: ValuesByName<string>) => ValuesByName<string> {
+  return (pair, earlierPairs = {}) => {
     const at = pair.lastIndexOf('=');
     const meaning = pair.slice(at + 1);
-    if (at >= 0 && choices.includes(meaning)) return { ...before, [pair.slice(0, at)]: meaning };
+    if (at >= 0 && choices.includes(meaning)) return { ...earlierPairs, [pair.slice(0, at)]: meaning };
     throw new UsageError(
       `${option}: "${pair}" is not ${choices.map((meaningName) => `WORD=${meaningName}`).join(' or ')}`,
     );

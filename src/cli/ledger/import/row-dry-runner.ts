@@ -48,12 +48,12 @@ export class RowDryRunner implements RowSink {
   constructor(private readonly client: LedgerClient) {}
 
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
-    const checked = units.map((unit) => ({ unit, refused: localRefusals(unit) }));
-    const parts = partsOf(checked.filter(({ refused }) => refused === undefined).map(({ unit }) => unit));
+    const checkedUnits = units.map((unit) => ({ unit, refused: localRefusals(unit) }));
+    const parts = partsOf(checkedUnits.filter(({ refused }) => refused === undefined).map(({ unit }) => unit));
     const results: RowResult[] = [];
     for (const part of parts) results.push(...(await this.runPart(part, isWholeInput && parts.length === 1)));
     let next = 0;
-    return checked.flatMap(({ unit, refused }) => refused ?? results.slice(next, (next += unit.rows.length)));
+    return checkedUnits.flatMap(({ unit, refused }) => refused ?? results.slice(next, (next += unit.rows.length)));
   }
 
   /** Position of the state that the dry run was based on. Undefined if nothing was sent. */
@@ -76,9 +76,9 @@ export class RowDryRunner implements RowSink {
     try {
       const { accounts, transfers } = await this.sendDryRun(itemsOf(part), isWholeInput);
       const outcomes = [...accounts, ...transfers];
-      const expected = sizeOf(rows);
-      if (outcomes.length !== expected) {
-        const message = `The server answered ${outcomes.length} results to ${expected} items.`;
+      const expectedCount = countItems(rows);
+      if (outcomes.length !== expectedCount) {
+        const message = `The server answered ${outcomes.length} results to ${expectedCount} items.`;
         throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message);
       }
       return resultsByRow(rows, outcomes);
@@ -119,7 +119,7 @@ function partsOf(units: readonly RowUnit[]): Part[] {
   let part: Part | undefined;
   for (const unit of units) {
     const bytes = unit.rows.reduce((sum, row) => sum + rowBytes(row), 0);
-    const items = sizeOf(unit.rows);
+    const items = countItems(unit.rows);
     const transaction = canonicalId(unit.transaction);
     const fits =
       part !== undefined &&
@@ -136,7 +136,7 @@ function partsOf(units: readonly RowUnit[]): Part[] {
 }
 
 /** Counts the accounts and transfers in the rows. A fee counts as a separate transfer. */
-function sizeOf(rows: readonly ImportRow[]): number {
+function countItems(rows: readonly ImportRow[]): number {
   return rows.reduce((count, { fee }) => count + (fee ? 2 : 1), 0);
 }
 

@@ -34,11 +34,11 @@ export interface RowSink {
 
 /** Sends rows in order: a call is not sent until the previous one has a response. */
 export class RowSender implements RowSink {
-  private readonly packable: PackableRows;
+  private readonly rowPacker: PackableRows;
   private readonly order: PartitionOrder;
 
   constructor(private readonly client: LedgerClient) {
-    this.packable = new PackableRows(client);
+    this.rowPacker = new PackableRows(client);
     this.order = new PartitionOrder(client);
   }
 
@@ -48,7 +48,7 @@ export class RowSender implements RowSink {
     let singleRows: ImportRow[] = [];
     const flush = async (): Promise<void> => {
       for (const part of partsOf(singleRows)) {
-        for await (const call of this.order.callsOf(part)) results.push(...(await this.sendSingle(call)));
+        for await (const call of this.order.callsOf(part)) results.push(...(await this.sendStandaloneRows(call)));
       }
       singleRows = [];
     };
@@ -63,7 +63,7 @@ export class RowSender implements RowSink {
     return results;
   }
 
-  private async sendSingle(rows: readonly ImportRow[]): Promise<RowResult[]> {
+  private async sendStandaloneRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
     const validRows = rows.filter(({ parseError }) => parseError === undefined);
     const outcomes = await this.sendValidRows(validRows);
     let next = 0;
@@ -75,9 +75,9 @@ export class RowSender implements RowSink {
     const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
     if (accounts.length > 0) return this.openAccounts(rows, accounts);
     const transfers = rows.flatMap(({ transfer }) => (transfer ? [transfer] : []));
-    const packed = await this.packable.pack(transfers);
-    if (packed === undefined) return this.sendMessages(rows, transfers);
-    return packedResults(rows, await this.client.submitRows(packTransfers(packed)));
+    const packedTransfers = await this.rowPacker.pack(transfers);
+    if (packedTransfers === undefined) return this.sendMessages(rows, transfers);
+    return packedResults(rows, await this.client.submitRows(packTransfers(packedTransfers)));
   }
 
   private async openAccounts(rows: readonly ImportRow[], accounts: readonly AccountInput[]): Promise<RowResult[]> {

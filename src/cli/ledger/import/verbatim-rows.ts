@@ -12,12 +12,12 @@ import { type RowResult, type RowSink } from './row-sender';
 export class VerbatimRows implements RowSink {
   constructor(
     private readonly client: LedgerClient,
-    private readonly next: RowSink,
+    private readonly nextSink: RowSink,
   ) {}
 
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
-    if (rows.length === 0) return this.next.submit(units, isWholeInput);
+    if (rows.length === 0) return this.nextSink.submit(units, isWholeInput);
     const probes = rows.flatMap(({ transfer, verbatim }) =>
       transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
     );
@@ -29,7 +29,7 @@ export class VerbatimRows implements RowSink {
       ...unit,
       rows: unit.rows.map((row) => withKnownIds(row, existingIds)),
     }));
-    return this.next.submit(await this.withKnownTransactions(unitsWithKnownIds), isWholeInput);
+    return this.nextSink.submit(await this.withKnownTransactions(unitsWithKnownIds), isWholeInput);
   }
 
   /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */

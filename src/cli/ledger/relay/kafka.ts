@@ -76,7 +76,7 @@ class KafkaBroker implements Broker {
   private producer: Producer | undefined;
   private readonly sizes = new BatchSizes();
   /** Messages that the broker has acknowledged. A retry skips them. */
-  private readonly stored = new WeakSet<RelayedMessage>();
+  private readonly storedMessages = new WeakSet<RelayedMessage>();
   /** Kafka's default partitioner, so that a key lands in the same partition as with Kafka's own clients. */
   private readonly partitionByKey = Partitioners.DefaultPartitioner();
 
@@ -90,13 +90,14 @@ class KafkaBroker implements Broker {
     if (performance.now() - this.metadata.readAt > MAX_METADATA_AGE_MS) {
       this.metadata = await withAdmin(this.kafka, (admin) => readMetadata(admin, this.topic));
     }
-    const queues = this.groupByPartition(messages.filter((message) => !this.stored.has(message)));
+    const queues = this.groupByPartition(messages.filter((message) => !this.storedMessages.has(message)));
     for (;;) {
       const batches = this.sizes.nextRequest(queues);
       if (batches.length === 0) return;
       if (!(await this.sendRequest(batches))) continue;
       for (const batch of batches) {
-        for (const message of queues.get(batch.partition)!.splice(0, batch.messages.length)) this.stored.add(message);
+        for (const message of queues.get(batch.partition)!.splice(0, batch.messages.length))
+          this.storedMessages.add(message);
       }
     }
   }

@@ -22,20 +22,24 @@ const CONCURRENT_READS = 32;
  */
 export async function storedLegacyIds(streams: StreamAPI, stream: string, subject: string): Promise<Set<string>> {
   const ids = new Set<string>();
-  const last = await streams.getMessage(stream, { last_by_subj: subject }).catch((error: unknown) => {
+  const lastMessage = await streams.getMessage(stream, { last_by_subj: subject }).catch((error: unknown) => {
     // An account that imports only part of the JetStream API gets a "no responders" error instead of a permission
     // error.
     if (deniedOperation(error) === 'publish' || causeOf(error, errors.NoRespondersError)) return null;
     throw error;
   });
-  if (last === null || legacyIdOf(last) === undefined) return ids;
-  const first = Math.max(1, last.seq - MAX_MESSAGES + 1);
-  const cutoffMs = last.time.getTime() - MAX_AGE_MS;
+  if (lastMessage === null || legacyIdOf(lastMessage) === undefined) return ids;
+  const firstSequence = Math.max(1, lastMessage.seq - MAX_MESSAGES + 1);
+  const cutoffMs = lastMessage.time.getTime() - MAX_AGE_MS;
   let bytes = 0;
-  for (let newest = last.seq; newest >= first && bytes < MAX_BYTES; newest -= CONCURRENT_READS) {
-    const length = Math.min(CONCURRENT_READS, newest - first + 1);
-    const reads = Array.from({ length }, (_, i) => streams.getMessage(stream, { seq: newest - i }));
-    for (const message of await Promise.all(reads)) {
+  for (
+    let newestSequence = lastMessage.seq;
+    newestSequence >= firstSequence && bytes < MAX_BYTES;
+    newestSequence -= CONCURRENT_READS
+  ) {
+    const length = Math.min(CONCURRENT_READS, newestSequence - firstSequence + 1);
+    const pendingReads = Array.from({ length }, (_, i) => streams.getMessage(stream, { seq: newestSequence - i }));
+    for (const message of await Promise.all(pendingReads)) {
       if (message === null) continue;
       if (message.time.getTime() < cutoffMs) return ids;
       bytes += message.data.length;

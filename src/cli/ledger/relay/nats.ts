@@ -59,11 +59,14 @@ async function findStream(streams: StreamAPI, subject: string): Promise<string |
   try {
     return await streams.find(subject);
   } catch (error) {
-    const denied = deniedOperation(error);
-    if (denied === 'publish') return undefined;
-    throw new Error(denied === 'subscription' ? INBOX_PERMISSION_ADVICE : noStreamMessage(subject, errorText(error)), {
-      cause: error,
-    });
+    const deniedAction = deniedOperation(error);
+    if (deniedAction === 'publish') return undefined;
+    throw new Error(
+      deniedAction === 'subscription' ? INBOX_PERMISSION_ADVICE : noStreamMessage(subject, errorText(error)),
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -85,7 +88,7 @@ class NatsBroker implements Broker {
    * Messages that the broker has acknowledged. A retry skips these messages, because the retry may happen after the
    * stream's duplicate window has passed.
    */
-  private readonly stored = new WeakSet<RelayedMessage>();
+  private readonly storedMessages = new WeakSet<RelayedMessage>();
 
   constructor(
     private readonly connection: NatsConnection,
@@ -107,9 +110,11 @@ class NatsBroker implements Broker {
       );
     }
     const legacyIds = (this.legacyIds ??= await this.readLegacyIds());
-    for (const message of messages) if (legacyIds.delete(message.id)) this.stored.add(message);
-    const unsent = messages.filter((message) => !this.stored.has(message));
-    const results = await Promise.allSettled(Array.from(groupByKey(unsent), (queue) => this.sendInOrder(queue)));
+    for (const message of messages) if (legacyIds.delete(message.id)) this.storedMessages.add(message);
+    const unsentMessages = messages.filter((message) => !this.storedMessages.has(message));
+    const results = await Promise.allSettled(
+      Array.from(groupByKey(unsentMessages), (queue) => this.sendInOrder(queue)),
+    );
     const failures = results.flatMap((result): unknown[] => (result.status === 'rejected' ? [result.reason] : []));
     if (failures.length > 0) throw failures.find((error) => error instanceof RefusedMessage) ?? failures[0];
   }
@@ -130,7 +135,7 @@ class NatsBroker implements Broker {
       await this.jetStream.publish(subject, message.value, { msgID, headers }).catch((error: unknown) => {
         throw this.explain(error, message);
       });
-      this.stored.add(message);
+      this.storedMessages.add(message);
     }
   }
 
@@ -149,9 +154,9 @@ class NatsBroker implements Broker {
 
   /** Returns advice for a permanent error, or undefined if the error may be temporary. */
   private adviceFor(error: unknown): string | undefined {
-    const denied = deniedOperation(error);
-    if (denied === 'publish') return `Allow this user to publish to "${this.destination.subject}".`;
-    if (denied === 'subscription') return INBOX_PERMISSION_ADVICE;
+    const deniedAction = deniedOperation(error);
+    if (deniedAction === 'publish') return `Allow this user to publish to "${this.destination.subject}".`;
+    if (deniedAction === 'subscription') return INBOX_PERMISSION_ADVICE;
     if (error instanceof errors.InvalidSubjectError) return 'Give a --subject without spaces.';
     if (error instanceof errors.InvalidArgumentError && error.message.includes('max_payload')) {
       return `The server takes ${this.connection.info?.max_payload} bytes, including headers: raise max_payload.`;

@@ -11,8 +11,8 @@ export class HistoryFile {
   private readonly path: string;
 
   constructor(environment: Terminal['environment']) {
-    const state = environment['XDG_STATE_HOME'] ?? join(environment['HOME'] ?? homedir(), '.local', 'state');
-    this.path = join(state, 'ledger-node', 'history');
+    const stateFolder = environment['XDG_STATE_HOME'] ?? join(environment['HOME'] ?? homedir(), '.local', 'state');
+    this.path = join(stateFolder, 'ledger-node', 'history');
   }
 
   /** Returns the stored lines, newest first, as readline expects. */

@@ -31,7 +31,7 @@ export function continuesSql(line: string): boolean {
 
 export function splitSql(text: string): SplitSql {
   let depth = 0;
-  let last = '';
+  let lastToken = '';
   let hasQuery = !/^with\b/i.test(text);
   for (const { 0: token, groups, index } of text.matchAll(TOKEN_PATTERN)) {
     if (groups?.['open'] !== undefined) return { sql: text, rest: undefined, isIncomplete: true };
@@ -39,7 +39,11 @@ export function splitSql(text: string): SplitSql {
     if (token === '(') depth++;
     if (token === ')') depth--;
     if (depth === 0 && /^(?:select|values|table)$/i.test(token)) hasQuery = true;
-    if (!/^(?:--|\/\*)/.test(token)) last = token;
+    if (!/^(?:--|\/\*)/.test(token)) lastToken = token;
   }
-  return { sql: text, rest: undefined, isIncomplete: depth > 0 || !hasQuery || NON_FINAL_TOKEN_PATTERN.test(last) };
+  return {
+    sql: text,
+    rest: undefined,
+    isIncomplete: depth > 0 || !hasQuery || NON_FINAL_TOKEN_PATTERN.test(lastToken),
+  };
 }

@@ -60,9 +60,9 @@ export class StatementReader {
   }
 
   private takeCommand(): Statement | undefined {
-    const split = splitCommand(this.text);
-    if (split) this.text = split.rest;
-    return split && { words: split.words };
+    const splitLine = splitCommand(this.text);
+    if (splitLine) this.text = splitLine.rest;
+    return splitLine && { words: splitLine.words };
   }
 
   private async takeSql(): Promise<Statement | undefined> {

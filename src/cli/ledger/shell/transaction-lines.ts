@@ -2,7 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { type TransferInput } from '../../../client';
 import { normaliseAmount } from '../../../ledger/commands/amounts';
-import { addTransferKinds, type SendTransfer } from '../commands/kinds-of-transfers';
+import { addTransferKinds, type TransferSubmitter } from '../commands/kinds-of-transfers';
 import { UsageError } from '../terminal';
 
 const COMMANDS = ['transfer', 'hold', 'post', 'void', 'adjust', 'reverse'];
@@ -32,7 +32,7 @@ function withLedgerOption(words: readonly string[]): readonly string[] {
 
 async function parse(words: readonly string[]): Promise<TransferInput> {
   const transfers: TransferInput[] = [];
-  const collect: SendTransfer = (transfer, { dryRun }) => {
+  const collect: TransferSubmitter = (transfer, { dryRun }) => {
     if (dryRun === true) throw new UsageError('--dry-run is for the whole transaction: write commit --dry-run');
     transfers.push(transfer);
     return Promise.resolve();

@@ -6,7 +6,7 @@ import type { Configuration, Entry } from '../types';
  * Appends a new entry in this leader's term. If the entry holds a configuration, that configuration takes effect at
  * once (4.1).
  */
-export function appendOwn(
+export function appendAsLeader(
   r: RaftState,
   kind: number,
   payload: readonly Buffer[],
@@ -15,14 +15,14 @@ export function appendOwn(
 ): Entry {
   invariant(r.isLeader, () => `A ${r.role} cannot create an entry of term ${r.term}; only the leader may.`);
   const index = r.log.lastIndex + 1;
-  const sealed = r.options.seal(kind, index, r.term, r.log.commit, payload, count);
+  const sealedEntry = r.options.seal(kind, index, r.term, r.log.commit, payload, count);
   invariant(
-    sealed.index === index && sealed.term === r.term && sealed.kind === kind,
+    sealedEntry.index === index && sealedEntry.term === r.term && sealedEntry.kind === kind,
     () =>
       `Entry ${index} of term ${r.term} and kind ${kind} was expected, ` +
-      `but seal() returned entry ${sealed.index} of term ${sealed.term} and kind ${sealed.kind}.`,
+      `but seal() returned entry ${sealedEntry.index} of term ${sealedEntry.term} and kind ${sealedEntry.kind}.`,
   );
-  const entry: Entry = configuration === undefined ? sealed : { ...sealed, config: configuration };
+  const entry: Entry = configuration === undefined ? sealedEntry : { ...sealedEntry, config: configuration };
   r.log.append(entry);
   // A configuration entry does not count towards the limit on uncommitted bytes, because a membership change may be
   // needed to restore a majority.

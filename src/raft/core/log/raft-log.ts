@@ -22,7 +22,7 @@ export class RaftLog {
   /** Entries up to this index are on this node's disk. */
   durable: number;
   /** Entries for the next Ready. */
-  private pending: Entry[] = [];
+  private pendingEntries: Entry[] = [];
   private truncateFrom: number | undefined;
   /** The last index that the replica's log must have after the replica has executed the last Ready. */
   private expectedLastIndex: number | undefined;
@@ -50,7 +50,7 @@ export class RaftLog {
   }
 
   get lastIndex(): number {
-    return this.pending.at(-1)?.index ?? this.view.lastIndex;
+    return this.pendingEntries.at(-1)?.index ?? this.view.lastIndex;
   }
 
   get lastTerm(): number {
@@ -58,7 +58,7 @@ export class RaftLog {
   }
 
   get hasPending(): boolean {
-    return this.pending.length > 0;
+    return this.pendingEntries.length > 0;
   }
 
   /**
@@ -66,9 +66,9 @@ export class RaftLog {
    * log.
    */
   termAt(index: number): number | undefined {
-    const first = this.pending[0];
+    const first = this.pendingEntries[0];
     if (first === undefined || index < first.index) return this.view.termAt(index);
-    return this.pending[index - first.index]?.term;
+    return this.pendingEntries[index - first.index]?.term;
   }
 
   /** Like termAt, for an entry that must exist. */
@@ -96,7 +96,7 @@ export class RaftLog {
       entry.index === this.lastIndex + 1,
       () => `Entry ${entry.index} cannot be appended to a log that ends at ${this.lastIndex}.`,
     );
-    this.pending.push(entry);
+    this.pendingEntries.push(entry);
   }
 
   /** Replaces the end of a follower's log with `entries`, starting at the index of `entries[0]`. */
@@ -107,9 +107,9 @@ export class RaftLog {
       () =>
         `Cannot replace the log from entry ${from} on: it ends at ${this.lastIndex} and is committed up to ${this.commit}.`,
     );
-    const first = this.pending[0]?.index ?? this.view.lastIndex + 1;
+    const first = this.pendingEntries[0]?.index ?? this.view.lastIndex + 1;
     if (from < first) this.truncateFrom = from;
-    this.pending = [...this.pending.slice(0, Math.max(0, from - first)), ...entries];
+    this.pendingEntries = [...this.pendingEntries.slice(0, Math.max(0, from - first)), ...entries];
     this.durable = Math.min(this.durable, from - 1);
   }
 
@@ -118,9 +118,9 @@ export class RaftLog {
    * again.
    */
   takeChanges(): LogChanges {
-    if (this.pending.length > 0) this.expectedLastIndex = this.lastIndex;
-    const changes = { truncateFrom: this.truncateFrom, entries: this.pending };
-    this.pending = [];
+    if (this.pendingEntries.length > 0) this.expectedLastIndex = this.lastIndex;
+    const changes = { truncateFrom: this.truncateFrom, entries: this.pendingEntries };
+    this.pendingEntries = [];
     this.truncateFrom = undefined;
     return changes;
   }
@@ -141,7 +141,7 @@ export class RaftLog {
    * with entries from the replica's log.
    */
   entries(from: number, maxBytes: number, maxCount: number): readonly Entry[] | undefined {
-    const first = this.pending[0];
+    const first = this.pendingEntries[0];
     if (first === undefined || from < first.index) {
       // The replica's log may still show entries that a pending truncation removes.
       const countLimit = first === undefined ? maxCount : Math.min(maxCount, first.index - from);
@@ -154,11 +154,11 @@ export class RaftLog {
     }
     const start = from - first.index;
     let end = start;
-    for (let bytes = 0; end < this.pending.length && end - start < maxCount; end++) {
-      bytes += this.pending[end]?.data.length ?? 0;
+    for (let bytes = 0; end < this.pendingEntries.length && end - start < maxCount; end++) {
+      bytes += this.pendingEntries[end]?.data.length ?? 0;
       if (bytes > maxBytes && end > start) break;
     }
-    return this.pending.slice(start, end);
+    return this.pendingEntries.slice(start, end);
   }
 
   commitTo(index: number): void {
@@ -185,10 +185,12 @@ export class RaftLog {
   /** Called after the replica's log was emptied and set to continue after the last entry of a snapshot. */
   resetTo(snapshot: LogPosition): void {
     invariant(
-      this.pending.length === 0 && this.view.lastIndex === snapshot.index && this.has(snapshot.index, snapshot.term),
+      this.pendingEntries.length === 0 &&
+        this.view.lastIndex === snapshot.index &&
+        this.has(snapshot.index, snapshot.term),
       () =>
         `A snapshot at ${snapshot.index} (term ${snapshot.term}) was installed, but the log ends at ${this.view.lastIndex}` +
-        ` (term ${this.view.termAt(this.view.lastIndex)}) with ${this.pending.length} entries waiting.`,
+        ` (term ${this.view.termAt(this.view.lastIndex)}) with ${this.pendingEntries.length} entries waiting.`,
     );
     this.commit = this.applied = this.handedOver = this.durable = snapshot.index;
     this.expectedLastIndex = undefined;

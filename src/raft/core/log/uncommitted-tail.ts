@@ -4,15 +4,15 @@
  */
 export class UncommittedTail {
   /** Sizes of the entries after `base`, in order of their indexes. */
-  private sizes: number[] = [];
-  private released = 0;
-  private base = 0;
-  private total = 0;
+  private entrySizes: number[] = [];
+  private releasedCount = 0;
+  private baseIndex = 0;
+  private totalBytes = 0;
 
   constructor(private readonly maxBytes: number) {}
 
   get bytes(): number {
-    return this.total;
+    return this.totalBytes;
   }
 
   /**
@@ -20,35 +20,35 @@ export class UncommittedTail {
    * uncommitted, because otherwise it could never succeed.
    */
   hasCapacityFor(bytes: number): boolean {
-    return this.total === 0 || this.total + bytes <= this.maxBytes;
+    return this.totalBytes === 0 || this.totalBytes + bytes <= this.maxBytes;
   }
 
   /** Starts counting for a new leader, whose entries begin after `index`. */
   reset(index: number): void {
-    this.sizes = [];
-    this.released = 0;
-    this.base = index;
-    this.total = 0;
+    this.entrySizes = [];
+    this.releasedCount = 0;
+    this.baseIndex = index;
+    this.totalBytes = 0;
   }
 
   /**
    * Counts a new entry. Call this for every entry, and pass 0 bytes for an entry that does not count towards the limit.
    */
   add(bytes: number): void {
-    this.sizes.push(bytes);
-    this.total += bytes;
+    this.entrySizes.push(bytes);
+    this.totalBytes += bytes;
   }
 
   committedTo(index: number): void {
-    const upTo = Math.min(index - this.base, this.sizes.length);
-    while (this.released < upTo) {
-      this.total -= this.sizes[this.released] ?? 0;
-      this.released += 1;
+    const releaseCount = Math.min(index - this.baseIndex, this.entrySizes.length);
+    while (this.releasedCount < releaseCount) {
+      this.totalBytes -= this.entrySizes[this.releasedCount] ?? 0;
+      this.releasedCount += 1;
     }
-    if (this.released > 0 && (this.released === this.sizes.length || this.released >= 1024)) {
-      this.sizes.splice(0, this.released);
-      this.base += this.released;
-      this.released = 0;
+    if (this.releasedCount > 0 && (this.releasedCount === this.entrySizes.length || this.releasedCount >= 1024)) {
+      this.entrySizes.splice(0, this.releasedCount);
+      this.baseIndex += this.releasedCount;
+      this.releasedCount = 0;
     }
   }
 }

@@ -5,8 +5,8 @@ import {
   isMember,
   isVoter,
   MAX_MEMBERS,
-  MAX_REMOVED,
-  withRemoved,
+  MAX_REMOVED_SERVERS,
+  removedServersField,
 } from './configuration';
 import { invariant } from '../errors';
 import type { Configuration, ConfigurationChange, ConfigurationRefusal, NodeId, Server } from '../types';
@@ -44,7 +44,7 @@ export function leaveJoint(from: Configuration): Configuration {
 }
 
 /** Returns the servers that this change turns into voters. They must have caught up first. */
-export function promotedBy(from: Configuration, change: ConfigurationChange): NodeId[] {
+export function nodesPromotedBy(from: Configuration, change: ConfigurationChange): NodeId[] {
   if (change.type === 'promote') return [change.id];
   if (change.type === 'setVoters') return change.voters.filter((id) => !isVoter(from, id));
   return [];
@@ -86,14 +86,14 @@ function withoutServer(from: Configuration, id: NodeId): Configuration {
     votersOutgoing: [],
     learners: from.learners.filter((other) => other !== id),
     servers: from.servers.filter((other) => other.id !== id),
-    ...withRemoved(from.removed),
+    ...removedServersField(from.removed),
   };
 }
 
 function withPermanentRemoval(from: Configuration, id: NodeId): Configuration {
   const name = from.servers.find((server) => server.id === id)?.name ?? '';
   const removed = [...(from.removed ?? []), { id, name }];
-  return { ...withoutServer(from, id), removed: removed.slice(-MAX_REMOVED) };
+  return { ...withoutServer(from, id), removed: removed.slice(-MAX_REMOVED_SERVERS) };
 }
 
 function withReadmission(from: Configuration, name: string): Configuration | InvalidChange {

@@ -4,7 +4,7 @@ import type { Configuration, NodeId, RemovedServer, Server } from '../types';
 export const MAX_MEMBERS = 64;
 
 /** Maximum number of permanently removed servers that a configuration remembers. */
-export const MAX_REMOVED = 64;
+export const MAX_REMOVED_SERVERS = 64;
 
 const NODE_ID_PATTERN = /^[0-9a-f]{16}$/;
 /** Maximum length of a name or address, so that a corrupt payload cannot exhaust memory. */
@@ -56,7 +56,7 @@ export function encodeConfiguration(configuration: Configuration): Buffer {
       votersOutgoing: canonical.votersOutgoing,
       learners: canonical.learners,
       servers: canonical.servers.map(({ id, name, rpcAddr }) => ({ id, name, rpcAddr })),
-      ...withRemoved(canonical.removed?.map(({ id, name }) => ({ id, name }))),
+      ...removedServersField(canonical.removed?.map(({ id, name }) => ({ id, name }))),
     }),
   );
 }
@@ -75,7 +75,7 @@ export function decodeConfiguration(bytes: Buffer): Configuration {
     votersOutgoing: idList(parsed, 'votersOutgoing'),
     learners: idList(parsed, 'learners'),
     servers: serverList(parsed['servers']),
-    ...withRemoved(removedList(parsed['removed'])),
+    ...removedServersField(removedList(parsed['removed'])),
   });
   const problem = configurationProblem(configuration);
   if (problem !== undefined) throw new ConfigurationFormatError(problem);
@@ -92,7 +92,7 @@ export function canonicalConfiguration(configuration: Configuration): Configurat
     votersOutgoing: [...configuration.votersOutgoing].sort(),
     learners: [...configuration.learners].sort(),
     servers: [...configuration.servers].sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0)),
-    ...withRemoved(configuration.removed),
+    ...removedServersField(configuration.removed),
   };
 }
 
@@ -100,7 +100,7 @@ export function canonicalConfiguration(configuration: Configuration): Configurat
  * Returns the `removed` field of a configuration. An empty list is omitted, so that a configuration without removed
  * servers has the same encoding in every program version.
  */
-export function withRemoved(removed: readonly RemovedServer[] | undefined): Pick<Configuration, 'removed'> {
+export function removedServersField(removed: readonly RemovedServer[] | undefined): Pick<Configuration, 'removed'> {
   return removed === undefined || removed.length === 0 ? {} : { removed };
 }
 
@@ -114,8 +114,8 @@ export function configurationProblem(configuration: Configuration): string | und
     [servers.map((server) => server.id), 'servers'],
     [(configuration.removed ?? []).map((server) => server.id), 'removed'],
   ] as const) {
-    const invalid = list.find((id) => !isNodeId(id));
-    if (invalid !== undefined) return `The id "${invalid}" in ${name} is not 16 lower-case hex digits.`;
+    const invalidId = list.find((id) => !isNodeId(id));
+    if (invalidId !== undefined) return `The id "${invalidId}" in ${name} is not 16 lower-case hex digits.`;
     if (new Set(list).size !== list.length) return `The list ${name} of the configuration names a server twice.`;
   }
   if (voters.length === 0 && (votersOutgoing.length > 0 || learners.length > 0)) {
@@ -129,10 +129,10 @@ export function configurationProblem(configuration: Configuration): string | und
   const unlistedMember = members.find((id) => !serverIds.has(id));
   if (unlistedMember !== undefined) return `Server ${unlistedMember} is a member but has no name and address.`;
   if (serverIds.size !== members.length) return 'The configuration names a server that is not a member.';
-  const readmitted = configuration.removed?.find(({ id }) => serverIds.has(id));
-  if (readmitted) return `Server ${readmitted.id} is both a member and removed.`;
-  if ((configuration.removed?.length ?? 0) > MAX_REMOVED) {
-    return `The configuration has ${configuration.removed?.length} removed servers; at most ${MAX_REMOVED} are allowed.`;
+  const removedYetListedServer = configuration.removed?.find(({ id }) => serverIds.has(id));
+  if (removedYetListedServer) return `Server ${removedYetListedServer.id} is both a member and removed.`;
+  if ((configuration.removed?.length ?? 0) > MAX_REMOVED_SERVERS) {
+    return `The configuration has ${configuration.removed?.length} removed servers; at most ${MAX_REMOVED_SERVERS} are allowed.`;
   }
   if (members.length > MAX_MEMBERS)
     return `The configuration has ${members.length} members; at most ${MAX_MEMBERS} are allowed.`;

@@ -43,14 +43,14 @@ export class Membership {
 
   /** Removes the configurations at or after `index`. Returns true if the current configuration changed as a result. */
   truncateFrom(index: number): boolean {
-    const kept = this.history.filter((entry) => entry.index < index);
+    const keptEntries = this.history.filter((entry) => entry.index < index);
     invariant(
-      kept.length > 0,
+      keptEntries.length > 0,
       () => `Cannot truncate from entry ${index}: the configuration in entry ${this.history[0]?.index} is committed.`,
     );
-    const changed = kept.length < this.history.length;
-    this.history = kept;
-    return changed;
+    const hasChanged = keptEntries.length < this.history.length;
+    this.history = keptEntries;
+    return hasChanged;
   }
 
   /** Drops each configuration that was replaced by a newer configuration at or before the index `applied`. */
@@ -67,12 +67,12 @@ export class Membership {
    * was last passed to `compactTo`.
    */
   at(index: number): Configuration {
-    const found = this.history.findLast((entry) => entry.index <= index);
+    const foundEntry = this.history.findLast((entry) => entry.index <= index);
     invariant(
-      found !== undefined,
+      foundEntry !== undefined,
       () => `The configuration at entry ${index} is not kept; the oldest one is from entry ${this.history[0]?.index}.`,
     );
-    return found.configuration;
+    return foundEntry.configuration;
   }
 
   /**
@@ -81,8 +81,8 @@ export class Membership {
    * and commit the removal (4.2.2).
    */
   isVoterSince(commit: number, id: NodeId): boolean {
-    const committed = this.history.findLastIndex((entry) => entry.index <= commit);
-    return this.history.slice(Math.max(0, committed)).some((entry) => isVoter(entry.configuration, id));
+    const lastCommittedPosition = this.history.findLastIndex((entry) => entry.index <= commit);
+    return this.history.slice(Math.max(0, lastCommittedPosition)).some((entry) => isVoter(entry.configuration, id));
   }
 
   private get latest(): ConfigurationEntry {

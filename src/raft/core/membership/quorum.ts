@@ -8,11 +8,11 @@ export type VoteResult = 'won' | 'lost' | 'pending';
  * @param voteOf returns true if the vote was granted, false if it was denied, and undefined if there is no response yet
  */
 export function voteResult(configuration: Configuration, voteOf: (id: NodeId) => boolean | undefined): VoteResult {
-  const incoming = majorityVote(configuration.voters, voteOf);
-  if (configuration.votersOutgoing.length === 0) return incoming;
-  const outgoing = majorityVote(configuration.votersOutgoing, voteOf);
-  if (incoming === 'lost' || outgoing === 'lost') return 'lost';
-  return incoming === 'won' ? outgoing : incoming;
+  const incomingResult = majorityVote(configuration.voters, voteOf);
+  if (configuration.votersOutgoing.length === 0) return incomingResult;
+  const outgoingResult = majorityVote(configuration.votersOutgoing, voteOf);
+  if (incomingResult === 'lost' || outgoingResult === 'lost') return 'lost';
+  return incomingResult === 'won' ? outgoingResult : incomingResult;
 }
 
 /**
@@ -21,28 +21,28 @@ export function voteResult(configuration: Configuration, voteOf: (id: NodeId) =>
  * configuration.
  */
 export function quorumIndex(configuration: Configuration, ackOf: (id: NodeId) => number): number {
-  const incoming = majorityIndex(configuration.voters, ackOf);
-  if (configuration.votersOutgoing.length === 0) return incoming;
-  return Math.min(incoming, majorityIndex(configuration.votersOutgoing, ackOf));
+  const incomingResult = majorityIndex(configuration.voters, ackOf);
+  if (configuration.votersOutgoing.length === 0) return incomingResult;
+  return Math.min(incomingResult, majorityIndex(configuration.votersOutgoing, ackOf));
 }
 
 function majorityVote(voters: readonly NodeId[], voteOf: (id: NodeId) => boolean | undefined): VoteResult {
-  let granted = 0;
-  let missing = 0;
+  let grantedCount = 0;
+  let missingVoteCount = 0;
   for (const id of voters) {
     const vote = voteOf(id);
-    if (vote === undefined) missing += 1;
-    else if (vote) granted += 1;
+    if (vote === undefined) missingVoteCount += 1;
+    else if (vote) grantedCount += 1;
   }
-  const needed = majorityOf(voters.length);
-  if (voters.length === 0 || granted >= needed) return 'won';
-  return granted + missing >= needed ? 'pending' : 'lost';
+  const neededVotes = majorityOf(voters.length);
+  if (voters.length === 0 || grantedCount >= neededVotes) return 'won';
+  return grantedCount + missingVoteCount >= neededVotes ? 'pending' : 'lost';
 }
 
 function majorityIndex(voters: readonly NodeId[], ackOf: (id: NodeId) => number): number {
   if (voters.length === 0) return Number.MAX_SAFE_INTEGER;
-  const acknowledged = voters.map(ackOf).sort(descending);
-  return acknowledged[majorityOf(voters.length) - 1] ?? 0;
+  const acknowledgedIndexes = voters.map(ackOf).sort(descending);
+  return acknowledgedIndexes[majorityOf(voters.length) - 1] ?? 0;
 }
 
 function majorityOf(voters: number): number {

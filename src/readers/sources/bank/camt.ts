@@ -12,7 +12,7 @@ const MAX_DEPTH = 64;
 const MAX_PATHS = 5000;
 const MAX_BALANCES = 1000;
 const CHILD_ELEMENTS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
-const OTHER_MESSAGES: Readonly<Record<string, string>> = {
+const UNSUPPORTED_MESSAGE_TYPES: Readonly<Record<string, string>> = {
   BkToCstmrAcctRptV01: 'a CAMT.052 interim report',
   BkToCstmrAcctRpt: 'a CAMT.052 interim report',
   BkToCstmrDbtCdtNtfctn: 'a CAMT.054 notification',
@@ -75,10 +75,10 @@ class CamtReader implements XmlVisitor {
     const parent = this.path.at(-1);
     if (this.path.push(name) > MAX_DEPTH) throw new BankFileError(line, 'the elements are nested too deeply');
     this.value = '';
-    if (Object.hasOwn(OTHER_MESSAGES, name)) {
+    if (Object.hasOwn(UNSUPPORTED_MESSAGE_TYPES, name)) {
       throw new BankFileError(
         line,
-        `this is ${OTHER_MESSAGES[name]}, not a statement; import the CAMT.053 of that day`,
+        `this is ${UNSUPPORTED_MESSAGE_TYPES[name]}, not a statement; import the CAMT.053 of that day`,
       );
     }
     const currency = attributes['Ccy'];
@@ -147,17 +147,17 @@ class Statement {
   end(): void {
     this.open();
     // A statement that is split into pages has interim balances between the pages.
-    const interimBalances = this.ofType('ITBD').slice(this.ofType('OPBD', 'PRCD').length > 0 ? 0 : 1);
-    this.balance('closing', this.ofType('CLBD').at(-1) ?? interimBalances.at(-1));
+    const interimBalances = this.balancesOfType('ITBD').slice(this.balancesOfType('OPBD', 'PRCD').length > 0 ? 0 : 1);
+    this.balance('closing', this.balancesOfType('CLBD').at(-1) ?? interimBalances.at(-1));
     if (this.summary && this.options.checksSums && !this.hasMemos) this.checkSummary(this.summary);
   }
 
   private open(): void {
-    if (!this.isOpened) this.balance('opening', this.ofType('OPBD', 'PRCD', 'ITBD')[0]);
+    if (!this.isOpened) this.balance('opening', this.balancesOfType('OPBD', 'PRCD', 'ITBD')[0]);
     this.isOpened = true;
   }
 
-  private ofType(...types: readonly string[]): StatementChild[] {
+  private balancesOfType(...types: readonly string[]): StatementChild[] {
     return types.flatMap((type) =>
       this.balances.filter((candidate) => candidate.get('Tp/CdOrPrtry/Cd', 'Tp/Cd') === type),
     );
@@ -212,21 +212,21 @@ class Statement {
   }
 
   private closingDate(): string | undefined {
-    return this.ofType('CLBD', 'ITBD')[0]?.get('Dt/Dt', 'Dt/DtTm');
+    return this.balancesOfType('CLBD', 'ITBD')[0]?.get('Dt/Dt', 'Dt/DtTm');
   }
 
   private checkSummary(summary: StatementChild): void {
     const { credits, debits } = this;
-    const all = { count: credits.count + debits.count, sum: credits.sum.plus(debits.sum) };
+    const combinedTally = { count: credits.count + debits.count, sum: credits.sum.plus(debits.sum) };
     for (const [path, description, { count, sum }] of [
-      ['TtlNtries', 'entries', all],
+      ['TtlNtries', 'entries', combinedTally],
       ['TtlCdtNtries', 'credits', credits],
       ['TtlDbtNtries', 'debits', debits],
     ] as const) {
-      const number = summary.get(`${path}/NbOfNtries`);
+      const statedEntryCount = summary.get(`${path}/NbOfNtries`);
       const total = summary.get(`${path}/Sum`);
-      if (number !== undefined && Number(number) !== count) {
-        throw mismatch(summary, `${number} ${description}, but there are ${count}`);
+      if (statedEntryCount !== undefined && Number(statedEntryCount) !== count) {
+        throw mismatchError(summary, `${statedEntryCount} ${description}, but there are ${count}`);
       }
       // Some banks report credits minus debits as the sum of all entries.
       const sums = path === 'TtlNtries' ? [sum, credits.sum.minus(debits.sum).abs()] : [sum];
@@ -234,12 +234,12 @@ class Statement {
         total !== undefined &&
         !(/^-?\d*\.?\d+$/.test(total) && sums.some((candidate) => candidate.equals(total.replace('-', ''))))
       ) {
-        throw mismatch(summary, `${description} of ${total}, but they add up to ${formatDecimal(sum)}`);
+        throw mismatchError(summary, `${description} of ${total}, but they add up to ${formatDecimal(sum)}`);
       }
     }
   }
 }
 
-function mismatch({ line }: StatementChild, description: string): BankFileError {
+function mismatchError({ line }: StatementChild, description: string): BankFileError {
   return new BankFileError(line, `the summary has ${description}; --ignore-balances imports the file anyway`);
 }

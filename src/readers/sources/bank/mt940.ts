@@ -38,7 +38,7 @@ class Mt940Reader {
   private field: Field | undefined;
   private account = '';
   /** Opening balance of the current statement. Cleared when the statement's closing balance is read. */
-  private opening: BankRow | undefined;
+  private openingBalanceRow: BankRow | undefined;
   private entry: { readonly field: Field; details: string } | undefined;
   private hasStatement = false;
 
@@ -47,7 +47,7 @@ class Mt940Reader {
     const text = rawText.replace(/^[\p{Cc}\ufeff]+|\p{Cc}+$/gu, '').replace(/^.*\{4:(?=:|$)/, '');
     const [prefix = '', tag] = TAG_PATTERN.exec(text) ?? [];
     const { field } = this;
-    if (tag === undefined || (this.opening && field?.tag === '86' && TIME_LIKE_TAG.test(tag))) {
+    if (tag === undefined || (this.openingBalanceRow && field?.tag === '86' && TIME_LIKE_TAG.test(tag))) {
       if (field && field.text.length < MAX_TEXT_LENGTH) field.text += `\n${text}`;
       return;
     }
@@ -57,7 +57,7 @@ class Mt940Reader {
 
   end(): void {
     if (this.field) this.processField(this.field);
-    if (this.opening) throw unclosedStatementError(this.opening);
+    if (this.openingBalanceRow) throw unclosedStatementError(this.openingBalanceRow);
     if (!this.hasStatement) throw new BankFileError(1, 'the file has no statement with an opening balance (:60F:)');
   }
 
@@ -67,31 +67,36 @@ class Mt940Reader {
       if (this.entry && this.entry.details.length < MAX_TEXT_LENGTH) this.entry.details += `${text}\n`;
       return;
     }
-    if (this.entry && this.opening) this.rows.push(paymentOf(this.entry.field, this.entry.details, this.opening));
+    if (this.entry && this.openingBalanceRow)
+      this.rows.push(paymentOf(this.entry.field, this.entry.details, this.openingBalanceRow));
     this.entry = undefined;
     if (tag === '34F' || (tag.startsWith('90') && !this.hasStatement)) {
       throw new BankFileError(line, 'this is an MT942 interim report, which has no balances; import the statement');
     }
-    if (this.opening && /^(?:2|60)/.test(tag)) throw unclosedStatementError(this.opening);
-    if (!this.opening && /^6[12]/.test(tag)) throw new BankFileError(line, `:${tag}: has no opening balance before it`);
+    if (this.openingBalanceRow && /^(?:2|60)/.test(tag)) throw unclosedStatementError(this.openingBalanceRow);
+    if (!this.openingBalanceRow && /^6[12]/.test(tag))
+      throw new BankFileError(line, `:${tag}: has no opening balance before it`);
     if (tag.startsWith('25')) this.account = firstLine(text);
     else if (tag === '61') this.entry = { field, details: '' };
-    else if (tag.startsWith('60')) this.rows.push((this.opening = this.balance(field, 'opening')));
+    else if (tag.startsWith('60')) this.rows.push((this.openingBalanceRow = this.balance(field, 'opening')));
     else if (tag.startsWith('62')) {
       this.rows.push(this.balance(field, 'closing'));
-      this.opening = undefined;
+      this.openingBalanceRow = undefined;
       this.hasStatement = true;
     }
   }
 
   private balance({ line, text }: Field, type: 'opening' | 'closing'): BankRow {
     const rawText = firstLine(text).replace(/-\}?.*$/, '');
-    const [, mark, currency = this.opening?.currency, amount] = BALANCE_PATTERN.exec(rawText) ?? [];
+    const [, mark, currency = this.openingBalanceRow?.currency, amount] = BALANCE_PATTERN.exec(rawText) ?? [];
     if (amount === undefined || currency === undefined) {
       throw new BankFileError(line, `${JSON.stringify(rawText)} is not a balance such as C250131EUR1234,56`);
     }
-    if (this.opening && currency !== this.opening.currency) {
-      throw new BankFileError(line, `the closing balance is in ${currency}, the opening in ${this.opening.currency}`);
+    if (this.openingBalanceRow && currency !== this.openingBalanceRow.currency) {
+      throw new BankFileError(
+        line,
+        `the closing balance is in ${currency}, the opening in ${this.openingBalanceRow.currency}`,
+      );
     }
     return { line, type, account: this.account, currency, amount: decimalOf(amount, mark === 'D') };
   }
@@ -145,8 +150,8 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
  * of the month.
  */
 function dateOf(year: number, month: string, day: string): string {
-  const last = new Date(Date.UTC(year, 2, 0)).getUTCDate();
-  return `${year}-${month}-${month === '02' && Number(day) <= 30 && Number(day) > last ? last : day}`;
+  const lastDayOfFebruary = new Date(Date.UTC(year, 2, 0)).getUTCDate();
+  return `${year}-${month}-${month === '02' && Number(day) <= 30 && Number(day) > lastDayOfFebruary ? lastDayOfFebruary : day}`;
 }
 
 /** Parses the details of an entry. German banks divide them into subfields such as `?20`; other banks use free text. */

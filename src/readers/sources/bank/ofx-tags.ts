@@ -23,26 +23,26 @@ export async function* ofxTags(input: Readable): AsyncGenerator<OfxTag[]> {
   let rest = { text: '', line: 1 };
   for await (const part of input as AsyncIterable<Buffer>) {
     const text = rest.text + decoder.decode(part, { stream: true });
-    const tags = tagsIn(text, rest.line);
+    const tags = parseTags(text, rest.line);
     // Hold back the last tag, because its value may continue in the next part of the input.
-    const last = tags.pop();
-    rest = last ? { text: text.slice(last.at), line: last.line } : { text, line: rest.line };
+    const lastTag = tags.pop();
+    rest = lastTag ? { text: text.slice(lastTag.at), line: lastTag.line } : { text, line: rest.line };
     if (rest.text.length > MAX_TAG_LENGTH) throw new BankFileError(rest.line, 'a value has more than 1 MiB');
     yield tags;
   }
-  yield tagsIn(rest.text + decoder.decode(), rest.line);
+  yield parseTags(rest.text + decoder.decode(), rest.line);
 }
 
-function tagsIn(text: string, firstLine: number): (OfxTag & { readonly at: number })[] {
+function parseTags(text: string, firstLine: number): (OfxTag & { readonly at: number })[] {
   const tags: { name: string; line: number; value: string; at: number }[] = [];
   let line = firstLine;
-  let nextBreak = text.indexOf('\n');
+  let nextLineBreak = text.indexOf('\n');
   let end = 0;
   for (const { 0: whole, 1: data = '', 2: name, index } of text.matchAll(TOKEN_PATTERN)) {
-    const open = tags.at(-1);
-    if (open) open.value += decodeEntities(text.slice(end, index)) + data;
+    const currentTag = tags.at(-1);
+    if (currentTag) currentTag.value += decodeEntities(text.slice(end, index)) + data;
     end = index + whole.length;
-    for (; nextBreak >= 0 && nextBreak < index; nextBreak = text.indexOf('\n', nextBreak + 1)) line++;
+    for (; nextLineBreak >= 0 && nextLineBreak < index; nextLineBreak = text.indexOf('\n', nextLineBreak + 1)) line++;
     if (name !== undefined) tags.push({ name: name.toUpperCase(), line, value: '', at: index });
   }
   for (const tag of tags) tag.value = tag.value.trim();

@@ -32,8 +32,8 @@ export async function* ofxRows(input: Readable, options: BankOptions): AsyncGene
 class OfxReader {
   readonly rows: BankRow[] = [];
   private statement: { account: string; currency: string } | undefined;
-  private open: Aggregate | undefined;
-  private last: OfxTag | undefined;
+  private openAggregate: Aggregate | undefined;
+  private lastTag: OfxTag | undefined;
   private hasStatement = false;
   private hasMinus = false;
   private signError: BankFileError | undefined;
@@ -41,14 +41,15 @@ class OfxReader {
   constructor(private readonly options: BankOptions) {}
 
   tag(tag: OfxTag): void {
-    const { name, line, value } = (this.last = tag);
-    const { open, statement } = this;
-    if (open && name === `/${open.name}`) return this.close(open);
-    if (AGGREGATE_TAGS.has(name) || (open && name === '/BANKTRANLIST')) {
-      if (open) throw new BankFileError(open.line, `${open.name} has no end tag`);
-      this.open = { name, line, values: new Map() };
-    } else if (open) {
-      if (!open.values.has(name) && open.values.size < MAX_VALUES) open.values.set(name, value);
+    const { name, line, value } = (this.lastTag = tag);
+    const { openAggregate, statement } = this;
+    if (openAggregate && name === `/${openAggregate.name}`) return this.closeAggregate(openAggregate);
+    if (AGGREGATE_TAGS.has(name) || (openAggregate && name === '/BANKTRANLIST')) {
+      if (openAggregate) throw new BankFileError(openAggregate.line, `${openAggregate.name} has no end tag`);
+      this.openAggregate = { name, line, values: new Map() };
+    } else if (openAggregate) {
+      if (!openAggregate.values.has(name) && openAggregate.values.size < MAX_VALUES)
+        openAggregate.values.set(name, value);
     } else if (STATEMENT_TAGS.has(name)) {
       this.statement = { account: '', currency: '' };
       this.hasStatement = true;
@@ -59,15 +60,15 @@ class OfxReader {
   }
 
   end(): void {
-    const { line = 1, name } = this.last ?? {};
-    if (name !== '/OFX' || this.open)
+    const { line = 1, name } = this.lastTag ?? {};
+    if (name !== '/OFX' || this.openAggregate)
       throw new BankFileError(line, 'the file ends before </OFX>, so it is not complete');
     if (!this.hasStatement) throw new BankFileError(line, 'the file has no statement of an account');
     if (this.signError && !this.hasMinus) throw this.signError;
   }
 
-  private close({ name, line, values }: Aggregate): void {
-    this.open = undefined;
+  private closeAggregate({ name, line, values }: Aggregate): void {
+    this.openAggregate = undefined;
     if (name === 'STATUS') {
       if (values.get('SEVERITY')?.toUpperCase() !== 'ERROR') return;
       throw new BankFileError(line, `the bank reports error ${values.get('CODE')}: ${values.get('MESSAGE') ?? ''}`);

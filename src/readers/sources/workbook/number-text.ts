@@ -44,18 +44,19 @@ export function formOf(id: number, code: string | undefined): NumberForm {
  * @param value the raw value in the file, such as `0.30000000000000004`
  */
 export function numberText(value: string, form: NumberForm, dateSystem: keyof typeof UNIX_EPOCH_DAY): string {
-  const exact = new ExactDecimal(value);
-  if (form === 'date' || form === 'time') return dateText(exact.toNumber(), form, dateSystem) ?? digitsOf(value, exact);
-  const digits = digitsOf(value, exact);
+  const exactValue = new ExactDecimal(value);
+  if (form === 'date' || form === 'time')
+    return dateText(exactValue.toNumber(), form, dateSystem) ?? digitsOf(value, exactValue);
+  const digits = digitsOf(value, exactValue);
   return typeof form === 'object' && /^\d+$/.test(digits) ? digits.padStart(form.digits, '0') : digits;
 }
 
-function digitsOf(value: string, exact: Decimal): string {
-  const rounded = exact.toSignificantDigits(SIGNIFICANT_DIGITS);
-  if (/^-?\d+$/.test(value) && !exact.eq(rounded)) return value;
+function digitsOf(value: string, exactValue: Decimal): string {
+  const rounded = exactValue.toSignificantDigits(SIGNIFICANT_DIGITS);
+  if (/^-?\d+$/.test(value) && !exactValue.eq(rounded)) return value;
   // The spreadsheet has already lost digits of such a large number. Use scientific notation, so that a damaged id is
   // noticed.
-  if (exact.abs().gte(10 ** SIGNIFICANT_DIGITS)) return rounded.toExponential().toUpperCase();
+  if (exactValue.abs().gte(10 ** SIGNIFICANT_DIGITS)) return rounded.toExponential().toUpperCase();
   const text = rounded.toFixed();
   // Append a zero, because 1.234 could be misread as 1234 with a thousands separator.
   return /^-?[1-9]\d{0,2}\.\d{3}$/.test(text) ? `${text}0` : text;

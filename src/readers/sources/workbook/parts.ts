@@ -31,9 +31,9 @@ export async function readParts(archive: Archive): Promise<WorkbookParts> {
   const fileOf = (type: string): string | undefined =>
     [...relations.values()].find((relation) => relation.type === type && archive.has(relation.file))?.file;
   return {
-    ...(await readMain(archive, main.file, relations)),
-    texts: await readTexts(archive, fileOf('sharedStrings')),
-    forms: await readForms(archive, fileOf('styles')),
+    ...(await readWorkbookPart(archive, main.file, relations)),
+    texts: await readSharedStrings(archive, fileOf('sharedStrings')),
+    forms: await readNumberForms(archive, fileOf('styles')),
   };
 }
 
@@ -62,7 +62,7 @@ async function relationsOf(archive: Archive, file: string): Promise<ReadonlyMap<
   return relations;
 }
 
-async function readMain(
+async function readWorkbookPart(
   archive: Archive,
   file: string,
   relations: ReadonlyMap<string, Relation>,
@@ -87,7 +87,7 @@ async function readMain(
   return { sheets, dateSystem, needsCalculation };
 }
 
-async function readTexts(archive: Archive, file: string | undefined): Promise<string[]> {
+async function readSharedStrings(archive: Archive, file: string | undefined): Promise<string[]> {
   const texts: string[] = [];
   if (file === undefined) return texts;
   const text = new CellText();
@@ -105,17 +105,17 @@ async function readTexts(archive: Archive, file: string | undefined): Promise<st
   return texts;
 }
 
-async function readForms(archive: Archive, file: string | undefined): Promise<NumberForm[]> {
+async function readNumberForms(archive: Archive, file: string | undefined): Promise<NumberForm[]> {
   const forms: NumberForm[] = [];
   if (file === undefined) return forms;
-  const codes = new Map<number, string>();
+  const formatCodeById = new Map<number, string>();
   let isInCellFormats = false;
   await readXml(await archive.read(file), {
     open: (name, { numFmtId = '0', formatCode = '' }) => {
       const id = Number(numFmtId);
-      if (name === 'numFmt') codes.set(id, formatCode);
+      if (name === 'numFmt') formatCodeById.set(id, formatCode);
       else if (name === 'cellXfs') isInCellFormats = true;
-      else if (name === 'xf' && isInCellFormats) forms.push(formOf(id, codes.get(id)));
+      else if (name === 'xf' && isInCellFormats) forms.push(formOf(id, formatCodeById.get(id)));
     },
     close: (name) => {
       if (name === 'cellXfs') isInCellFormats = false;
@@ -127,36 +127,36 @@ async function readForms(archive: Archive, file: string | undefined): Promise<Nu
 /** Collects the text of a cell, which may consist of several differently formatted runs. */
 export class CellText {
   private text = '';
-  private isText = false;
+  private isInTextElement = false;
   private isInPhoneticGuide = false;
 
   begin(): void {
     this.text = '';
-    this.isText = this.isInPhoneticGuide = false;
+    this.isInTextElement = this.isInPhoneticGuide = false;
   }
 
   open(name: string): void {
     // Skip phonetic guides for Japanese text, which are not part of the cell's value.
     if (name === 'rPh') this.isInPhoneticGuide = true;
-    else if (name === 't') this.isText = !this.isInPhoneticGuide;
+    else if (name === 't') this.isInTextElement = !this.isInPhoneticGuide;
   }
 
   add(piece: string): void {
-    if (this.isText) this.text += piece;
+    if (this.isInTextElement) this.text += piece;
   }
 
   close(name: string): void {
     if (name === 'rPh') this.isInPhoneticGuide = false;
-    else if (name === 't') this.isText = false;
+    else if (name === 't') this.isInTextElement = false;
   }
 
   end(): string {
-    return unescaped(this.text);
+    return unescapeCellText(this.text);
   }
 }
 
 /** Decodes the escapes for characters that XML cannot contain. For example, `_x000D_` is a carriage return. */
-export function unescaped(text: string): string {
+export function unescapeCellText(text: string): string {
   if (!text.includes('_x')) return text;
   return text.replace(/_x([0-9a-f]{4})_/gi, (_, code: string) => String.fromCharCode(parseInt(code, 16)));
 }

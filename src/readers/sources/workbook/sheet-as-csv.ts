@@ -47,8 +47,9 @@ export async function writeSheetAsCsv(
 function sheetNamed(sheets: readonly SheetEntry[], sheetName: string | undefined): SheetEntry {
   const first = sheets.find(({ isHidden }) => !isHidden) ?? sheets[0];
   const normalize = (name: string): string => name.trim().toLowerCase();
-  const found = sheetName === undefined ? first : sheets.find(({ name }) => normalize(name) === normalize(sheetName));
-  if (found) return found;
+  const selectedSheet =
+    sheetName === undefined ? first : sheets.find(({ name }) => normalize(name) === normalize(sheetName));
+  if (selectedSheet) return selectedSheet;
   if (first === undefined) throw new WorkbookError('it has no sheets');
   const names = sheets.map(({ name }) => JSON.stringify(name)).join(', ');
   throw new UsageError(`--sheet: there is no ${JSON.stringify(sheetName)}; the workbook has ${names}`);

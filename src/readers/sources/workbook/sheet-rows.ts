@@ -1,4 +1,4 @@
-import { type WorkbookParts, CellText, isTrue, unescaped } from './parts';
+import { type WorkbookParts, CellText, isTrue, unescapeCellText } from './parts';
 import { WorkbookError } from './archive';
 import { numberText } from './number-text';
 import { type XmlVisitor } from './xml';
@@ -15,9 +15,9 @@ export class SheetRows implements XmlVisitor {
   private column = 0;
   private cell: { readonly type: string; readonly style: number } = { type: 'n', style: 0 };
   private value: string | undefined;
-  private isValue = false;
+  private isInValueElement = false;
   private hasFormula = false;
-  private readonly inline = new CellText();
+  private readonly inlineText = new CellText();
   private isHidden = false;
   /** The number of hidden rows that are not empty, and the row number of the first such row. */
   readonly hidden = { count: 0, first: 0 };
@@ -34,21 +34,21 @@ export class SheetRows implements XmlVisitor {
   open(name: string, attributes: Readonly<Record<string, string>>): void {
     if (name === 'row') this.openRow(attributes);
     else if (name === 'c') this.openCell(attributes);
-    else if (name === 'v') this.isValue = true;
+    else if (name === 'v') this.isInValueElement = true;
     else if (name === 'f') this.hasFormula = true;
-    else this.inline.open(name);
+    else this.inlineText.open(name);
   }
 
   text(text: string): void {
-    if (this.isValue) this.value = (this.value ?? '') + text;
-    else this.inline.add(text);
+    if (this.isInValueElement) this.value = (this.value ?? '') + text;
+    else this.inlineText.add(text);
   }
 
   close(name: string): void {
-    if (name === 'v') this.isValue = false;
+    if (name === 'v') this.isInValueElement = false;
     else if (name === 'c') this.cells[this.column - 1] = this.cellText();
     else if (name === 'row') this.closeRow();
-    else this.inline.close(name);
+    else this.inlineText.close(name);
   }
 
   private closeRow(): void {
@@ -73,15 +73,15 @@ export class SheetRows implements XmlVisitor {
     if (!(this.column >= 1 && this.column <= MAX_COLUMNS)) throw new WorkbookError(`cell ${r} is out of place`);
     this.cell = { type: t, style: Number(s) };
     this.value = undefined;
-    this.isValue = this.hasFormula = false;
-    this.inline.begin();
+    this.isInValueElement = this.hasFormula = false;
+    this.inlineText.begin();
   }
 
   private cellText(): string {
     const { type, style } = this.cell;
     const { forms, dateSystem, texts } = this.parts;
     const { value } = this;
-    if (type === 'inlineStr') return this.inline.end();
+    if (type === 'inlineStr') return this.inlineText.end();
     if (this.hasFormula && this.isPlaceholder()) {
       const advice = 'open the workbook in a spreadsheet, recalculate it and save it';
       throw new WorkbookError(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
@@ -89,7 +89,7 @@ export class SheetRows implements XmlVisitor {
     if (value === undefined || value === '') return '';
     if (type === 's') return texts[Number(value)] ?? this.throwInvalidValue(value);
     if (type === 'b') return isTrue(value) ? 'TRUE' : 'FALSE';
-    if (type !== 'n') return unescaped(value);
+    if (type !== 'n') return unescapeCellText(value);
     if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:E[+-]?\d{1,3})?$/i.test(value)) return this.throwInvalidValue(value);
     return numberText(value, forms[style] ?? 'number', dateSystem);
   }

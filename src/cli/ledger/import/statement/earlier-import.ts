@@ -17,7 +17,7 @@ const LINES_PER_STEP = 1000;
  * The file that was imported earlier may have been longer than this file. The earlier file is assumed to have ended
  * once this many consecutive lines have no transfer.
  */
-const MAX_GAP = 200;
+const MAX_LINE_GAP = 200;
 const MAX_TIME_DIFFERENCE_MICROS = 36 * 3_600_000_000;
 
 /** The possible states of a transfer that was created from a line of the earlier file. */
@@ -47,7 +47,7 @@ export class EarlierImport {
     lastLine: number,
     sample: NamedTransfer,
   ): Promise<EarlierImport | undefined> {
-    const earlier = new EarlierImport(client, namespace);
+    const earlierImport = new EarlierImport(client, namespace);
     const occurrences = new SeenTexts();
     let lastFoundLine = 0;
     for (let from = 1, end = lastLine; from <= end;) {
@@ -67,14 +67,14 @@ export class EarlierImport {
           if (!view) continue;
           lastFoundLine = from + i;
           const key = keyOf(view, view.metadata);
-          earlier.lines.add(`${key}\n${occurrences.count(key)}`, lastFoundLine);
-          earlier.setState(lastFoundLine, UNCLAIMED);
-          end = Math.max(end, lastFoundLine + MAX_GAP);
+          earlierImport.lines.add(`${key}\n${occurrences.count(key)}`, lastFoundLine);
+          earlierImport.setState(lastFoundLine, UNCLAIMED);
+          end = Math.max(end, lastFoundLine + MAX_LINE_GAP);
         }
       }
       from += lines.length;
     }
-    return lastFoundLine === 0 ? undefined : earlier;
+    return lastFoundLine === 0 ? undefined : earlierImport;
   }
 
   /** Creates a matcher for one pass over the file. */
@@ -85,12 +85,13 @@ export class EarlierImport {
       idOf: (transfer, line, requiresSameLine) => {
         const { metadata } = transfer;
         // Also try without the description, because the earlier import may not have mapped that column.
-        const found = lineOf(keyOf(transfer, metadata)) ?? (metadata ? lineOf(keyOf(transfer, undefined)) : undefined);
-        if (found === undefined || (requiresSameLine && found !== line)) {
+        const foundLine =
+          lineOf(keyOf(transfer, metadata)) ?? (metadata ? lineOf(keyOf(transfer, undefined)) : undefined);
+        if (foundLine === undefined || (requiresSameLine && foundLine !== line)) {
           return this.states[line] === CONFLICT ? lineId(this.namespace, line) : undefined;
         }
-        this.setState(found, CLAIMED);
-        return lineId(this.namespace, found);
+        this.setState(foundLine, CLAIMED);
+        return lineId(this.namespace, foundLine);
       },
     };
   }
@@ -101,14 +102,14 @@ export class EarlierImport {
    * refuses the row instead of paying it a second time.
    */
   async markConflicts(rows: readonly ImportRow[]): Promise<void> {
-    const unmatched = rows.filter(
+    const unmatchedRows = rows.filter(
       ({ line, origin }) => origin?.hasContentId === true && this.states[line] === UNCLAIMED,
     );
     const views = await lookUp(
       this.client,
-      unmatched.map(({ line }) => lineId(this.namespace, line)),
+      unmatchedRows.map(({ line }) => lineId(this.namespace, line)),
     );
-    for (const [i, { line, transfer }] of unmatched.entries()) {
+    for (const [i, { line, transfer }] of unmatchedRows.entries()) {
       const view = views[i];
       if (view && transfer && resembles(view, transfer)) this.setState(line, CONFLICT);
     }
@@ -116,9 +117,9 @@ export class EarlierImport {
 
   private setState(line: number, state: number): void {
     if (line >= this.states.length) {
-      const larger = new Uint8Array(line * 2);
-      larger.set(this.states);
-      this.states = larger;
+      const grownStates = new Uint8Array(line * 2);
+      grownStates.set(this.states);
+      this.states = grownStates;
     }
     this.states[line] = state;
   }

@@ -24,23 +24,23 @@ export class ImportedRows implements RowSink {
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const singleRows = units.flatMap(({ rows }) => (rows.length === 1 ? rows : [])).filter(({ transfer }) => transfer);
     const states = await this.states(singleRows);
-    const scoped = new Map(
+    const scopedByOriginalRow = new Map(
       singleRows.filter((row) => states.get(row) === 'foreign').map((row) => [row, withScopedId(row)]),
     );
-    const scopedStates = await this.states([...scoped.values()]);
-    const planned = units.map((unit) => {
+    const scopedStates = await this.states([...scopedByOriginalRow.values()]);
+    const plannedUnits = units.map((unit) => {
       const [row] = unit.rows as [ImportRow];
-      const scopedRow = scoped.get(row);
+      const scopedRow = scopedByOriginalRow.get(row);
       if (!scopedRow) return { unit, isPaid: states.get(row) === 'paid' };
       return {
         unit: { transaction: scopedRow.transaction ?? '', rows: [scopedRow] },
         isPaid: scopedStates.get(scopedRow) === 'paid',
       };
     });
-    const pendingUnits = planned.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
+    const pendingUnits = plannedUnits.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
     const results = await this.next.submit(pendingUnits, isWholeInput);
     let next = 0;
-    return planned.flatMap(({ unit, isPaid }) =>
+    return plannedUnits.flatMap(({ unit, isPaid }) =>
       isPaid
         ? unit.rows.map((row) => ({ row, result: 'ok', message: '', replayed: true }))
         : results.slice(next, (next += unit.rows.length)),
@@ -50,8 +50,8 @@ export class ImportedRows implements RowSink {
   private async states(rows: readonly ImportRow[]): Promise<ReadonlyMap<ImportRow, RowState>> {
     const existingIds = await this.existingIds(rows.flatMap(transfersOf));
     const conflictingIds = [...existingIds].filter(([, state]) => state === 'different').map(([id]) => id);
-    const found = await lookUp(this.client, conflictingIds);
-    const views = new Map(conflictingIds.map((id, i) => [id, found[i]]));
+    const conflictingViews = await lookUp(this.client, conflictingIds);
+    const views = new Map(conflictingIds.map((id, i) => [id, conflictingViews[i]]));
     const isPaid = (transfer: NamedTransfer): boolean =>
       existingIds.get(transfer.id) === 'done' || isSamePayment(views.get(transfer.id), transfer);
     const stateOf = (row: ImportRow): RowState => {

@@ -30,8 +30,8 @@ export async function openingRows(
     const { account, opening, openingRow } = figure;
     const balance = balances.get(account);
     const isEmpty = !balance || !/[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
-    const isMissing = isEmpty || (source !== undefined && wasImportedWithoutOpening(balance, figure));
-    if (!opening || opening.isZero() || !isMissing) return [];
+    const isOpeningMissing = isEmpty || (source !== undefined && wasImportedWithoutOpening(balance, figure));
+    if (!opening || opening.isZero() || !isOpeningMissing) return [];
     if (source === undefined) {
       const advice = 'add --opening-balance ACCOUNT to book it from that account, or --opening-balance none';
       throw new UsageError(
@@ -61,15 +61,15 @@ function wasImportedWithoutOpening(balance: BalanceView, { moneyIn, moneyOut, op
 }
 
 /** Inserts the opening balance transfers before the first rows. */
-export class WithOpeningRows implements RowSink {
+export class OpeningRowsSink implements RowSink {
   constructor(
     private openings: readonly ImportRow[],
-    private readonly next: RowSink,
+    private readonly nextSink: RowSink,
   ) {}
 
   submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
-    const first = this.openings.map((row) => ({ transaction: '', rows: [row] }));
+    const openingUnits = this.openings.map((row) => ({ transaction: '', rows: [row] }));
     this.openings = [];
-    return this.next.submit([...first, ...units], isWholeInput);
+    return this.nextSink.submit([...openingUnits, ...units], isWholeInput);
   }
 }

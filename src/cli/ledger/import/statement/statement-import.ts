@@ -9,7 +9,7 @@ import { type RowSink } from '../row-sender';
 import { RowDryRunner } from '../row-dry-runner';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
-import { openingRows, WithOpeningRows } from './opening-balance';
+import { openingRows, OpeningRowsSink } from './opening-balance';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { type ImportReport, requireClosingBalances, statementReport } from './statement-report';
 import { type CheckedFile } from '../checked-file';
@@ -21,7 +21,7 @@ export class CheckedStatement implements CheckedFile {
   passes: FilePasses;
   readonly skipped: number;
   private readonly notes: string[];
-  private openings: readonly ImportRow[] = [];
+  private openingBalanceRows: readonly ImportRow[] = [];
 
   constructor(
     private readonly scanned: ScannedFile,
@@ -46,12 +46,12 @@ export class CheckedStatement implements CheckedFile {
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
     const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
-    this.openings = await openingRows(client, this.figures, firstTransferOf, options.openingBalance);
+    this.openingBalanceRows = await openingRows(client, this.figures, firstTransferOf, options.openingBalance);
     if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
-    return new WithOpeningRows(this.openings, new ImportedRows(client, sink));
+    return new OpeningRowsSink(this.openingBalanceRows, new ImportedRows(client, sink));
   }
 
   report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
@@ -67,8 +67,8 @@ export class CheckedStatement implements CheckedFile {
     this.passes = this.passes.with(this.passes.file, earlierImport);
     // The rows are read twice: first to match them to the earlier import, and then to find the rows that were not
     // matched.
-    for (const isMatched of [false, true]) {
-      for await (const rows of this.passes.rows()) if (isMatched) await earlierImport.markConflicts(rows);
+    for (const isConflictPass of [false, true]) {
+      for await (const rows of this.passes.rows()) if (isConflictPass) await earlierImport.markConflicts(rows);
     }
     const advice = 'keep this namespace for every export that overlaps with it';
     this.notes.push(`an earlier release imported a file with --derive-ids ${namespace}; ${advice}`);
@@ -105,7 +105,7 @@ export class CheckedStatement implements CheckedFile {
   private adviceFor(result: string): string {
     if (result.startsWith('exists'))
       return " If the row is another payment, give it another id, as with --set 'id=2026-{COLUMN}'.";
-    const lacksOpening = this.openings.length === 0 && this.figures.some(({ opening }) => opening?.gt(0));
+    const lacksOpening = this.openingBalanceRows.length === 0 && this.figures.some(({ opening }) => opening?.gt(0));
     return result === 'insufficient_funds' && lacksOpening
       ? ' --opening-balance ACCOUNT books the opening balance.'
       : '';

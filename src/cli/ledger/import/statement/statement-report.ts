@@ -4,12 +4,12 @@
  */
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
-import { Refused } from '../../terminal';
+import { CommandRefusedError } from '../../terminal';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 
 /** Maximum number of accounts in the report. A journal can have many more accounts than a user would want to read. */
-const MAX_REPORTED = 100;
+const MAX_REPORTED_ACCOUNTS = 100;
 const NAMES_PER_CALL = 1000;
 
 export interface AccountReport {
@@ -34,13 +34,14 @@ export async function balancesOf(
   client: LedgerClient,
   figures: readonly AccountFigures[],
 ): Promise<Map<string, BalanceView>> {
-  const found = new Map<string, BalanceView>();
+  const balanceByAccount = new Map<string, BalanceView>();
   for (let i = 0; i < figures.length; i += NAMES_PER_CALL) {
     const names = figures.slice(i, i + NAMES_PER_CALL).map(({ account }) => account);
     const { balances } = await client.balances(names);
-    for (const [n, balance] of balances.entries()) if (balance.ledger !== '') found.set(names[n] ?? '', balance);
+    for (const [n, balance] of balances.entries())
+      if (balance.ledger !== '') balanceByAccount.set(names[n] ?? '', balance);
   }
-  return found;
+  return balanceByAccount;
 }
 
 /**
@@ -49,10 +50,10 @@ export async function balancesOf(
  */
 export async function statementReport(
   client: LedgerClient | undefined,
-  all: readonly AccountFigures[],
+  allFigures: readonly AccountFigures[],
   initialNotes: readonly string[],
 ): Promise<ImportReport> {
-  const figures = all.slice(0, MAX_REPORTED);
+  const figures = allFigures.slice(0, MAX_REPORTED_ACCOUNTS);
   const notes = [...initialNotes];
   const balances = await (client && balancesOf(client, figures))?.catch((error: unknown) => {
     if (!(error instanceof LedgerError)) throw error;
@@ -60,12 +61,12 @@ export async function statementReport(
     notes.push(`the resulting balance could not be read: ${error.message}`);
     return undefined;
   });
-  const unchecked = figures.filter(({ checks }) => checks.length === 0);
-  if (unchecked.some(({ closing }) => closing === undefined)) {
+  const uncheckedFigures = figures.filter(({ checks }) => checks.length === 0);
+  if (uncheckedFigures.some(({ closing }) => closing === undefined)) {
     notes.push(
       'the file offers no check (no balance or total was used), so it is not checked; compare the result with your bank',
     );
-  } else if (unchecked.length > 0) {
+  } else if (uncheckedFigures.length > 0) {
     notes.push(
       'the file has only one balance, so it offers no check of its own; that balance is compared with the account',
     );
@@ -122,6 +123,6 @@ export async function requireClosingBalances(
     const problem = closing
       ? `${account} would hold ${posted}, but the statement closes at ${formatDecimal(closing)}`
       : `the file has no closing balance for the rows of ${account}`;
-    throw new Refused('file_has_mistakes', `${problem}. Nothing was done and no id was used`);
+    throw new CommandRefusedError('file_has_mistakes', `${problem}. Nothing was done and no id was used`);
   }
 }
