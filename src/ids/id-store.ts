@@ -14,7 +14,7 @@ import { IndexManager } from './index-manager';
 import { IdFileDamageError, newerRunFormatError, runBytes, runFile, parseRunFileName } from './run-format';
 import { type RunMaker, InThreadRunMaker } from './run-maker';
 import { DAMAGED_SUFFIX, RunReceiver } from './run-receiver';
-import { TEMPORARY_SUFFIX, type RunFolder, type RunSource, type RunUnit } from './run-writer';
+import { TEMPORARY_SUFFIX, type RunFolder, type RunRows, type RunSource } from './run-writer';
 import type { WantedIds } from './wanted-ids';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 
@@ -388,7 +388,7 @@ class TableRows implements RunSource {
     this.capturedRows = table.rows.capture();
   }
 
-  unit(row: number): RunUnit {
+  unit(row: number): RunRows {
     const { rows, extras } = this.table;
     const from = (row & ((1 << rows.pageShift) - 1)) * TRANSFER_WORDS;
     const words = this.capturedRows.page(row >>> rows.pageShift).subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);

@@ -9,7 +9,7 @@ import { indexFile } from './index-format';
 import { mergeIndexes } from './index-merge';
 import { IdFileDamageError, type RunName } from './run-format';
 import { type WrittenIndex, InThreadRunMaker } from './run-maker';
-import type { RunSource, RunUnit } from './run-writer';
+import type { RunRows, RunSource } from './run-writer';
 import {
   serializeError,
   type MessageFromThread,
@@ -35,7 +35,7 @@ class IncomingRows implements RunSource {
   readonly count: number;
   readonly chainBefore: Buffer;
   readonly lengthsFrom: number;
-  private readonly chunks: RunUnit[] = [];
+  private readonly chunks: RunRows[] = [];
   private at = 0;
   private extrasAt = 0;
   /**
@@ -43,7 +43,7 @@ class IncomingRows implements RunSource {
    * reused once the next unit is requested.
    */
   private reusableBuffer: Uint32Array | undefined;
-  private resolvePending: ((unit: RunUnit) => void) | undefined;
+  private resolvePending: ((unit: RunRows) => void) | undefined;
   private row: number;
 
   constructor(
@@ -57,7 +57,7 @@ class IncomingRows implements RunSource {
     for (let i = 0; i < CHUNKS_REQUESTED_AHEAD; i++) requester.request();
   }
 
-  addChunk(chunk: RunUnit): void {
+  addChunk(chunk: RunRows): void {
     this.chunks.push(chunk);
     const { resolvePending } = this;
     this.resolvePending = undefined;
@@ -65,13 +65,13 @@ class IncomingRows implements RunSource {
   }
 
   /** Returns the next CHAIN_ROWS rows. Must not be called again until the previous result has resolved. */
-  unit(): RunUnit | Promise<RunUnit> {
+  unit(): RunRows | Promise<RunRows> {
     if (this.reusableBuffer) this.requester.request(this.reusableBuffer);
     this.reusableBuffer = undefined;
     return this.chunks.length > 0 ? this.next() : new Promise((resolve) => (this.resolvePending = resolve));
   }
 
-  private next(): RunUnit {
+  private next(): RunRows {
     const { words, extras } = this.chunks[0]!;
     const bytes = extrasBytes(words, this.at, this.row, CHAIN_ROWS, this.lengthsFrom);
     const unit = {

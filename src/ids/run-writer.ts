@@ -35,10 +35,11 @@ export interface RunSource {
   /** The number of the first row that has a field for the length of its extras. Infinity if no row has that field. */
   readonly lengthsFrom: number;
   /** Returns CHAIN_ROWS rows starting at `row`. The returned rows are valid only until the next call. */
-  unit(row: number): RunUnit | Promise<RunUnit>;
+  unit(row: number): RunRows | Promise<RunRows>;
 }
 
-export interface RunUnit {
+/** Consecutive rows of a run. */
+export interface RunRows {
   readonly words: Uint32Array;
   /** The concatenated extras of these rows. */
   readonly extras: Uint8Array;

@@ -100,7 +100,7 @@ class Dump {
     }
   }
 
-  /** Skips the segments that end before the first offset. */
+  /** Skips the segments that end before the first record to dump. */
   private async segmentsFrom(segments: readonly SegmentFileInfo[]): Promise<readonly SegmentFileInfo[]> {
     let first = 0;
     for (let i = 1; i < segments.length; i++) {

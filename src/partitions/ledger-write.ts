@@ -16,7 +16,7 @@ import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
-import { asRow, placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
+import { asRow, copyRowsForPartition, placeOutcomes, rowId, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { touchRoutingData } from './reads/routed-data';
 import { type PartitionSet } from './partition-set';
 import { outcomesOfDirectPart, withGlobalHandles } from './global-outcomes';
@@ -122,7 +122,7 @@ export class LedgerWrite {
       for (const wanted of denials?.keys() ?? []) freeIds.delete(wanted);
       const rowIndexes = partitionRowIndexes.filter((_, i) => freeIds.has(ids[i] as WantedId));
       if (rowIndexes.length > 0) {
-        const committed = await this.commitRows(partition, rowsOf(rows, rowIndexes, partition));
+        const committed = await this.commitRows(partition, copyRowsForPartition(rows, rowIndexes, partition));
         placeOutcomes({ partition, rowIndexes }, committed.outcomes, outcomes);
       }
       const mustResubmit = (rowIndex: number, i: number): boolean =>

@@ -49,7 +49,7 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
 }
 
 /** Copies some rows, and makes their handles local to the partition. */
-export function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
+export function copyRowsForPartition(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
   const selectedRows = Buffer.allocUnsafe(rowIndexes.length * PACKED_ROW_BYTES);
   rowIndexes.forEach((rowIndex, i) => {
     const at = i * PACKED_ROW_BYTES;

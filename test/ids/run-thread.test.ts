@@ -10,7 +10,7 @@ import { indexFile } from '../../src/ids/index-format';
 import { IdFileDamageError, runFile, type RunName } from '../../src/ids/run-format';
 import { type WrittenIndex, type RunMaker, InThreadRunMaker } from '../../src/ids/run-maker';
 import { RunThread } from '../../src/ids/run-thread';
-import type { RunSource, RunUnit } from '../../src/ids/run-writer';
+import type { RunRows, RunSource } from '../../src/ids/run-writer';
 import { SeededRandom } from '../support/seeded-random';
 
 /** The worker thread runs the compiled code, so this test needs a build. */
@@ -47,7 +47,7 @@ function source(first: number, chainBefore: Buffer): RunSource {
   };
 }
 
-function unitOf(row: number): RunUnit {
+function unitOf(row: number): RunRows {
   const unit = words.subarray(row * TRANSFER_WORDS, (row + CHAIN_ROWS) * TRANSFER_WORDS);
   const from = row % 1_000;
   return { words: unit, extras: anyBytes.subarray(from, from + extrasBytes(unit, 0, row, CHAIN_ROWS, 0)) };

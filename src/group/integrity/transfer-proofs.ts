@@ -74,7 +74,7 @@ export class TransferProofs {
       const startOffset = decidedStartOffset(last);
       const records = startOffset === undefined ? [last] : [await this.locate(startOffset), last];
       const proofs = await this.buildProofs(id, records);
-      return withinSizeLimit(
+      return enforceSizeLimit(
         (kind === 'batch' ? proofs : proofs.map((proof) => this.excerptOf(proof))).reduce(joinProofs),
       );
     });
@@ -188,7 +188,7 @@ export class TransferProofs {
   }
 }
 
-function withinSizeLimit(proof: TransferProof): TransferProof {
+function enforceSizeLimit(proof: TransferProof): TransferProof {
   if (proof.batch.length + proof.outcomes.length <= MAX_PROOF_BYTES) return proof;
   throw new NodeError(
     'PROOF_TOO_LARGE',

@@ -375,7 +375,7 @@ export class CrossTransferPayerRules {
     if (started.group !== undefined && burnsId(proposedResult) && !keepsIdFree)
       this.rememberRefusal(started, proposedResult, context);
     if (started.kind === 'proposal') return multiPayer.decide(started, proposedResult, context);
-    // In a multi-payer transaction, the hold has been locked since it was checked, so no second check is needed.
+    // In a multi-payer transaction, the hold stays locked after the first check, so no second check is needed.
     const checksHold = requested === ResultCode.OK && started.hold !== 0 && started.multiPayer === undefined;
     const result = checksHold ? this.checkHolds(started, proposedResult, context.time) : proposedResult;
     const posts = result === ResultCode.OK;

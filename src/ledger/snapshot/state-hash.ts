@@ -157,7 +157,7 @@ export class StateSlices {
     this.cachedPartHashes = cachedHashes(tables);
   }
 
-  /** Returns the SHA-256 of the current rows of slice `number`, together with all state that is not in a table. */
+  /** Returns the SHA-256 of the current rows in the given slice, together with all state that is not in a table. */
   digest(number: number): Buffer {
     const hash = createHash('sha256').update(encodeHead(this.tables));
     const tables = this.mutableTables();

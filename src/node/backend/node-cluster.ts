@@ -113,9 +113,9 @@ export class NodeCluster implements Cluster {
     const deadline = performance.now() + deadlineMs;
     const id = first.replica.status().configuration.servers.find((server) => server.name === name)?.id ?? '';
     for (
-      let partitionAtRisk = await others?.partitionThatNeeds(id);
+      let partitionAtRisk = await others?.findPartitionDependingOn(id);
       partitionAtRisk;
-      partitionAtRisk = await others?.partitionThatNeeds(id)
+      partitionAtRisk = await others?.findPartitionDependingOn(id)
     ) {
       if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline) {
         const message =

@@ -18,7 +18,14 @@ export interface MemberParts {
   readonly others?:
     | Pick<
         NodeGroups,
-        'all' | 'get' | 'remotePort' | 'backupElsewhere' | 'wake' | 'partitions' | 'partitionThatNeeds' | 'isSpread'
+        | 'all'
+        | 'get'
+        | 'remotePort'
+        | 'backupElsewhere'
+        | 'wake'
+        | 'partitions'
+        | 'findPartitionDependingOn'
+        | 'isSpread'
       >
     | undefined;
   readonly partitionCount: number;

@@ -48,7 +48,7 @@ export class LedGroups {
   private readonly pauseSignal: ChangeSignal;
   private preferredLeaderByGroup: ReadonlyMap<number, NodeId> = new Map();
   private preferredCacheKey:
-    { readonly catalog: CatalogReader; readonly revision: number; readonly voters: string } | undefined;
+    { readonly catalog: CatalogReader; readonly revision: number; readonly votersKey: string } | undefined;
 
   constructor(private readonly options: LedGroupsOptions) {
     this.pauseSignal = new ChangeSignal(options.environment.after);
@@ -130,11 +130,11 @@ export class LedGroups {
     const { self, catalog, events } = this.options;
     const currentCatalog = catalog();
     const { revision } = currentCatalog;
-    const voters = [this.options.isSpread(), ...this.options.configuration().voters].join();
+    const votersKey = [this.options.isSpread(), ...this.options.configuration().voters].join();
     const cacheKey = this.preferredCacheKey;
-    if (cacheKey?.catalog !== currentCatalog || cacheKey.revision !== revision || cacheKey.voters !== voters) {
+    if (cacheKey?.catalog !== currentCatalog || cacheKey.revision !== revision || cacheKey.votersKey !== votersKey) {
       this.preferredLeaderByGroup = preferredLeaders(currentCatalog.groups(), (group, id) => this.mayVote(group, id));
-      this.preferredCacheKey = { catalog: currentCatalog, revision, voters };
+      this.preferredCacheKey = { catalog: currentCatalog, revision, votersKey };
     }
     let remainingHandovers = MAX_HANDOVERS_PER_STEP;
     for (const group of this.groupsLedByThisNode()) {

@@ -238,7 +238,7 @@ export class NodeGroups {
    * partition is down, or was removed and has not been replaced yet. Only partitions that are not on all nodes are
    * considered.
    */
-  async partitionThatNeeds(id: NodeId): Promise<number | undefined> {
+  async findPartitionDependingOn(id: NodeId): Promise<number | undefined> {
     const { first, data, alive } = this.options;
     if (!this.isSpread || !alive().has(id)) return undefined;
     const { servers } = first.replica.status().configuration;

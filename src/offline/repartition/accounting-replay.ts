@@ -25,9 +25,9 @@ export class AccountingReplay {
       for (const partition of ledger.partitions) add(partition, { ...command, revision: this.revision }, subject);
     } else if (command.kind === 'close_period') {
       this.pendingPeriodCloses.push({ command, subject });
-      if (!this.wasPartitioned) this.close(() => true);
+      if (!this.wasPartitioned) this.closePeriods(() => true);
     } else {
-      this.close((close) => close.ledger === command.ledger && close.before <= command.before);
+      this.closePeriods((close) => close.ledger === command.ledger && close.before <= command.before);
       add(ledger.at(0), command, subject);
     }
   }
@@ -35,11 +35,11 @@ export class AccountingReplay {
   /** Closes the periods that have no seal yet. Call this after the last record. */
   finish(): void {
     this.ledger.beginBatch(BatchKind.Records, this.ledger.time);
-    this.close(() => true);
+    this.closePeriods(() => true);
     this.ledger.flush();
   }
 
-  private close(isDue: (command: ClosePeriodCommand) => boolean): void {
+  private closePeriods(isDue: (command: ClosePeriodCommand) => boolean): void {
     for (const { command, subject } of this.pendingPeriodCloses) {
       if (isDue(command)) for (const partition of this.ledger.partitions) add(partition, command, subject);
     }

@@ -204,8 +204,8 @@ function areRemainingAccepted(
 ): boolean {
   const currentTransfer = transfers.get(keyOf(partition, start));
   const { index = 0, size = 1 } = currentTransfer?.transfer.group ?? {};
-  // The first decision of a transaction waits for all of the transaction's transfers, so each later decision checks
-  // only its own transfer.
+  // The first transfer of a transaction is decided only after all its transfers have been accepted. For a later
+  // transfer, it is therefore enough to check that transfer alone.
   const count = index === 0 ? size : 1;
   return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(
     (member) => member?.isAccepted,

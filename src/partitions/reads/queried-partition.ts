@@ -35,7 +35,9 @@ interface Step {
   readonly known: ScriptAnswers['steps'][number] | undefined;
 }
 
-/** Thrown to end an attempt that cannot continue without an answer. */
+/**
+ * Thrown to abort a read that needs a query result that has not been fetched yet. The read is retried after the fetch.
+ */
 export class MissingAnswer extends Error {}
 
 /**

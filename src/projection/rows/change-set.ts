@@ -373,7 +373,7 @@ export class ChangeSet {
 }
 
 const TWO_TO_32 = 2 ** 32;
-const HOLD_HIGH_BYTE_FACTOR = 2 ** 24;
+const TWO_TO_24 = 2 ** 24;
 
 /** The accounts and holds that must be loaded before outcomes can be turned into rows. */
 interface RequiredRows {
@@ -399,7 +399,8 @@ function findRequiredRows(outcomes: readonly Buffer[], isCached: (handle: number
       if (debit !== 0 && !isCached(debit)) handles.add(debit);
       if (credit !== 0 && !isCached(credit)) handles.add(credit);
       if ((flags & OutcomeFlag.POSTS_PART) !== 0) {
-        holds.push(rows.readUInt8(position + 1) * HOLD_HIGH_BYTE_FACTOR + rows.readUIntLE(position + 57, 3));
+        // The upper 8 bits and the lower 24 bits of the hold number are stored in separate fields.
+        holds.push(rows.readUInt8(position + 1) * TWO_TO_24 + rows.readUIntLE(position + 57, 3));
       }
     }
   }

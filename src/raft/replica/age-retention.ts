@@ -23,12 +23,11 @@ interface AgeRetentionOptions {
 export const SEGMENTS_PER_AGE = 8;
 
 /**
- * Drops whole segments whose newest entry is older than the retention age in log time, provided that a snapshot covers
- * the segments.
+ * Drops each segment that a snapshot covers and whose newest entry has exceeded the retention age, measured in log time.
  *
- * This also works for an idle log: its last segment is closed after a fraction of the age, and a snapshot is taken if
- * no snapshot covers that segment. Two snapshots are normally kept, but an idle log gets no further snapshot that would
- * replace the older snapshot. So the older snapshot is removed once the newer snapshot has been verified.
+ * If the log is idle, its last segment is closed after an eighth of the retention age, and a snapshot is taken if needed.
+ * Normally two snapshots are kept. An idle log would keep the older one forever, so that one is removed once the newer
+ * one has been verified.
  */
 export class AgeRetention {
   constructor(private readonly options: AgeRetentionOptions) {}

@@ -55,7 +55,7 @@ function carriesClock(message: Message): message is ClockedMessage {
  * acknowledged.
  */
 export class ReadyLoop {
-  private lastPersistence: Promise<unknown> = Promise.resolve();
+  private allWritesDurable: Promise<unknown> = Promise.resolve();
   private waitingResponses = 0;
   private draining = false;
   private stopped = false;
@@ -145,7 +145,7 @@ export class ReadyLoop {
 
   /** Resolves when all writes that were started are durable. */
   settled(): Promise<unknown> {
-    return this.lastPersistence;
+    return this.allWritesDurable;
   }
 
   stop(): void {
@@ -194,13 +194,13 @@ export class ReadyLoop {
     const { ack, messagesAfterSync } = ready;
     if (!ack && (messagesAfterSync.length === 0 || this.waitingResponses >= MAX_WAITING_RESPONSES)) return;
     this.waitingResponses += messagesAfterSync.length;
-    const work: Promise<unknown>[] = [this.lastPersistence];
+    const work: Promise<unknown>[] = [this.allWritesDurable];
     if (ready.hardState) work.push(this.options.saveHardState(ready.hardState));
     if (truncation) work.push(truncation);
     if (truncation || ready.entries.length > 0) work.push(this.options.log.sync());
-    this.lastPersistence = Promise.all(work);
+    this.allWritesDurable = Promise.all(work);
     this.runInBackground(
-      this.lastPersistence.then(() => {
+      this.allWritesDurable.then(() => {
         this.waitingResponses -= messagesAfterSync.length;
         if (this.stopped) return;
         this.runOrStop(() => {
@@ -276,7 +276,7 @@ export class ReadyLoop {
   private install(meta: NonNullable<Ready['installSnapshot']>): void {
     this.runInBackground(
       // Wait for the writes in progress first, because they belong to the log that will be replaced.
-      this.lastPersistence
+      this.allWritesDurable
         .then(() => this.options.snapshots.install(meta))
         .then(() =>
           this.update(() => {

@@ -4,7 +4,7 @@ import { Level } from 'level';
 export type Change = readonly [key: string, value: Buffer | undefined];
 
 /** The database that a StableStore uses. */
-export interface KeyValues {
+export interface KeyValueStore {
   entries(): Promise<readonly (readonly [key: string, value: Buffer])[]>;
   /**
    * Applies the changes atomically. If the promise rejects, only reopening the database shows whether the changes were
@@ -34,7 +34,7 @@ const LEVEL_OPTIONS = { keyEncoding: 'utf8', valueEncoding: 'buffer', compressio
 /**
  * A key-value store that uses the `level` package. LevelDB's own lock keeps other processes from opening the database.
  */
-export class LevelKeyValues implements KeyValues {
+export class LevelKeyValues implements KeyValueStore {
   private constructor(private readonly db: Level<string, Buffer>) {}
 
   static async open(directory: string): Promise<LevelKeyValues> {
@@ -61,7 +61,7 @@ export class LevelKeyValues implements KeyValues {
 }
 
 /** Keeps everything in memory, for a node without a disk. */
-export class MemoryKeyValues implements KeyValues {
+export class MemoryKeyValues implements KeyValueStore {
   private readonly values = new Map<string, Buffer>();
 
   async entries(): Promise<readonly (readonly [string, Buffer])[]> {

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
 import type { HardState, LogPosition, NodeId } from '../core/types';
 import { GroupVotes, type VoteStorage } from './group-votes';
-import { LevelKeyValues, type Change, type KeyValues } from './key-values';
+import { LevelKeyValues, type Change, type KeyValueStore } from './key-values';
 import { groupFolder, groupFolders } from './group-folders';
 import { StableContents } from './stable-contents';
 import { writeFailedError, StableDatabase } from './stable-database';
@@ -27,7 +27,7 @@ export interface LevelStableStoreOptions {
   readonly dataDir: string;
   readonly files: FileSystem;
   /** Lets tests replace the real database with a database that fails. */
-  readonly openKeyValues?: (directory: string) => Promise<KeyValues>;
+  readonly openKeyValues?: (directory: string) => Promise<KeyValueStore>;
 }
 
 const OPEN_CONCURRENCY = 32;

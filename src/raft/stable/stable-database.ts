@@ -1,8 +1,8 @@
-import { KeyValuesError, type Change, type KeyValues } from './key-values';
+import { KeyValuesError, type Change, type KeyValueStore } from './key-values';
 import { StableStoreError } from './stable-store';
 import { messageOf } from '../../platform/error-text';
 
-type OpenKeyValues = () => Promise<KeyValues>;
+type OpenKeyValues = () => Promise<KeyValueStore>;
 
 /** The changes that will be written together once the current write has finished. */
 interface NextWrite {
@@ -25,14 +25,14 @@ export class StableDatabase {
 
   private constructor(
     private readonly openKeyValues: OpenKeyValues,
-    private keyValuesInUse: KeyValues | undefined,
+    private keyValuesInUse: KeyValueStore | undefined,
   ) {}
 
   static async open(openKeyValues: OpenKeyValues): Promise<{
     readonly database: StableDatabase;
     readonly entries: readonly (readonly [key: string, value: Buffer])[];
   }> {
-    let keyValuesInUse: KeyValues | undefined;
+    let keyValuesInUse: KeyValueStore | undefined;
     try {
       keyValuesInUse = await openKeyValues();
       return { database: new StableDatabase(openKeyValues, keyValuesInUse), entries: await keyValuesInUse.entries() };

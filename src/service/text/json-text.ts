@@ -6,8 +6,8 @@ export class JsonTextError extends Error {
 }
 
 /**
- * The position of a syntax error is searched for only in text up to this length. At this length the search blocks a
- * server for about ten milliseconds.
+ * Maximum length of a text in which a syntax error is located. Searching a text of this length blocks the server for
+ * about 10 ms.
  */
 const MAX_SEARCHED_LENGTH = 128 * 1024;
 

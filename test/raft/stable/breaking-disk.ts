@@ -1,6 +1,6 @@
 import type { FileSystem, OpenMode, RandomAccessFile } from '../../../src/platform/files';
 import { NodeFiles } from '../../../src/platform/node-files';
-import { KeyValuesError, LevelKeyValues, type Change, type KeyValues } from '../../../src/raft/stable/key-values';
+import { KeyValuesError, LevelKeyValues, type Change, type KeyValueStore } from '../../../src/raft/stable/key-values';
 
 /** How much of the operation is completed when the power is cut. */
 export type Cut = 'not done' | 'half done' | 'done';
@@ -126,9 +126,9 @@ export class BreakingFiles implements FileSystem {
 }
 
 /** Delegates to the real database, except after the power is cut and while the disk is full. */
-export class BreakingKeyValues implements KeyValues {
+export class BreakingKeyValues implements KeyValueStore {
   private constructor(
-    private readonly real: KeyValues,
+    private readonly real: KeyValueStore,
     private readonly power: Power,
     private readonly disk: { full: boolean },
   ) {}

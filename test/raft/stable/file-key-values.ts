@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { FileSystemError, isDiskFull, type FileSystem } from '../../../src/platform/files';
-import { KeyValuesError, type Change, type KeyValues } from '../../../src/raft/stable/key-values';
+import { KeyValuesError, type Change, type KeyValueStore } from '../../../src/raft/stable/key-values';
 
 const PATH = '/db/content';
 const CHECKSUM_BYTES = 4;
@@ -9,7 +9,7 @@ const CHECKSUM_BYTES = 4;
  * A database in one file that is replaced as a whole. It is durable and atomic like `level`, but runs on the in-memory
  * file system that can simulate a power loss.
  */
-export class FileKeyValues implements KeyValues {
+export class FileKeyValues implements KeyValueStore {
   private constructor(
     private readonly files: FileSystem,
     private readonly content: Map<string, Buffer>,

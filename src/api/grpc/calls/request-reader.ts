@@ -44,7 +44,7 @@ export class RequestReader {
   private length = 0;
   private claimedBytes = 0;
   private body: Buffer | undefined;
-  /** Bytes claimed for each request of a stream. The entries from index `answered` on are still unanswered. */
+  /** Bytes claimed for each request of a stream. The entries from index `answeredCount` on are still unanswered. */
   private claimedBytesPerRequest: number[] = [];
   private answeredCount = 0;
   private unansweredBytes = 0;

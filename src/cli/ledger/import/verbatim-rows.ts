@@ -29,11 +29,11 @@ export class VerbatimRows implements RowSink {
       ...unit,
       rows: unit.rows.map((row) => withKnownIds(row, existingIds)),
     }));
-    return this.nextSink.submit(await this.withKnownTransactions(unitsWithKnownIds), isWholeInput);
+    return this.nextSink.submit(await this.withKnownTransactionIds(unitsWithKnownIds), isWholeInput);
   }
 
   /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
-  private async withKnownTransactions(units: readonly RowUnit[]): Promise<RowUnit[]> {
+  private async withKnownTransactionIds(units: readonly RowUnit[]): Promise<RowUnit[]> {
     const candidates = units.filter(
       ({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined,
     );

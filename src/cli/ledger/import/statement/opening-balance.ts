@@ -54,7 +54,7 @@ export async function openingRows(
   });
 }
 
-/** Returns whether the statement was already imported into an empty account without the statement's opening balance. */
+/** Whether an earlier import added this statement's rows to an empty account, but left out the opening balance. */
 function wasImportedWithoutOpening(balance: BalanceView, { moneyIn, moneyOut, opening }: AccountFigures): boolean {
   const { creditsPosted, debitsPosted, posted } = balance;
   return moneyIn.equals(creditsPosted) && moneyOut.equals(debitsPosted) && opening?.equals(posted) === false;
