@@ -82,21 +82,27 @@ export class LedGroups {
     await this.options.caughtUp();
     for (const group of groupsToChange) {
       const change = group.replica.isLeader ? this.nextChange(group) : undefined;
-      // Look up the node's name first, because the group may no longer know the name after the change.
-      const node = change && this.nameOf(group, change);
-      const refusal = change && group.replica.changeConfiguration(change);
-      if (change && refusal === undefined) {
-        this.options.events.info({ group: group.id, change: change.type, node }, 'changing the members of a group');
+      if (change === undefined) continue;
+      // Describe the change first, because the group may no longer know the node's name afterwards.
+      const description = this.describe(group, change);
+      if (group.replica.changeConfiguration(change) === undefined) {
+        this.options.events.info({ group: group.id, ...description }, 'changing the members of a group');
       }
     }
     return true;
   }
 
-  private nameOf({ replica }: GroupRuntime, change: MemberChange): string | undefined {
-    if (change.type === 'setVoters') return undefined;
-    const id = change.type === 'addLearner' ? change.server.id : change.id;
-    const knownServers = [...this.options.configuration().servers, ...replica.status().configuration.servers];
-    return knownServers.find((server) => server.id === id)?.name;
+  /** Returns the log fields for a change. A swap of voters is logged as the promotion of the new voter. */
+  private describe({ replica }: GroupRuntime, change: MemberChange): { change: string; node: string | undefined } {
+    const { voters, servers } = replica.status().configuration;
+    const knownServers = [...this.options.configuration().servers, ...servers];
+    const nameOf = (id: NodeId): string | undefined => knownServers.find((server) => server.id === id)?.name;
+    if (change.type === 'addLearner') return { change: change.type, node: nameOf(change.server.id) };
+    if (change.type !== 'setVoters') return { change: change.type, node: nameOf(change.id) };
+    const promoted = change.voters.find((id) => !voters.includes(id));
+    return promoted === undefined
+      ? { change: change.type, node: undefined }
+      : { change: 'promote', node: nameOf(promoted) };
   }
 
   private nextChange({ id: group, replica }: GroupRuntime): MemberChange | undefined {
