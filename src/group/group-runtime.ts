@@ -169,22 +169,13 @@ export class GroupRuntime {
     const { replica } = this;
     const call: CallMember = (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs });
     const now = (): number => this.now();
-    const waitForLeaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
+    const leaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
     const rulesVersion = (): number => machine.rulesVersion;
     const tracing = resumeTraces && { group, now, committedAt: () => replica.committedAt };
     const plainWrite = leaderWrite({ replica, nameOf, tracing });
     const write = wrapWrite?.(plainWrite) ?? plainWrite;
     this.write = write;
-    this.writes = new WriteForwarding({
-      replica,
-      write,
-      call,
-      nameOf,
-      now,
-      rulesVersion,
-      leaderChange: waitForLeaderChange,
-      resumeTraces,
-    });
+    this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId);
     this.leadership = new Leadership({ replica, call });
     this.memberChanges = this.makeMemberChanges(call);

@@ -6,7 +6,7 @@ import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/
 import type { ChangeSignal } from '../platform/change-signal';
 import {
   firstMissingOutcome,
-  OutcomeDamageError,
+  type OutcomeDamageError,
   type OutcomeManager,
   readWithRepair,
 } from './storage/outcome-manager';

@@ -58,9 +58,10 @@ export class DirectRoutes {
    */
   static of(records: Buffer, placement: Placement): DirectRoutes | undefined {
     const routes = new DirectRoutes(records, placement);
-    for (let at = 0, end = 0; at < records.length; at = end) {
-      end = at + LENGTH_BYTES + records.readUInt32LE(at);
+    for (let at = 0; at < records.length;) {
+      const end = at + LENGTH_BYTES + records.readUInt32LE(at);
       if (!routes.add(at, end)) return undefined;
+      at = end;
     }
     return routes;
   }

@@ -1,4 +1,4 @@
-import { Backoff } from '../platform/backoff';
+import { type Backoff } from '../platform/backoff';
 import { BatchFeed } from './batch-feed';
 import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';

@@ -127,7 +127,7 @@ describe('an intermediate certificate as the authority', () => {
   test('does not make its root or its siblings trusted', async () => {
     expect(await callerOf([await issue({ name: 'shop' }, issuing)])).toMatchObject({ subject: 'shop' });
     const sibling = await issue({ name: 'sibling', isAuthority: true }, root);
-    const refused = { by: 'none', fault: expect.stringContaining('another authority') };
+    const refused = { by: 'none', certificateError: expect.stringContaining('another authority') };
     expect(await callerOf([await issue({ name: 'shop' }, sibling), sibling, root])).toMatchObject(refused);
     expect(await callerOf([await issue({ name: 'shop' }, root), root])).toMatchObject(refused);
   });
@@ -163,9 +163,9 @@ test('chains that cannot work are explained', async () => {
   const expired = await issue({ name: 'expired', isAuthority: true, days: -1 }, root);
   const below = await issue({ name: 'one' }, expired);
   await expect(open([below, expired], [root], 'one')).rejects.toThrow('an authority in its chain has expired');
-  const fault = expect.stringContaining('intermediate certificate was not sent');
+  const certificateError = expect.stringContaining('intermediate certificate was not sent');
   const server = await open([leaf, issuing], [root]);
-  expect(await handshake(server, await open([leaf], [root]), callerOfCertificate)).toMatchObject({ fault });
+  expect(await handshake(server, await open([leaf], [root]), callerOfCertificate)).toMatchObject({ certificateError });
 });
 
 describe('URIs as subject alternative names', () => {

@@ -13,7 +13,7 @@ import {
   type LedgerCodeLookup,
 } from '../../ledger/commands/record-value';
 import { archivedRecords, type GroupHistory, type RecordSource } from './group-archive';
-import { OutcomeDamageError, readWithRepair } from './outcome-manager';
+import { type OutcomeDamageError, readWithRepair } from './outcome-manager';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 
 interface RecordReaderOptions extends RecordSource {

@@ -17,7 +17,7 @@ const REASON_PATTERNS = [
   // Reasons from the client and the CLI: after a canonical code, on their own, or as a row's result or a response's
   // code.
   /new LedgerError\(\s*'[A-Z_]+',\s*'([A-Z_]+)'/g,
-  /new Refused\(\s*'([a-z_]+)'/g,
+  /new CommandRefusedError\(\s*'([a-z_]+)'/g,
   /\b(?:result|code): '([a-z_]+)'/g,
 ];
 /** Matches that are not results or reasons: zod's own error code, a field named `code`, and a metric label. */
