@@ -30,6 +30,7 @@ export const ACCOUNTING_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'close-is-acknowledged-before-it-is-copied',
+    runs: ['--partitions', '2', '--nodes', '3', '--seconds', '4'],
     source: SOURCE,
     breaks: 'A close is acknowledged while the other partitions still accept transfers in its period.',
     edits: [{ file: 'src/partitions/ledger-setup.ts', original: ` || kind === 'close_period';`, replacement: `;` }],
