@@ -55,7 +55,9 @@ describe('a dry run', () => {
     expect(document).toMatchObject({ dryRun: true, rows: 20_000, offset: 3 });
     expect(document['balances']).toHaveLength(151);
     expect(document['lines']).toHaveLength(Math.min(8190, document['refused'] as number));
-    const real = (await run(`--output json import ${path} --row-by-row`)).json().at(-1)!;
+    const imported = await run(`--output json import ${path} --row-by-row`);
+    expect(imported.stderr).toContain(`${document['refused'] as number} of 20000 rows`);
+    const real = imported.json().at(-1)!;
     for (const field of ['results', 'repeats', 'rows', 'refused']) expect(document[field]).toEqual(real[field]);
     expect(readFileSync(at('dry'), 'utf8')).toBe(readFileSync(`${path}.refused`, 'utf8'));
   });
