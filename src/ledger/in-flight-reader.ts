@@ -1,5 +1,6 @@
 import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
+import { wordsOfDigest } from './commands/transaction-digest';
 import { type IncomingCrossTransfer, type MultiPayerInfo, type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from './tables/tables';
 import { type IdFields, idFieldsOf, type IdSource } from './commands/transfer-fields';
@@ -47,6 +48,14 @@ export class InFlightReader {
     const { source, id } = fieldsOf(transferId);
     if (isTransaction) return transactions.find(source, id) >= 0 || isCrossTransactionId(this.tables, id);
     return transfers.find(transfers.hashOf(id.words, 0), source, id) >= 0;
+  }
+
+  /** Whether this partition has stored the refusal of the multi-payer transaction with this id and digest. */
+  hasRefused(transactionId: TransferId, digest: Buffer): boolean {
+    const { transactions } = this.tables;
+    const { source, id } = fieldsOf(transactionId);
+    const stored = transactions.find(source, id);
+    return stored >= 0 && transactions.failed(stored) >= 0 && transactions.hasDigest(stored, wordsOfDigest(digest));
   }
 
   /** Whether an undecided transfer or transaction with this id has started in this partition. */

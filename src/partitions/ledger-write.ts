@@ -292,7 +292,12 @@ export class LedgerWrite {
     const claimedUnits: RoutedUnit[] = [];
     let isWaiting = false;
     for (const unit of round) {
-      const unitDenials = unit.ids.flatMap((id) => denials.get(id) ?? []);
+      const [firstId] = unit.ids;
+      const firstDenial = firstId?.isTransaction ? denials.get(firstId) : undefined;
+      const isTaken =
+        firstDenial?.kind === 'refused' && firstDenial.result === ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
+      const isReplay = isTaken && (await this.wasRefused(unit));
+      const unitDenials = unit.ids.slice(isReplay ? 1 : 0).flatMap((id) => denials.get(id) ?? []);
       for (const one of unit.ids) {
         const denial = denials.get(one);
         if (denial?.kind === 'used') this.idOwners.set(idKey(one.id, false), denial.partition);
@@ -304,6 +309,22 @@ export class LedgerWrite {
       else if (!isWaiting) claimedUnits.push(unit);
     }
     return claimedUnits;
+  }
+
+  /**
+   * Whether a payer's partition has refused the same multi-payer transaction before. Under rules version 3, only that
+   * partition stored the transaction's id. The first payer's partition then cannot claim the id, and does not need to.
+   */
+  private async wasRefused({ routes }: RoutedUnit): Promise<boolean> {
+    const { partitions } = this;
+    const commands = routes.filter(isRoute).map(({ command }) => command);
+    return partitions.lookUp(this.remainingMs(), () =>
+      commands.some((command) => {
+        if (command.kind !== 'start_crossing' || !command.multiPayer || !command.transfer.group) return false;
+        const payer = partitions.combinedReader.inFlightIn(command.from);
+        return payer.hasRefused(command.transfer.group.id, command.multiPayer.digest);
+      }),
+    );
   }
 
   private async writeRoutes(round: readonly RoutedUnit[], outcomes: Outcome[]): Promise<void> {

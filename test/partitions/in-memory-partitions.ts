@@ -26,8 +26,8 @@ export class InMemoryPartitions {
   readonly ledger: PartitionedLedger;
   private readonly drivers: CrossTransferDriver[];
 
-  constructor(partitionCount: number) {
-    const groups = Array.from({ length: partitionCount }, () => new SingleNodePort());
+  constructor(partitionCount: number, rulesVersion?: number) {
+    const groups = Array.from({ length: partitionCount }, () => new SingleNodePort(rulesVersion));
     this.groups = groups;
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {

@@ -145,6 +145,10 @@ class QueryInFlightView implements InFlightView {
     return this.source.answer('isUsed', [formatId(id), isTransaction], FALSE_PLACEHOLDER);
   }
 
+  hasRefused(id: TransferId, digest: Buffer): boolean {
+    return this.source.answer('hasRefused', [formatId(id), digest.toString('hex')], FALSE_PLACEHOLDER);
+  }
+
   isInFlight(id: TransferId, isTransaction: boolean): boolean {
     return this.source.answer('isInFlight', [formatId(id), isTransaction], FALSE_PLACEHOLDER);
   }

@@ -19,6 +19,7 @@ const QUERIES = {
   incomingTransfer: (reader, from: number, start: number, id: string) => reader.incomingTransfer(from, start, id),
   hold: (reader, number: number) => reader.hold(number),
   isUsed: (reader, id: string, isTransaction: boolean) => reader.inFlight.isUsed(idOf(id), isTransaction),
+  hasRefused: (reader, id: string, digest: string) => reader.inFlight.hasRefused(idOf(id), Buffer.from(digest, 'hex')),
   isInFlight: (reader, id: string, isTransaction: boolean) => reader.inFlight.isInFlight(idOf(id), isTransaction),
   stateAt: (reader, start: number) => reader.inFlight.stateAt(start),
   dependencies: (reader): ReadonlyMap<number, number> => new Map(reader.inFlight.dependencies),

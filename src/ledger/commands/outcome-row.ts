@@ -67,6 +67,11 @@ export const OutcomeFlag = {
    * requested.
    */
   AMOUNT_IS_REQUESTED: 0x1000,
+  /**
+   * Set together with REFUSED_BEFORE if the original refusal was part of the same multi-payer transaction. Only rules
+   * version 4 and later set this flag.
+   */
+  REFUSED_IN_TRANSACTION: 0x2000,
   /** Set in every row that was written. */
   ROW_IS_SET: 0x8000,
 } as const;

@@ -82,6 +82,11 @@ export class ApplyContext {
     this.rows[this.at + 5] = number << (16 + CONDITION_SHIFT);
   }
 
+  /** Adds flags to the outcome row that was just written. */
+  addFlags(flags: number): void {
+    this.rows[this.at] = word(this.rows, this.at) | (flags << 16);
+  }
+
   /** Marks the outcome row that is `recordsAgo` records back as a leg of a split. The split has `size` legs. */
   markLeg(recordsAgo: number, selector: number, size: number, amount: bigint): void {
     const { rows } = this;

@@ -246,6 +246,9 @@ export class CrossTransferPayerRules {
     } else if (!isKnown) {
       multiPayer.storeResponse(proposal, result, context);
       multiPayer.storeTransaction(fields, group.digest, result, context);
+    } else if (this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION && multiPayer.hasFailedItsTransaction(fields)) {
+      // Under rules version 3, only this partition stored the refusal, so the coordinator has to learn of it from here.
+      context.addFlags(OutcomeFlag.REFUSED_IN_TRANSACTION);
     }
   }
 

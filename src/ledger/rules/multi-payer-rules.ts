@@ -188,6 +188,14 @@ export class MultiPayerRules {
     return true;
   }
 
+  /** Whether this transfer made an earlier attempt at its transaction fail. Call this after `refuseIfConflicting`. */
+  hasFailedItsTransaction(fields: TransferFields): boolean {
+    const { transactions } = this.tables;
+    const { group, groupIndex, source } = fields;
+    const existing = group.isGiven && fields.isIdValid(group) ? transactions.find(source, group) : -1;
+    return existing >= 0 && transactions.failed(existing) === groupIndex;
+  }
+
   /**
    * Checks a transfer of a transaction whose payers are all local. Refuses the transfer if the transaction id belongs
    * to a stored multi-payer transaction, because the request can then only be a subset of that transaction. Returns

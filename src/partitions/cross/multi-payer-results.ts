@@ -40,7 +40,7 @@ export function resultsOf(
   const isCause = (result: ResultCode): boolean =>
     result !== OK && result !== LINKED_TRANSFER_FAILED && !(hasUnreachablePartition && result === EXISTS);
   // A retried transaction fails for the same reason as the first time.
-  const earlierRefusalIndex = isOrdered ? -1 : begun.findIndex(isRefusedBefore);
+  const earlierRefusalIndex = begun.findIndex((record) => failedEarlierAttempt(record, isOrdered));
   const at = earlierRefusalIndex >= 0 ? earlierRefusalIndex : results.findIndex(isCause);
   // If no transfer caused the failure, another leader has cancelled the transfers.
   return resultsAfter({ at: Math.max(at, 0), result: results[at] ?? PARTITION_UNAVAILABLE }, results.length);
@@ -75,4 +75,13 @@ export function isReplay(record: StartOutcome | undefined): boolean {
 export function isRefusedBefore(record: StartOutcome | undefined): boolean {
   if (record === undefined || hasResult(record, OK) || hasResult(record, LINKED_TRANSFER_FAILED)) return false;
   return (record.outcome.readUInt16LE(2) & OutcomeFlag.REFUSED_BEFORE) !== 0;
+}
+
+/**
+ * Whether the transfer made an earlier attempt at the same transaction fail. The unordered protocol of rules version 3
+ * assumes this of any transfer that was refused before.
+ */
+export function failedEarlierAttempt(record: StartOutcome | undefined, isOrdered: boolean): boolean {
+  if (record === undefined || !isRefusedBefore(record)) return false;
+  return !isOrdered || (record.outcome.readUInt16LE(2) & OutcomeFlag.REFUSED_IN_TRANSACTION) !== 0;
 }

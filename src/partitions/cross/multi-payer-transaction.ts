@@ -6,7 +6,7 @@ import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { type AppliedRecord } from './cross-transfer-batcher';
 import { finalOutcomeOf, assertSettled, settlementOf } from './cross-transfer-steps';
 import { type Coordinator, MultiPayerPreparation, type Proposal, referenceTo } from './multi-payer-preparation';
-import { hasResult, isOpen, isRefusedBefore, isReplay, resultsOf } from './multi-payer-results';
+import { failedEarlierAttempt, hasResult, isOpen, isRefusedBefore, isReplay, resultsOf } from './multi-payer-results';
 import { type Step, type StepSequence, submitSteps } from './step-sequence';
 import { changesHold, startedAmountOf } from './transaction-progress';
 
@@ -59,7 +59,7 @@ export class MultiPayerTransaction {
     const decided = yield* this.decide(resultsOf(begun, refusal, fields), begun, isOrdered);
     if (decided === undefined) return false;
     const posts = decided.every((record) => hasResult(record, OK));
-    const isRetry = !isOrdered && begun.some(isRefusedBefore);
+    const isRetry = begun.some((record) => failedEarlierAttempt(record, isOrdered));
     const flags = isRetry ? OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE : 0;
     const refusals =
       posts || begun.every(isReplay)
