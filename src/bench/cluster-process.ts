@@ -14,7 +14,7 @@ import { freePorts } from './free-ports';
 import { NodeProcess, type ExitStatus } from './node-process';
 
 const START_TIMEOUT_MS = 120_000;
-const MEMBERS_TIMEOUT_MS = 10_000;
+const CALL_TIMEOUT_MS = 10_000;
 const PORTS_PER_NODE = 3;
 const MAX_NODES = 9;
 
@@ -50,7 +50,10 @@ export class ClusterProcess {
     readonly credentials: CredentialOptions,
   ) {}
 
-  /** Starts all nodes. Resolves when every node is ready and the cluster has as many voters as it can have. */
+  /**
+   * Starts all nodes. Resolves when every node is ready, and the cluster and each partition have as many voters as they
+   * can have.
+   */
   static async start(options: ClusterOptions): Promise<ClusterProcess> {
     if (!Number.isInteger(options.nodes) || options.nodes < 1 || options.nodes > MAX_NODES) {
       throw new RangeError(`A cluster must have 1 to ${MAX_NODES} nodes, not ${options.nodes}.`);
@@ -69,6 +72,7 @@ export class ClusterProcess {
       for (const node of nodesToStart.slice(1)) node.start();
       await Promise.all(nodesToStart.map((node) => node.untilReady(cluster.startTimeoutMs)));
       await cluster.untilVoters(Math.min(nodesToStart.length, nodes.length - (options.nonVoters ?? 0), MAX_VOTERS));
+      await cluster.untilSettled();
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -124,11 +128,30 @@ export class ClusterProcess {
     });
   }
 
+  /**
+   * Resolves when no running node reports a moving partition. Partitions get their voters later than the cluster does,
+   * and cannot elect a new leader until then.
+   */
+  async untilSettled(): Promise<void> {
+    const method = clientDefinition('cluster.v1.Cluster').ListPartitions;
+    for (const node of this.nodes.filter((candidate) => candidate.isRunning)) {
+      await node.until(`${node.name} to report that no partition is moving`, this.startTimeoutMs, async () => {
+        const list = await askNode(node, this.credentials, (connection) =>
+          connection.unary(method, {}, CALL_TIMEOUT_MS),
+        );
+        return list?.partitions.every(({ moving }) => !moving) === true;
+      });
+    }
+  }
+
   /** Returns the members according to the first node that responds, or an empty list if none does. */
   private async members(): Promise<MembersResponse['members']> {
+    const method = clientDefinition('cluster.v1.Cluster').Members;
     for (const node of this.nodes.filter((candidate) => candidate.isRunning)) {
-      const members = await membersOf(node.addresses.rpc, this.credentials);
-      if (members) return members;
+      const response = await askNode(node, this.credentials, (connection) =>
+        connection.unary(method, {}, CALL_TIMEOUT_MS),
+      );
+      if (response) return response.members;
     }
     return [];
   }
@@ -194,15 +217,16 @@ async function createNodes(
   });
 }
 
-/** Returns the members according to one node, or undefined if that node does not answer. */
-async function membersOf(
-  address: string,
+/** Makes one call to a node. Returns undefined if the node does not answer. */
+async function askNode<T>(
+  node: NodeProcess,
   credentials: CredentialOptions,
-): Promise<MembersResponse['members'] | undefined> {
+  call: (connection: Connection) => Promise<T>,
+): Promise<T | undefined> {
   const events = { leaderNamed: () => undefined, admit: () => undefined };
-  const connection = new Connection(address, events, new ClientCredentials(credentials));
+  const connection = new Connection(node.addresses.rpc, events, new ClientCredentials(credentials));
   try {
-    return (await connection.unary(clientDefinition('cluster.v1.Cluster').Members, {}, MEMBERS_TIMEOUT_MS)).members;
+    return await call(connection);
   } catch (error) {
     if (error instanceof LedgerError) return undefined;
     throw error;

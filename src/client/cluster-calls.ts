@@ -89,7 +89,7 @@ export interface LedgerPartitionView {
   /** Name of the leader; empty if unknown. */
   readonly leader: string;
   readonly nodes: readonly string[];
-  /** True while nodes are being added to the partition or removed from it. */
+  /** True while nodes are being added to the partition, promoted to voters in it, or removed from it. */
   readonly moving: boolean;
 }
 

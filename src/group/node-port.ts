@@ -191,7 +191,7 @@ export interface PartitionView {
   readonly leader: string;
   /** Names of the nodes that are members of the partition. */
   readonly nodes: readonly string[];
-  /** True if the partition's current nodes differ from the nodes that the partition is assigned to. */
+  /** True until the partition has all the nodes and voters that it should have, and no others. */
   readonly isMoving: boolean;
 }
 

@@ -38,6 +38,8 @@ export const MEMBER_POSITION_SCHEMA = z.object({
   members: z.array(z.string()).readonly(),
   /** Names of the members in the last committed configuration. */
   names: z.array(z.string()).readonly(),
+  /** Ids of the members that do not vote in that configuration. Earlier releases do not send this field. */
+  learners: z.array(z.string()).readonly().optional(),
 });
 
 export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION_SCHEMA>>;
@@ -64,10 +66,11 @@ export async function localPosition(
   const { machine, replica, records, appliedSignal } = group;
   while (machine.nextOffset <= offset && performance.now() < deadline)
     await appliedSignal.next(deadline - performance.now());
-  const { servers } = replica.configurationAt(replica.appliedIndex);
+  const { servers, learners } = replica.configurationAt(replica.appliedIndex);
   return {
     members: servers.map(({ id }) => id),
     names: servers.map(({ name }) => name),
+    learners,
     leader: replica.leaderId,
     appliedIndex: replica.appliedIndex,
     firstOffset: records.firstOffset,

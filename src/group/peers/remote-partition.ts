@@ -9,6 +9,7 @@ import { decodeToken } from '../consistency-token';
 import { type GroupRuntime } from '../group-runtime';
 import { type Consistency, type NodePosition } from '../node-port';
 import { QueryReader } from '../queries/query-reader';
+import { type MemberPosition } from './member-position';
 import { type CallName, type CallReplica, type ReplicaInterface } from '../queries/call-replica';
 import { callDirectly } from '../queries/replica-calls';
 import { decodeValue, encodeValue } from '../queries/value-codec';
@@ -74,8 +75,8 @@ export class RemotePartition extends RemoteGroup {
   }
 
   /** The members that the partition had when it last reported its position. */
-  get memberIds(): readonly NodeId[] {
-    return this.lastPosition.members;
+  get membership(): Pick<MemberPosition, 'members' | 'learners'> {
+    return this.lastPosition;
   }
 
   get hasLedgers(): boolean {

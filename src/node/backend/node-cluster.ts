@@ -12,10 +12,12 @@ import type {
   ServerView,
   StatusOptions,
 } from '../../group/node-port';
+import type { MemberPosition } from '../../group/peers/member-position';
 import type { GroupBackup } from '../../group/storage/group-backup';
 import { prepareRemoteBackup } from '../../group/storage/remote-backup';
 import type { Cluster, NodeStatus } from '../../service/backend';
 import { backupOfNode } from '../groups/node-backup';
+import { hasReached, partitionTarget } from '../groups/partition-target';
 import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
@@ -164,24 +166,30 @@ export class NodeCluster implements Cluster {
 
   private placement({ first, others, cluster }: MemberParts): PlacementView {
     const { state } = this;
-    const ownMembers = (partition: number): readonly string[] =>
-      state
-        .runtime(partition)
-        ?.replica.status()
-        .configuration.servers.map(({ id }) => id) ?? [];
+    const isSpread = others?.isSpread === true;
+    const { configuration } = first.replica.status();
     const partitions = [0, ...this.otherPartitions()].map((partition) => {
-      const members = state.remotePartition(partition)?.memberIds ?? ownMembers(partition);
-      const assignedMembers =
-        partition === 0 ? members : (first.machine.reader.catalog.group(partition)?.members ?? []);
+      const { members, learners = [] } = this.membershipOf(partition);
+      const assigned = first.machine.reader.catalog.group(partition)?.members ?? [];
       const leader = state.leaderOf(partition);
+      const target = partitionTarget(partition, assigned, configuration, isSpread);
       return {
         partition,
         leader: leader === '' ? '' : cluster.nameOf(leader),
         nodes: members.map((id) => cluster.nameOf(id)).sort(),
-        isMoving: members.length !== assignedMembers.length || !assignedMembers.every((id) => members.includes(id)),
+        isMoving: !hasReached(target, members, learners),
       };
     });
-    return { isSpread: others?.isSpread === true, partitions };
+    return { isSpread, partitions };
+  }
+
+  /** Returns the committed members of a ledger partition, as far as this node knows them. */
+  private membershipOf(partition: number): Pick<MemberPosition, 'members' | 'learners'> {
+    const remote = this.state.remotePartition(partition);
+    if (remote) return remote.membership;
+    const replica = this.state.runtime(partition)?.replica;
+    const { servers = [], learners } = replica?.configurationAt(replica.appliedIndex) ?? {};
+    return { members: servers.map(({ id }) => id), learners };
   }
 
   private statusOf(group: GroupRuntime, { stateHash }: StatusOptions): GroupStatusView {

@@ -113,6 +113,7 @@ export class NodeGroups {
     });
     this.catalogWatch = new CatalogWatch({
       catalog,
+      membershipIndex: () => first.replica.status().configurationIndex,
       appliedSignal: first.appliedSignal,
       onStep: () => this.step(),
       environment,

@@ -4,6 +4,7 @@ import { CatalogWatch } from '../../../src/node/groups/catalog-watch';
 
 describe('CatalogWatch', () => {
   let catalog: { revision: number };
+  let membershipIndex: number;
   let applied: ChangeSignal;
   let steps: number[];
   let watch: CatalogWatch;
@@ -12,10 +13,12 @@ describe('CatalogWatch', () => {
     jest.useFakeTimers();
     const from = performance.now();
     catalog = { revision: 1 };
+    membershipIndex = 1;
     applied = new ChangeSignal();
     steps = [];
     watch = new CatalogWatch({
       catalog: () => catalog as unknown as CatalogReader,
+      membershipIndex: () => membershipIndex,
       appliedSignal: applied,
       onStep: () => void steps.push(performance.now() - from),
     });
@@ -37,6 +40,14 @@ describe('CatalogWatch', () => {
     applied.notify();
     await jest.advanceTimersByTimeAsync(0);
     expect(steps).toEqual([0, 300]);
+  });
+
+  test('takes frequent steps for two seconds after the membership has changed, and then slows down again', async () => {
+    await jest.advanceTimersByTimeAsync(300);
+    membershipIndex += 1;
+    applied.notify();
+    await jest.advanceTimersByTimeAsync(4_000);
+    expect(steps).toEqual([0, ...Array.from({ length: 21 }, (_, i) => 300 + i * 100), 3_300, 4_300]);
   });
 
   test('takes a step about every second while other parts of the state change', async () => {

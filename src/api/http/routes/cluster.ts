@@ -47,7 +47,7 @@ const PARTITION_VIEW = view<PartitionView>()({
   partition: [Integer, ({ partition }) => partition],
   leader: [Text.nullable(), ({ leader }) => (leader === '' ? null : leader)],
   nodes: [z.array(Text), ({ nodes }) => [...nodes]],
-  moving: [z.boolean().describe('Whether nodes are being added or removed.'), ({ isMoving }) => isMoving],
+  moving: [z.boolean().describe('Whether nodes are being added, promoted or removed.'), ({ isMoving }) => isMoving],
 });
 
 const SecondsSchema = z.number().meta({ type: ['number', 'integer'] as never });
