@@ -5,8 +5,11 @@ import { decodeProducedRecord } from '../log/produced-record';
 import {
   type Command,
   CommandRange,
+  type DecideCrossTransferCommand,
+  decodeDecision,
   decodeEncodedStep,
   decodeNonTransfer,
+  type EncodedStep,
   LogRecordField,
 } from './commands/command-codec';
 import { usesMoneyFlows } from './commands/money-flows';
@@ -61,12 +64,11 @@ export interface LedgerBatch {
 }
 
 /**
- * Commands that can be undone and are therefore allowed in a dry run. Transfers, and the start and reserve steps of
+ * Commands that can be undone and are therefore allowed in a dry run. Transfers, and the start, reserve and decide steps of
  * cross-partition transfers, are allowed too but are not listed here.
  */
 const UNDOABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',
-  'decide_crossing',
   'settle_crossing',
   'finish_crossings',
   'resolve_crossing',
@@ -329,7 +331,9 @@ export class LedgerState {
     if (range.hasSeenOffsets) this.addDependencies(bytes.subarray(start, start + bytes.readUInt32LE(at)));
     if (range.field === LogRecordField.SPLIT) return this.applySplit(bytes, at, remaining);
     if (range.field === LogRecordField.START_CROSSING || range.field === LogRecordField.RESERVE_CROSSING)
-      this.applyEncodedStep(bytes);
+      this.applyStep(decodeEncodedStep(range.field, bytes, range.start, range.end));
+    else if (range.field === LogRecordField.DECIDE_CROSSING)
+      this.applyStep(decodeDecision(bytes, range.start, range.end));
     else if (range.field !== LogRecordField.TRANSFER) this.applyNonTransfer(bytes);
     else if (!decodeTransfer(this.wire, fields, bytes, range.start, range.end)) this.refuseMalformed();
     else if (fields.hasLabelsOrConditions && this.tables.rulesVersion < MONEY_FLOWS_VERSION) this.refuseMalformed();
@@ -370,10 +374,13 @@ export class LedgerState {
     return 1;
   }
 
-  private applyEncodedStep(bytes: Buffer): void {
-    const { range, context } = this;
-    const step = decodeEncodedStep(range.field, bytes, range.start, range.end);
-    const isSupported = step !== undefined && meetsRequirements(step.kind, this.tables.rulesVersion, context.offset);
+  /** Applies one of the three steps that every cross-partition transfer takes. */
+  private applyStep(step: EncodedStep | DecideCrossTransferCommand | undefined): void {
+    const { context, tables } = this;
+    const isSupported =
+      step !== undefined &&
+      meetsRequirements(step.kind, tables.rulesVersion, context.offset) &&
+      (tables.rulesVersion >= MONEY_FLOWS_VERSION || step.kind !== 'decide_crossing' || !usesMoneyFlows(step));
     if (isSupported && this.rules.crossTransfers.apply(step, context)) context.nextRecord();
     else this.refuseMalformed();
   }

@@ -231,7 +231,7 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
   if (debit !== undefined && 'handle' in debit) out.uint(Field.DEBIT_HANDLE, debit.handle);
   if (credit !== undefined && 'handle' in credit) out.uint(Field.CREDIT_HANDLE, credit.handle);
   if (amount !== undefined && 'text' in amount) out.string(Field.AMOUNT, amount.text);
-  if (amount !== undefined && 'minor' in amount) writeMinor(out, amount.minor);
+  if (amount !== undefined && 'minor' in amount) writeMinor(out, Field.AMOUNT_MINOR, amount.minor);
   out.string(Field.LEDGER, command.ledger);
   out.uint(Field.CODE, command.code);
   out.uint(Field.USER_DATA, command.userData);
@@ -257,9 +257,9 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
 }
 
 /** Writes an amount in minor units. Nearly all amounts fit into one 32-bit word and need no temporary buffer. */
-function writeMinor(out: WireWriter, minor: bigint): void {
-  if (minor < 0n || minor > 0xffff_ffffn) return out.bytes(Field.AMOUNT_MINOR, u128ToBytes(minor));
-  out.beginBytes(Field.AMOUNT_MINOR, 16);
+function writeMinor(out: WireWriter, field: number, minor: bigint): void {
+  if (minor < 0n || minor > 0xffff_ffffn) return out.bytes(field, u128ToBytes(minor));
+  out.beginBytes(field, 16);
   out.word(Number(minor));
   for (let i = 1; i < 4; i++) out.word(0);
 }
@@ -366,7 +366,7 @@ function writeCrossTransferCommand(
       writeNestedTransfer(out, 5, command.transfer);
       out.string(6, command.ledger);
       out.uint(7, command.scale);
-      out.bytes(8, u128ToBytes(command.amount));
+      writeMinor(out, 8, command.amount);
       out.string(9, command.subject);
       out.bool(10, command.settles === true);
       writeSharedOrderFields(out, command);
@@ -431,7 +431,12 @@ function isCommandField(field: number): boolean {
 /**
  * Scratch objects that all calls share. This is safe because decoding is synchronous and keeps no reference to them.
  */
-const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
+const scratch = {
+  range: new CommandRange(),
+  reader: new WireReader(),
+  fields: new TransferFields(),
+  step: new MessageFields(),
+};
 
 /** Decodes a LogRecord that has no outcome. Returns undefined if it contains no valid command. */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
@@ -588,9 +593,7 @@ export function decodeNonTransfer(
     case LogRecordField.RESERVE_CROSSING:
       return withDecodedTransfer(decodeEncodedStep(field, bytes, start, end));
     case LogRecordField.DECIDE_CROSSING:
-      return message.read(bytes, start, end, DECIDE_TYPES) && message.areSafeIntegers(1)
-        ? decodeDecideCrossTransfer(message)
-        : undefined;
+      return decodeDecision(bytes, start, end);
     case LogRecordField.SETTLE_CROSSING:
       return message.read(bytes, start, end, withAddedField('nnnnn', 'n'))
         ? decodeSettleCrossTransfer(message)
@@ -649,7 +652,8 @@ function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 
 
 /**
  * Decodes a `start_crossing` or `reserve_crossing` step, but leaves the step's transfer encoded. The transfer is not
- * checked, and shares memory with `bytes`. Returns undefined if any other field is malformed.
+ * checked. The transfer of a start is a copy, because the state keeps it; that of a reservation shares memory with
+ * `bytes`. Returns undefined if any other field is malformed.
  */
 export function decodeEncodedStep(
   field: number,
@@ -657,7 +661,7 @@ export function decodeEncodedStep(
   start: number,
   end: number,
 ): EncodedStep | undefined {
-  const message = new MessageFields();
+  const { step: message } = scratch;
   if (field === LogRecordField.START_CROSSING)
     return message.read(bytes, start, end, START_TYPES) ? decodeStartCrossTransfer(message) : undefined;
   return message.read(bytes, start, end, RESERVE_TYPES) ? decodeReserveCrossTransfer(message) : undefined;
@@ -702,11 +706,15 @@ function viewOf(bytes: Buffer, start: number, end: number): Buffer {
   return bytes.subarray(start, end);
 }
 
+function amountIn(bytes: Buffer, start: number, end: number): bigint | undefined {
+  return end - start === 16 ? u128FromBytes(bytes, start) : undefined;
+}
+
 function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTransferCommand> | undefined {
-  const transfer = message.decode(1, viewOf);
+  const transfer = message.bytes(1);
   const [from, to, reversed] = [message.number(2), message.number(3), message.number(4)];
   if (!message.areSafeIntegers(2, 3, 4)) return undefined;
-  const multiPayer = decodeMultiPayerTransaction(message.bytes(5), message.all(6).at(-1));
+  const multiPayer = decodeMultiPayerTransaction(message.bytes(5), message.has(6) ? message.bytes(6) : undefined);
   const [transactionDigest, payeeRefusal] = [message.bytes(7), message.number(8)];
   const isDigestValid = transactionDigest.length === 0 || transactionDigest.length === DIGEST_BYTES;
   if (multiPayer === 'malformed' || !isDigestValid || !isResultCode(payeeRefusal)) return undefined;
@@ -755,9 +763,9 @@ function decodeMultiPayerTransaction(
 
 function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCrossTransferCommand> | undefined {
   const transfer = message.decode(5, viewOf);
-  const amount = message.bytes(8);
+  const amount = message.decode(8, amountIn);
   const settles = message.number(10) !== 0;
-  if (!message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7) || amount.length !== 16) return undefined;
+  if (!message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7) || amount === undefined) return undefined;
   const { from, start, oldest } = decodeOrigin(message);
   const command: Writable<Encoded<ReserveCrossTransferCommand>> = {
     kind: 'reserve_crossing',
@@ -768,16 +776,22 @@ function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCros
     transfer,
     ledger: message.text(6),
     scale: message.number(7),
-    amount: u128FromBytes(amount),
+    amount,
     subject: message.text(9),
   };
   if (settles) command.settles = settles;
   return readSharedOrderFields(message, command) ? command : undefined;
 }
 
-function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferCommand {
-  const [start, result] = [message.number(1), message.number(2)];
-  const command: Writable<DecideCrossTransferCommand> = { kind: 'decide_crossing', start, result };
+/** Decodes a `decide_crossing` step. Returns undefined if it is malformed. */
+export function decodeDecision(bytes: Uint8Array, start: number, end: number): DecideCrossTransferCommand | undefined {
+  const { step: message } = scratch;
+  if (!message.read(bytes, start, end, DECIDE_TYPES) || !message.areSafeIntegers(1)) return undefined;
+  const command: Writable<DecideCrossTransferCommand> = {
+    kind: 'decide_crossing',
+    start: message.number(1),
+    result: message.number(2),
+  };
   if (message.number(3) !== 0) command.finishes = true;
   if (message.number(4) !== 0) command.countsOnce = true;
   if (message.number(DecideField.KEEPS_ID_FREE) !== 0) command.keepsIdFree = true;

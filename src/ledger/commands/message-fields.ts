@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { WireReader, WireType } from './wire';
-import { joinWords, toBigInt64 } from './words';
+import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT, toBigInt64 } from './words';
 
 const EMPTY: Buffer = Buffer.alloc(0);
 
@@ -21,6 +21,10 @@ export class MessageFields {
   /** Only the first `used` entries are valid, so that an instance can be reused without allocating. */
   private readonly entries: number[] = [];
   private used = 0;
+  /** Bit `n % 32` is set if field `n` is present, so that most absent fields need no search. */
+  private presentFields = 0;
+  /** Whether any number in the message is 2^53 or more. */
+  private hasUnsafeNumber = false;
 
   /**
    * Reads the fields of a message.
@@ -29,7 +33,8 @@ export class MessageFields {
    */
   read(bytes: Uint8Array, start: number, end: number, types: string): boolean {
     this.source = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.used = 0;
+    this.used = this.presentFields = 0;
+    this.hasUnsafeNumber = false;
     reader.reset(bytes, start, end);
     while (reader.next()) {
       const { field, type } = reader;
@@ -37,6 +42,7 @@ export class MessageFields {
       if (expectedType === 'b' && type === WireType.BYTES) this.add(field, reader.start, reader.length);
       else if (expectedType === 'n' && type === WireType.VARINT) this.add(field, reader.low, reader.high);
       else return false;
+      if (type === WireType.VARINT && reader.high >= SAFE_INTEGER_HIGH_WORD_LIMIT) this.hasUnsafeNumber = true;
     }
     return !reader.malformed;
   }
@@ -102,9 +108,13 @@ export class MessageFields {
     return joinWords(this.startOrLowWord(at), this.lengthOrHighWord(at));
   }
 
+  has(field: number): boolean {
+    return this.find(field) >= 0;
+  }
+
   /** Whether the values of these fields are safe integers. */
   areSafeIntegers(...fields: number[]): boolean {
-    return fields.every((field) => Number.isSafeInteger(this.number(field)));
+    return !this.hasUnsafeNumber || fields.every((field) => Number.isSafeInteger(this.number(field)));
   }
 
   /** Whether the message has a field with this number or a higher one. */
@@ -115,6 +125,7 @@ export class MessageFields {
 
   private add(field: number, startOrLowWord: number, lengthOrHighWord: number): void {
     const { entries, used } = this;
+    this.presentFields |= 1 << field;
     entries[used] = field;
     entries[used + 1] = startOrLowWord;
     entries[used + 2] = lengthOrHighWord;
@@ -123,6 +134,7 @@ export class MessageFields {
 
   /** Returns the position of a field's last value, because in protobuf the last value wins. Negative if there is none. */
   private find(field: number): number {
+    if ((this.presentFields & (1 << field)) === 0) return -1;
     let at = this.used - ENTRIES_PER_FIELD;
     while (at >= 0 && this.entries[at] !== field) at -= ENTRIES_PER_FIELD;
     return at;
@@ -142,7 +154,7 @@ export class MessageFields {
 }
 
 /** Up to these lengths, copying bytes or decoding text in a loop is faster than a call into C++. */
-const MAX_LOOP_COPY_BYTES = 24;
+const MAX_LOOP_COPY_BYTES = 64;
 const SHORT_TEXT_BYTES = 6;
 
 /** Copies a range into a new buffer. */
@@ -154,7 +166,7 @@ export function copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
   return copy;
 }
 
-function isUtf8Range(bytes: Buffer, start: number, end: number): boolean {
+export function isUtf8Range(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return isUtf8(bytes.subarray(at, end));
   return true;
 }

@@ -3,7 +3,7 @@ import { type WireReader, WireType } from './wire';
 import { decodeLabels } from '../labels/labels';
 import { decodeConditions } from './conditions';
 import { TRANSFER_ATTRIBUTES } from './transfer-attributes';
-import { joinWords } from './words';
+import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT } from './words';
 
 /** Field numbers of ledger.v1.TransferCommand, except those in TRANSFER_ATTRIBUTES. */
 export const Field = {
@@ -57,8 +57,6 @@ const EXCLUSIVE_FIELD_PAIRS = [
 const ATTRIBUTE_OF_FIELD = Int8Array.from({ length: 128 }, (_, field) =>
   TRANSFER_ATTRIBUTES.findIndex(({ commandField }) => commandField === field),
 );
-/** A number whose upper word is at least this value is not a safe integer. */
-const SAFE_INTEGER_HIGH_WORD_LIMIT = 1 << 21;
 
 /**
  * Decodes the TransferCommand in `bytes[start, end)` in place. Returns false if it is malformed:

@@ -140,7 +140,8 @@ export class TransferFields {
     this.debit.clear();
     this.credit.clear();
     this.amountForm = AmountForm.NONE;
-    this.amount.fill(0);
+    // `fill` is a call into C++, which takes longer than the rest of this method.
+    this.amount[0] = this.amount[1] = this.amount[2] = this.amount[3] = 0;
     this.amountStart = this.amountLength = 0;
     this.ledgerStart = this.ledgerLength = this.metadataStart = this.metadataLength = 0;
     this.code = this.userDataLow = this.userDataHigh = this.flags = 0;

@@ -70,6 +70,16 @@ export class WireReader {
    * truncated, so that every reader gets the same number.
    */
   private readVarint(): boolean {
+    // Most tags and lengths take one byte, and this method is small enough to be inlined.
+    const first = this.at < this.end ? (this.bytes[this.at] as number) : 0x80;
+    if (first >= 0x80) return this.readLongVarint();
+    this.at++;
+    this.low = first;
+    this.high = 0;
+    return true;
+  }
+
+  private readLongVarint(): boolean {
     let low = 0;
     let high = 0;
     for (let shift = 0; shift < 70; shift += 7) {

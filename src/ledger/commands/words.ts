@@ -6,6 +6,8 @@
  */
 
 const WORD_RANGE = 0x1_0000_0000;
+/** A number whose upper word is at least this value is not a safe integer. */
+export const SAFE_INTEGER_HIGH_WORD_LIMIT = 1 << 21;
 
 // Typed arrays are written to disk and hashed as they are in memory, so the machine must be little-endian.
 if (new Uint8Array(Uint32Array.of(1).buffer)[0] !== 1) {

@@ -1,4 +1,4 @@
-import { isUtf8 } from 'node:buffer';
+import { isUtf8Range } from '../commands/message-fields';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit, normaliseLimit } from '../commands/amounts';
 import {
   type AccountRef,
@@ -301,8 +301,8 @@ function isValidLimit(limit: bigint | undefined, sign: bigint): boolean {
  */
 export function isAccountName(bytes: Uint8Array, start: number, length: number): boolean {
   if (length === 0 || length > NAME_MAX_BYTES) return false;
-  const name = bytes.subarray(start, start + length);
-  return isUtf8(name) && !name.includes(0);
+  for (let at = start; at < start + length; at++) if (bytes[at] === 0) return false;
+  return isUtf8Range(bytes, start, start + length);
 }
 
 function isValidUpdate({ account, min, max }: UpdateAccountCommand): boolean {

@@ -12,12 +12,13 @@ import { burnsId, isResultCode, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
 import { AmountForm, TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
-import { fromBigInt128, toBigInt128 } from '../commands/words';
+import { fromBigInt128, toBigInt128, word } from '../commands/words';
 import {
   type CrossTransferDecision,
   type CrossTransferKind,
   type TransactionRange,
   locksHold,
+  NO_ID,
   usesExistingHold,
   type OpenCrossTransfer,
 } from '../tables/cross-transfer-table';
@@ -303,6 +304,7 @@ export class CrossTransferPayerRules {
     const openedAccountFlags = rules.openMissingAccounts(fields, context);
     if (!usesExistingHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
     const { hold, holdStart } = this.holdOf(command);
+    const { words } = fields.id;
     const started: OpenCrossTransfer = {
       start: context.offset,
       time: context.time,
@@ -312,9 +314,9 @@ export class CrossTransferPayerRules {
       amount: toBigInt128(plan.amount, 0),
       moved: kind === 'adjust' ? 0n : toBigInt128(plan.moved, 0),
       subject: context.subject >>> SUBJECT_SHIFT,
-      id: fields.id.words.slice(),
+      id: [word(words, 0), word(words, 1), word(words, 2), word(words, 3)],
       kind,
-      transfer: inheritedLabels ? withInheritedLabels(transfer, inheritedLabels) : Buffer.from(transfer),
+      transfer: inheritedLabels ? withInheritedLabels(transfer, inheritedLabels) : transfer,
       group,
       hold,
       holdStart,
@@ -491,7 +493,7 @@ export class CrossTransferPayerRules {
     const { fields } = this;
     const { plan } = this.rules;
     decodeTransfer(this.wire, fields, crossTransfer.transfer, 0, crossTransfer.transfer.length);
-    fields.id.words.set(crossTransfer.id);
+    for (let i = 0; i < NO_ID.length; i++) fields.id.words[i] = crossTransfer.id[i] as number;
     plan.begin(crossTransfer.debit, crossTransfer.credit, this.ledgerOf(crossTransfer));
     fromBigInt128(plan.amount, 0, crossTransfer.amount);
     fromBigInt128(plan.moved, 0, crossTransfer.moved);
@@ -593,7 +595,7 @@ export class CrossTransferPayerRules {
       amount,
       moved: amount,
       subject: 0,
-      id: new Uint32Array(4),
+      id: NO_ID,
       kind: 'expiry',
       transfer: Buffer.alloc(0),
       group: undefined,

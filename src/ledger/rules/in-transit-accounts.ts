@@ -8,10 +8,8 @@ import { type ApplyContext } from './apply-context';
  * accounts cancel out when no transfer is in progress.
  */
 export class InTransitAccounts {
-  /**
-   * A cache of the encoded account names, by ledger and pair of partitions. Every step of a transfer looks up a name.
-   */
-  private readonly names = new Map<LedgerEntry, Map<number, Buffer>>();
+  /** A cache of the handles, by ledger and pair of partitions. Every step of a transfer looks up a handle. */
+  private readonly handles = new Map<LedgerEntry, Map<number, number>>();
 
   constructor(private readonly tables: Tables) {}
 
@@ -20,8 +18,20 @@ export class InTransitAccounts {
    * first use, without limits. Returns 0 if a user has already opened an account with the same name.
    */
   findOrOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry, context: ApplyContext): number {
+    let handles = this.handles.get(ledger);
+    if (!handles) this.handles.set(ledger, (handles = new Map<number, number>()));
+    const partitionPairKey = localPartition * 0x1_0000 + remotePartition;
+    const cachedHandle = handles.get(partitionPairKey);
+    if (cachedHandle !== undefined) return cachedHandle;
+    const name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8');
+    const handle = this.findOrOpenByName(name, ledger, context);
+    // A rollback may still remove the account, and its handle would then be given to another account.
+    if (handle !== 0 && !this.tables.journal.isRecording) handles.set(partitionPairKey, handle);
+    return handle;
+  }
+
+  private findOrOpenByName(name: Buffer, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;
-    const name = this.nameOf(localPartition, remotePartition, ledger);
     const existingHandle = accounts.findName(name, 0, name.length);
     if (existingHandle !== 0) return accounts.isInTransit(existingHandle) ? existingHandle : 0;
     const openedHandle = accounts.open({
@@ -37,19 +47,6 @@ export class InTransitAccounts {
     });
     accounts.setInTransit(openedHandle);
     return openedHandle;
-  }
-
-  private nameOf(localPartition: number, remotePartition: number, ledger: LedgerEntry): Buffer {
-    let names = this.names.get(ledger);
-    if (!names) this.names.set(ledger, (names = new Map<number, Buffer>()));
-    const partitionPairKey = localPartition * 0x1_0000 + remotePartition;
-    let name = names.get(partitionPairKey);
-    if (!name)
-      names.set(
-        partitionPairKey,
-        (name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8')),
-      );
-    return name;
   }
 }
 

@@ -170,6 +170,14 @@ export class Posting {
    */
   overflows(debit: number, credit: number, amount: Uint32Array): boolean {
     const { hot, cold } = this.tables.accounts;
+    const topWords =
+      word(amount, 3) |
+      word(hot.pageOf(debit), hot.startOf(debit) + HotWord.DEBITS_POSTED + 3) |
+      word(cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING + 3) |
+      word(hot.pageOf(credit), hot.startOf(credit) + HotWord.CREDITS_POSTED + 3) |
+      word(cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING + 3);
+    // The sum of three numbers below 2^96 has at most 30 digits.
+    if (topWords === 0) return false;
     const s = this.scratch;
     copy128(s, LEFT_OPERAND, hot.pageOf(debit), hot.startOf(debit) + HotWord.DEBITS_POSTED);
     add128(s, LEFT_OPERAND, cold.pageOf(debit), cold.startOf(debit) + ColdWord.DEBITS_PENDING);

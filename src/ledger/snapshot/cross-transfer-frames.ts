@@ -9,6 +9,7 @@ import {
   type IncomingStatus,
   kindOf,
   NO_REFERENCES,
+  type IdWords,
   type OpenCrossTransfer,
   transactionRangeOf,
 } from '../tables/cross-transfer-table';
@@ -48,8 +49,13 @@ const flag = layoutField<boolean>(
   (bytes, at) => bytes[at] === 1,
   (bytes, value, at) => bytes.writeUInt8(Number(value), at),
 );
-const idWords = layoutField<Uint32Array>(
-  (bytes, at) => Uint32Array.from({ length: 4 }, (_, i) => bytes.readUInt32LE(at + 4 * i)),
+const idWords = layoutField<IdWords>(
+  (bytes, at) => [
+    bytes.readUInt32LE(at),
+    bytes.readUInt32LE(at + 4),
+    bytes.readUInt32LE(at + 8),
+    bytes.readUInt32LE(at + 12),
+  ],
   (bytes, words, at) => words.forEach((word, i) => bytes.writeUInt32LE(word, at + 4 * i)),
 );
 const DECISION = new FixedLayout<CrossTransferDecision>(17, { result: u8(0), offset: i64(1), time: i64(9) });

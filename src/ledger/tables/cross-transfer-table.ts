@@ -4,6 +4,12 @@ import { TransferFlag } from '../commands/transfer-fields';
 import { ProposalTable } from './proposal-table';
 import { TemporaryHolds } from './temporary-holds';
 
+/** An id as four words. A plain array takes a third of the memory of a typed array, and is much faster to create. */
+export type IdWords = readonly [number, number, number, number];
+
+/** The id of an entry that is not a transfer. */
+export const NO_ID: IdWords = [0, 0, 0, 0];
+
 /** The decision on a cross-partition transfer, with the offset and time of the record that made it. */
 export interface CrossTransferDecision {
   /** OK if the transfer was posted, and otherwise the reason for cancelling it. */
@@ -70,7 +76,7 @@ export interface OpenCrossTransfer {
   /** Subject number of the caller that requested the transfer; see SubjectTable. */
   readonly subject: number;
   /** The id as four words. For a text id, the words are the hash of the text. */
-  readonly id: Uint32Array;
+  readonly id: IdWords;
   readonly kind: CrossTransferKind;
   /** The encoded `ledger.v1.TransferCommand`; empty for an expiry. */
   readonly transfer: Buffer;
@@ -169,7 +175,7 @@ export class CrossTransferTable {
   readonly dependencies = new Map<number, number>();
 
   /** @param hashOf computes the hash of an id; see TransferTable */
-  constructor(private readonly hashOf: (id: Uint32Array) => number) {}
+  constructor(private readonly hashOf: (id: IdWords) => number) {}
 
   /** Returns the start offsets of the open transfers, oldest first. */
   starts(): readonly number[] {

@@ -14,6 +14,11 @@ export class Journal {
   private words = new Uint32Array(INITIAL_WORDS);
   private usedWords = 0;
 
+  /** Whether the changes that are made now may still be undone. */
+  get isRecording(): boolean {
+    return this.depth > 0;
+  }
+
   /** Begins a nesting level and returns the position that `undo` needs. */
   begin(): number {
     this.depth++;

@@ -6,6 +6,7 @@ import { CatalogTable } from '../metadata/catalog-table';
 import { CrossTransferTable } from './cross-transfer-table';
 import { ExpiryQueue } from './expiry-queue';
 import { TransactionTable } from './transaction-table';
+import { hashWords } from './hash-index';
 import { HoldTable } from './hold-table';
 import { invariant } from '../invariant';
 import { Journal } from './journal';
@@ -116,7 +117,7 @@ export class Tables {
     this.accounts = new AccountTable(this.arena, hashSeed);
     this.transfers = new TransferTable(this.arena, hashSeed, archive);
     this.reversals = new ReversalTable(this.journal, hashSeed);
-    this.crossTransfers = new CrossTransferTable((id) => this.transfers.hashOf(id, 0));
+    this.crossTransfers = new CrossTransferTable((id) => hashWords(id[0], id[1], id[2], id[3], hashSeed));
     this.transactions = new TransactionTable(this.arena, hashSeed);
     this.notes = new NoteTable(this.arena, hashSeed);
   }
