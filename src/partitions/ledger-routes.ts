@@ -411,11 +411,20 @@ export class LedgerRoutes {
   }
 
   /** If the command names an account that does not exist, returns a partition that will report the missing account. */
-  private partitionReportingMissing({ debit, credit }: ReferringCommand): number | undefined {
+  private partitionReportingMissing({ debit, credit, group }: ReferringCommand): number | undefined {
     const givenAccounts = [debit, credit].filter((ref) => ref !== undefined);
-    const isMissing = (ref: AccountRef): boolean =>
-      !this.accountOf(ref) && !('name' in ref && this.possibleOpeners.has(ref.name));
+    const isMissing = (ref: AccountRef): boolean => !this.accountOf(ref) && !this.mayBeOpenedBefore(ref, group);
     return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
+  }
+
+  /**
+   * Whether an earlier command may open the account. A transaction is routed in two passes, so the known openers can
+   * include later transfers of the same transaction, which do not count.
+   */
+  private mayBeOpenedBefore(ref: AccountRef, group: Parties['group']): boolean {
+    const opener = 'name' in ref ? this.possibleOpeners.get(ref.name) : undefined;
+    if (opener?.kind !== 'transfer' || !isSameTransaction(opener.group, group)) return opener !== undefined;
+    return (opener.group?.index ?? 0) < (group?.index ?? 0);
   }
 
   /**

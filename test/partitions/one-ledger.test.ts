@@ -249,6 +249,12 @@ describe('a refusal', () => {
     expect(await partitions.results(...commands)).toEqual(['credit_account_not_found', 'linked_transfer_failed']);
   });
 
+  test('names the missing account of a reversal, even if a later transfer of the transaction could open it', async () => {
+    const back = reversal({ id: 'back', to: 'nothing', from: 'new', payee: 'c' });
+    const commands = linked('order', back, pay('later', 'new', 'b', '1', 'USD'));
+    expect(await partitions.results(...commands)).toEqual(['debit_account_not_found', 'linked_transfer_failed']);
+  });
+
   test('of a missing payer is stored in the ledger of its payee', async () => {
     expect(await partitions.results(pay('x', 'nobody', 'a'), pay('y', 'nobody', 'c'))).toEqual(
       Array(2).fill('debit_account_not_found'),
