@@ -39,7 +39,6 @@ const ORPHAN_GRACE_MS = 30_000;
 type Connect = () => Promise<Database>;
 
 async function main(): Promise<void> {
-  lowerPriority();
   const stopController = new AbortController();
   let service: ReadService | undefined;
   const notReadyError = new ReadRefusedError('unavailable', 'The projection is being started; try again soon.');
@@ -91,8 +90,15 @@ async function projectAll(
   connect: Connect,
   signal: AbortSignal,
 ): Promise<void> {
+  const groups = projectedPartitions(config);
+  const startingGroups = new Set(groups);
+  // Creating a database takes several seconds of processor time. At a low priority on a busy machine, the first query
+  // would have to wait for minutes.
+  const onStarted = (group: number): void => {
+    if (startingGroups.delete(group) && startingGroups.size === 0) lowerPriority();
+  };
   const projections = new Map(
-    projectedPartitions(config).map((group) => [group, partitionProjection({ ...config, group }, link, connect)]),
+    groups.map((group) => [group, partitionProjection({ ...config, group }, link, connect, () => onStarted(group))]),
   );
   // Each projector listens for the signal while it waits.
   setMaxListeners(0, signal);
@@ -113,7 +119,13 @@ interface PartitionProjection {
   readonly run: (signal: AbortSignal) => Promise<void>;
 }
 
-function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: Connect): PartitionProjection {
+/** @param onStarted called with each status that the projector reports after its start, whether that succeeded or not */
+function partitionProjection(
+  config: ProjectionConfig,
+  link: NodeLink,
+  connect: Connect,
+  onStarted: () => void,
+): PartitionProjection {
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
   const embeddedHistory = new EmbeddedHistory();
@@ -132,6 +144,7 @@ function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: 
     onMigration: partitions > 1 ? unionViewSteps(connect, partitions) : undefined,
     source: sourceOf(link, group),
     onStatus: (status) => {
+      if (status.state !== 'starting') onStarted();
       link.updateStatus(group, status);
       service.onStatus(status);
     },

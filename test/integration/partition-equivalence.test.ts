@@ -104,7 +104,7 @@ describe('a ledger of several partitions answers like one of a single partition'
       ClusterProcess.start({ nodes: 1, database: 'embedded', flags: ['--partitions', String(PARTITIONS)] }),
     ]);
     [one, several] = (await Promise.all(clusters.map((cluster) => Ledger.on(cluster)))) as [Ledger, Ledger];
-    // The embedded Postgres has a low priority, so on a busy machine its start can outlast the client's timeout.
+    // On a busy machine, the start of the embedded Postgres can outlast the client's timeout.
     await clusters[1]!.node(0).until('the embedded Postgres', START_TIMEOUT_MS, async () => {
       return (await several.client.status())[0]?.status?.projection === 'running';
     });

@@ -83,7 +83,11 @@ export function moneyFlowsContract(partitions: number): void {
     running.client = await LedgerClient.connect({ addresses: running.cluster.addresses, timeoutMs: 60_000 });
     await running.client.createLedgers([{ code: 'EUR', scale: 2 }]);
     await running.client.openAccounts([{ name: 'bank', ledger: 'EUR', minBalance: null }]);
-  }, 180_000);
+    // On a busy machine, the start of the embedded Postgres can outlast the client's timeout.
+    await running.cluster.node(0).until('the embedded Postgres', 300_000, async () => {
+      return (await running.client.status())[0]?.status?.projection === 'running';
+    });
+  }, 480_000);
 
   afterAll(async () => {
     await running.client?.close();
