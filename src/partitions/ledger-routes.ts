@@ -62,6 +62,7 @@ export type Routed = Route | ResultInfo;
 
 /** A handle that matches no account in any partition. */
 const NO_SUCH_ACCOUNT: AccountRef = { handle: globalHandle(0xffff, 1) };
+const ANOTHER_MISSING_ACCOUNT: AccountRef = { handle: globalHandle(0xffff, 2) };
 
 export function isRoute(routed: Routed): routed is Route {
   return 'partition' in routed;
@@ -151,7 +152,7 @@ export class LedgerRoutes {
     };
     const { debit, credit } = command;
     const named = { ...command, ...(debit && { debit: byName(debit) }), ...(credit && { credit: byName(credit) }) };
-    return { partition, command: named };
+    return { partition, command: withDistinctAccounts(named) };
   }
 
   /**
@@ -342,7 +343,11 @@ export class LedgerRoutes {
       if ('name' in debit && 'name' in credit) return { partition, command };
       return {
         partition,
-        command: { ...command, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },
+        command: withDistinctAccounts({
+          ...command,
+          debit: toLocalRef(partition, debit),
+          credit: toLocalRef(partition, credit),
+        }),
       };
     }
     const start = this.toCrossTransfer(command, partition, payee);
@@ -356,11 +361,11 @@ export class LedgerRoutes {
   private toCrossTransfer(transfer: TransferCommand, from: number, to: number): Start | TransferCommand {
     const [debit, credit] = [this.nameOf(transfer.debit), this.nameOf(transfer.credit)];
     if (debit === undefined || credit === undefined) {
-      return {
+      return withDistinctAccounts({
         ...transfer,
         debit: toLocalRef(from, transfer.debit),
         credit: credit === undefined ? NO_SUCH_ACCOUNT : { name: credit },
-      };
+      });
     }
     const payeeRefusal = this.hasNewRules(from) ? this.payeeRefusal(transfer) : undefined;
     const hasNames = 'name' in transfer.debit && 'name' in transfer.credit;
@@ -641,7 +646,10 @@ function localStart(partition: number, command: AnyTransfer): Start {
 
 function localRoute(partition: number, command: ReferringCommand): Route & { readonly command: ReferringCommand } {
   const toLocal = (ref: AccountRef | undefined): AccountRef | undefined => ref && toLocalRef(partition, ref);
-  return { partition, command: { ...command, debit: toLocal(command.debit), credit: toLocal(command.credit) } };
+  return {
+    partition,
+    command: withDistinctAccounts({ ...command, debit: toLocal(command.debit), credit: toLocal(command.credit) }),
+  };
 }
 
 /** Whether the referenced transfer `other` is of a kind that the command can post, void or reverse. */
@@ -705,4 +713,10 @@ function refuseTransaction(members: readonly unknown[], at: number, refusal: Res
 function toLocalRef(partition: number, ref: AccountRef): AccountRef {
   if ('name' in ref) return ref;
   return partitionOfHandle(ref.handle) === partition ? { handle: localHandle(ref.handle) } : NO_SUCH_ACCOUNT;
+}
+
+/** Keeps two accounts that the partition does not have from looking like one account that pays itself. */
+function withDistinctAccounts<T extends AnyTransfer>(command: T): T {
+  const areBothMissing = command.debit === NO_SUCH_ACCOUNT && command.credit === NO_SUCH_ACCOUNT;
+  return areBothMissing ? { ...command, credit: ANOTHER_MISSING_ACCOUNT } : command;
 }

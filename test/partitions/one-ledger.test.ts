@@ -12,6 +12,7 @@ import { type SplitRequest } from '../../src/ledger/commands/split-command';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
+import { globalHandle } from '../../src/partitions/account-placement';
 import {
   createLedger,
   LedgerUnderTest,
@@ -253,6 +254,16 @@ describe('a refusal', () => {
     const back = reversal({ id: 'back', to: 'nothing', from: 'new', payee: 'c' });
     const commands = linked('order', back, pay('later', 'new', 'b', '1', 'USD'));
     expect(await partitions.results(...commands)).toEqual(['debit_account_not_found', 'linked_transfer_failed']);
+  });
+
+  test('does not take two handles of other partitions for the same account', async () => {
+    const [from, payee] = ['d', 'b'].map((name) => partitions.ledger.reader.account(name)!.handle);
+    await partitions.submit(pay('local', 'a', 'e'));
+    const unknown = transfer({ id: 'unknown', from: globalHandle(9, 1), to: globalHandle(9, 2), amount: '1' });
+    expect(await partitions.results(reversal({ id: 'back', to: 'local', from, payee }), unknown)).toEqual([
+      'reversed_transfer_has_different_accounts',
+      'debit_account_not_found',
+    ]);
   });
 
   test('of a missing payer is stored in the ledger of its payee', async () => {
