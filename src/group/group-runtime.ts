@@ -95,6 +95,11 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly createReplica?: ((options: ReplicaOptions, storage: GroupStorage) => Replica) | undefined;
 }
 
+/**
+ * The other partitions send a partition many small chunks of cross-partition steps. A batch for each of those chunks
+ * would take more processor time than the steps themselves.
+ */
+const PARTITION_LIMITS = { smallBatchBytes: 32 << 10 };
 const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
 const QUERY_TIMEOUT_MS = 2_000;
@@ -411,6 +416,7 @@ export class GroupRuntime {
       random: this.environment.random,
       limits: {
         ...DEFAULT_REPLICA_LIMITS,
+        ...(isOneOfSeveralPartitions(this.options) && PARTITION_LIMITS),
         catchUpBytes: config.catchUpBytes,
         sharedQueue: this.options.sharedQueue,
       },
@@ -596,4 +602,8 @@ function timingOf({ heartbeatInterval, electionTimeout }: GroupOptions['config']
     quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMs),
     electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMs))],
   };
+}
+
+function isOneOfSeveralPartitions({ group, data }: GroupOptions): boolean {
+  return data.partitions > 1 && group < FIRST_STREAM_GROUP;
 }

@@ -100,6 +100,7 @@ export class LogWriter {
   constructor(
     private readonly files: SegmentFiles,
     private readonly prepareNext: (segment: Segment) => void,
+    private readonly largeFlushBytes: number,
     private readonly events: WriterEvents,
   ) {}
 
@@ -297,7 +298,7 @@ export class LogWriter {
     this.batches += count;
     this.bytes += bytes;
     this.indexFlush(segment, start, count);
-    segment.recordFlush(start + bytes, flush.space, count);
+    segment.recordFlush(start + bytes, flush.space, count, FLUSH_MARK_BYTES + bytes >= this.largeFlushBytes);
     this.prepareNext(segment);
     const lastKeptIndex = this.changeSteps.reduce(
       (min, change) => Math.min(min, change.lastKeptIndex),

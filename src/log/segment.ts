@@ -4,8 +4,6 @@ import { FLUSH_MARK_BYTES, nextMarkPosition } from './flush-mark';
 import type { LogBoundary } from './log-store';
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header';
 
-const LARGE_FLUSH_BYTES = 48 * 1024;
-
 export interface SegmentFile {
   readonly path: string;
   readonly header: SegmentHeader;
@@ -135,11 +133,12 @@ export class Segment {
    * Records a completed flush.
    * @param end position after its last byte
    * @param reservedBytes space that was reserved for its batches
+   * @param isLarge see `SegmentedLogOptions.largeFlushBytes`
    */
-  recordFlush(end: number, reservedBytes: number, batches: number): void {
+  recordFlush(end: number, reservedBytes: number, batches: number, isLarge = false): void {
     const bytes = batches === 0 ? 0 : end - this.position;
     this.writtenBytes += bytes;
-    if (bytes >= LARGE_FLUSH_BYTES) this.largeFlushBytes += bytes;
+    if (isLarge) this.largeFlushBytes += bytes;
     this.position = nextMarkPosition(end);
     this.unwrittenBatchBytes -= reservedBytes;
     this.endsWithMark = false;

@@ -30,6 +30,11 @@ export interface SegmentedLogOptions {
    * so the next file exists from the start, which helps when the disk fills up.
    */
   readonly usedBeforeNext?: number;
+  /**
+   * While most bytes are written in flushes of at least this size, the next segment is not filled with zeros in advance.
+   * See `SegmentFiles.prepareSpare`.
+   */
+  readonly largeFlushBytes?: number;
   /** The newest batches are kept in memory up to this size. Batches that are not written yet are always kept. */
   readonly cacheBytes?: number;
   /**
@@ -72,6 +77,7 @@ const MIN_SEGMENT_BYTES = 1024;
 const DEFAULTS = {
   segmentBytes: 64 * MIB,
   usedBeforeNext: 0,
+  largeFlushBytes: 48 * 1024,
   cacheBytes: 64 * MIB,
   segmentAge: Infinity,
   hashedSegments: 2,
@@ -128,7 +134,7 @@ export class SegmentedLog implements LogStore {
     this.cache = new TailCache(options.cacheBytes, opened.end.index + 1);
     this.reads = new DiskReads(options.files, (error) => this.damage.report(error));
     this.planner = new SegmentPlanner(files, options);
-    this.writer = new LogWriter(files, (segment) => this.planner.prepareAfter(segment), {
+    this.writer = new LogWriter(files, (segment) => this.planner.prepareAfter(segment), options.largeFlushBytes, {
       onDurable: (index) => this.onIndexDurable(index),
       onFatal: options.onFatal,
     });

@@ -11,7 +11,7 @@ const files = new NodeFiles();
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const open = (dir) =>
+const open = (dir, options = {}) =>
   SegmentedLog.open({
     dir,
     files,
@@ -19,17 +19,19 @@ const open = (dir) =>
     firstSegmentBytes: 2 * MIB,
     segmentBytes: 2 * MIB,
     onFatal: () => undefined,
+    ...options,
   });
 
 test.each([
-  ['large batches get reserved space', 400 * 1024, 12, true],
-  ['medium batches get reserved space', 64 * 1024, 80, true],
-  ['small batches get zeros', 20 * 1024, 240, false],
-])('segments after %s, and opening the log finds every batch', async (name, bytes, count, isReserved) => {
+  ['large batches get reserved space', 400 * 1024, 12, true, {}],
+  ['medium batches get reserved space', 64 * 1024, 80, true, {}],
+  ['small batches get zeros', 20 * 1024, 240, false, {}],
+  ['small batches get reserved space if those count as large', 20 * 1024, 240, true, { largeFlushBytes: 8192 }],
+])('segments after %s, and opening the log finds every batch', async (name, bytes, count, isReserved, options) => {
   const dir = join(folder, name);
   await files.makeDirectory(dir);
   const reserve = jest.spyOn(files, 'reserve');
-  const log = await open(dir);
+  const log = await open(dir, options);
   const batches = new BatchChain().many(count, { payload: Buffer.alloc(bytes, 7) });
   for (const batch of batches) {
     log.append(batch);

@@ -51,6 +51,11 @@ export interface GroupRecoveryOptions {
  * partitions, many of them nearly empty.
  */
 const STREAM_LOG_OPTIONS = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
+/**
+ * Segment settings for the ledger's partitions other than partition 0. The load is divided among them, so their flushes
+ * are smaller under the same load. Their syncs also overlap, so a slower sync costs less than writing every byte twice.
+ */
+const PARTITION_LOG_OPTIONS = { largeFlushBytes: 8 << 10 };
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 
@@ -136,7 +141,7 @@ export class GroupRecovery {
       files: data.files,
       group,
       segmentBytes: config.segmentBytes,
-      ...(group >= FIRST_STREAM_GROUP && STREAM_LOG_OPTIONS),
+      ...(group > 0 && (group < FIRST_STREAM_GROUP ? PARTITION_LOG_OPTIONS : STREAM_LOG_OPTIONS)),
       ...(config.cacheBytes !== undefined && { cacheBytes: config.cacheBytes }),
       segmentAge: segmentAgeOf(config.retentionAge),
       space,

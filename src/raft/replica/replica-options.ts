@@ -36,6 +36,11 @@ export interface ReplicaLimits {
    * batch.
    */
   readonly eagerBytes: number;
+  /**
+   * While fewer bytes than this are queued, the next batch waits until the previous one has been applied. That makes
+   * fewer and larger batches, but a write may have to wait for a round trip to the followers.
+   */
+  readonly smallBatchBytes: number;
   readonly queueBytes: number;
   /** A combined limit for the queues of several groups. */
   readonly sharedQueue?: SharedQueue | undefined;
@@ -60,6 +65,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   batchBytes: 1 << 20,
   batchRecords: 65_536,
   eagerBytes: 256 << 10,
+  smallBatchBytes: 0,
   queueBytes: 64 << 20,
   queueProposals: 100_000,
   uncommittedBytes: 64 << 20,
