@@ -1,4 +1,5 @@
 import {
+  evenLeaders,
   firstPlacements,
   groupsPerNode,
   ledgerPlacements,
@@ -107,6 +108,23 @@ test('leaders are spread evenly over the members', () => {
   expect([...led.values()]).toEqual([3, 3, 3, 3]);
   const voting = preferredLeaders(placed, (_, id) => id !== 'a');
   expect([...voting.values()].filter((id) => id === 'a')).toEqual([]);
+});
+
+describe('the leaders of spread partitions', () => {
+  const groupsOf = (...members: string[]) => members.map((ids, i) => ({ group: i + 1, members: [...ids] }));
+
+  test('are all different if the placement allows that, although choosing them one by one would not', () => {
+    const groups = groupsOf('abd', 'bcd', 'cde', 'abc', 'abc');
+    expect(new Set(preferredLeaders(groups, () => true).values()).size).toBeLessThan(5);
+    const leaders = evenLeaders(groups, () => true);
+    expect([...leaders.values()].sort()).toEqual([...'abcde']);
+    for (const { group, members } of groups) expect(members).toContain(leaders.get(group));
+  });
+
+  test('are voters, and a group without a voter has none', () => {
+    const leaders = evenLeaders(groupsOf('abc', 'abc', 'abc', 'abc', 'a'), (_, id) => id !== 'a');
+    expect([...leaders.values()].sort()).toEqual([...'bbcc']);
+  });
 });
 
 describe('the partitions of the ledger', () => {

@@ -197,3 +197,34 @@ export function preferredLeaders(
   }
   return leaderByGroup;
 }
+
+/**
+ * Like `preferredLeaders`, but finds the most even distribution that the placement allows. That takes longer, so it is
+ * used only for the few partitions of the ledger, whose leaders do much more work than their followers.
+ */
+export function evenLeaders(
+  groups: readonly PlacedGroup[],
+  mayLead: (group: number, id: NodeId) => boolean,
+): ReadonlyMap<number, NodeId> {
+  const candidates = new Map(
+    groups.map(({ group, members }) => [group, members.filter((id) => mayLead(group, id)).sort()]),
+  );
+  const leaderByGroup = new Map<number, NodeId>();
+  const ledBy = (id: NodeId): number[] => [...leaderByGroup].flatMap(([group, leader]) => (leader === id ? group : []));
+  for (const { group } of groups) {
+    // Search for the least loaded node that can take either this group, or a group from a node that can in turn take one.
+    const offeredGroups = new Map(candidates.get(group)?.map((id) => [id, group]));
+    for (const id of offeredGroups.keys()) {
+      for (const led of ledBy(id))
+        for (const other of candidates.get(led) ?? []) if (!offeredGroups.has(other)) offeredGroups.set(other, led);
+    }
+    let [taker] = [...offeredGroups.keys()].sort((a, b) => ledBy(a).length - ledBy(b).length);
+    while (taker !== undefined) {
+      const offered = offeredGroups.get(taker) as number;
+      const previousLeader = leaderByGroup.get(offered);
+      leaderByGroup.set(offered, taker);
+      taker = previousLeader;
+    }
+  }
+  return leaderByGroup;
+}

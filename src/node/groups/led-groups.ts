@@ -6,7 +6,7 @@ import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { REPLICAS } from '../../ledger/metadata/replication';
 import { type MemberChange, nextMemberChange } from './group-members';
-import { preferredLeaders } from './group-placement';
+import { evenLeaders, preferredLeaders } from './group-placement';
 import type { Clock, EventLog } from '../../platform/environment';
 import type { Configuration, NodeId } from '../../raft/core';
 
@@ -139,7 +139,7 @@ export class LedGroups {
     const votersKey = [this.options.isSpread(), ...this.options.configuration().voters].join();
     const cacheKey = this.preferredCacheKey;
     if (cacheKey?.catalog !== currentCatalog || cacheKey.revision !== revision || cacheKey.votersKey !== votersKey) {
-      this.preferredLeaderByGroup = preferredLeaders(currentCatalog.groups(), (group, id) => this.mayVote(group, id));
+      this.preferredLeaderByGroup = this.chooseLeaders(currentCatalog);
       this.preferredCacheKey = { catalog: currentCatalog, revision, votersKey };
     }
     let remainingHandovers = MAX_HANDOVERS_PER_STEP;
@@ -150,6 +150,17 @@ export class LedGroups {
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
       await handOver(group, to, this.options.environment.clock);
     }
+  }
+
+  /**
+   * All nodes must choose the same leaders, or they would hand groups back and forth. Earlier releases cannot spread the
+   * ledger's partitions, so only the leaders of such partitions may be chosen differently from those releases.
+   */
+  private chooseLeaders(catalog: CatalogReader): ReadonlyMap<number, NodeId> {
+    const mayLead = (group: number, id: NodeId): boolean => this.mayVote(group, id);
+    const groups = catalog.groups();
+    const spreadGroups = this.options.isSpread() ? groups.filter(({ group }) => group < FIRST_STREAM_GROUP) : [];
+    return new Map([...preferredLeaders(groups, mayLead), ...evenLeaders(spreadGroups, mayLead)]);
   }
 
   /**
