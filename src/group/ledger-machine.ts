@@ -71,6 +71,11 @@ export class LedgerMachine implements StateMachine {
     return this.recordCount;
   }
 
+  /** See Tables.accountsChangedAt. */
+  get accountsChangedAt(): number {
+    return this.state.accountsChangedAt;
+  }
+
   /** Number of transfer rows in memory. Some of these rows may also be stored on disk. */
   get rowsInMemory(): number {
     const { count, rows } = this.state.transfers;

@@ -319,6 +319,11 @@ export interface GroupPort {
    * is run again with another replica. Only partitions of the ledger support this.
    */
   withReplica?<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T>;
+  /**
+   * Whether the partition's accounts had the same settings at its latest report as when its next offset was `nextOffset`.
+   * Returns false if there is no recent report. Only partitions on other nodes support this.
+   */
+  hasSameAccountsAs?(nextOffset: number): boolean;
 
   /** Returns the signed head of this node's log, or of another node's log if this node does not hold the partition. */
   head?(): SignedHead | Promise<SignedHead>;

@@ -115,6 +115,11 @@ export class LedgerState {
     return this.tables.nextOffset;
   }
 
+  /** See Tables.accountsChangedAt. */
+  get accountsChangedAt(): number {
+    return this.tables.accountsChangedAt;
+  }
+
   /** The stored transfers, in memory or in the archive. */
   get transfers(): TransferTable {
     return this.tables.transfers;

@@ -30,7 +30,9 @@ export class PartitionSet {
   readonly combinedReader: PartitionedReader;
   /** The per-partition states that `combinedReader` reads from. */
   readonly states: PartitionStates;
-  readonly recentAccounts = new RecentAccounts();
+  readonly recentAccounts = new RecentAccounts(
+    (partition, nextOffset) => this.port(partition).hasSameAccountsAs?.(nextOffset) === true,
+  );
   private allHaveLedgers = false;
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
   attempts: QueryAttempts | undefined;

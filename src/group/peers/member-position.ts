@@ -34,6 +34,8 @@ export const MEMBER_POSITION_SCHEMA = z.object({
   firstOffset: z.int(),
   /** The offset after the last applied record. */
   nextOffset: z.int(),
+  /** See Tables.accountsChangedAt. Earlier releases do not send this field. */
+  accountsChangedAt: z.int().optional(),
   /** Ids of the members in the last committed configuration. */
   members: z.array(z.string()).readonly(),
   /** Names of the members in the last committed configuration. */
@@ -47,7 +49,7 @@ export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION_SCHEMA>>;
 interface QueriedGroup {
   readonly barrier: Pick<ReadBarrier, 'wait'>;
   readonly replica: Pick<Replica, 'leaderId' | 'appliedIndex' | 'configurationAt'>;
-  readonly machine: Pick<LedgerMachine, 'nextOffset'>;
+  readonly machine: Pick<LedgerMachine, 'nextOffset' | 'accountsChangedAt'>;
   readonly records: Pick<RecordReader, 'firstOffset'>;
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
 }
@@ -75,6 +77,7 @@ export async function localPosition(
     appliedIndex: replica.appliedIndex,
     firstOffset: records.firstOffset,
     nextOffset: machine.nextOffset,
+    accountsChangedAt: machine.accountsChangedAt,
   };
 }
 

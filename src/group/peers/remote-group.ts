@@ -73,7 +73,7 @@ export class RemoteGroup implements GroupPort {
   /** The most recent position that a member reported. */
   protected lastPosition = UNKNOWN_POSITION;
   private readonly positionChanged: ChangeSignal;
-  private readonly now: () => number;
+  protected readonly now: () => number;
   private polling: Promise<void> | undefined;
   private waiterCount = 0;
   /** The member that failed most recently. It is asked last. */

@@ -25,6 +25,8 @@ import { RemoteGroup, type RemoteGroupOptions } from './remote-group';
 
 const CALL_TIMEOUT_MS = 10_000;
 const REFRESH_TIMEOUT_MS = 2_000;
+/** How long a report about the accounts counts as recent. A node asks for one every second. */
+const MAX_REPORT_AGE_MS = 1_500;
 
 /**
  * A partition of the ledger that this node does not hold. This class tracks the partition's highest log index that this
@@ -38,6 +40,7 @@ export class RemotePartition extends RemoteGroup {
    */
   private lastOpen: GroupRuntime | undefined;
   private isRefreshing = false;
+  private accountsReport = { changedAt: Infinity, askedAt: -Infinity };
   private setup: SetupProgress = { rulesVersion: 0, hasLedgers: false };
   private readonly unavailableReader: LedgerReader;
 
@@ -109,7 +112,9 @@ export class RemotePartition extends RemoteGroup {
     if (this.isRefreshing) return;
     this.isRefreshing = true;
     try {
-      await this.queryMembers({}, REFRESH_TIMEOUT_MS);
+      const askedAt = this.now();
+      const { accountsChangedAt: changedAt = Infinity } = await this.queryMembers({}, REFRESH_TIMEOUT_MS);
+      this.accountsReport = { changedAt, askedAt };
       await this.learnSetup(REFRESH_TIMEOUT_MS);
     } catch (error) {
       this.lastPosition = { ...this.lastPosition, leader: '' };
@@ -117,6 +122,11 @@ export class RemotePartition extends RemoteGroup {
     } finally {
       this.isRefreshing = false;
     }
+  }
+
+  hasSameAccountsAs(nextOffset: number): boolean {
+    const { changedAt, askedAt } = this.accountsReport;
+    return changedAt <= nextOffset && this.now() - askedAt <= MAX_REPORT_AGE_MS;
   }
 
   withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {

@@ -140,6 +140,7 @@ export class AccountRules {
     storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, labelsBefore, labelsAfter);
     if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
+    this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
     context.write(ResultCode.OK, 0, 0, handle, ledger);
   }
 

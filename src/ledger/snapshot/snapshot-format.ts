@@ -161,7 +161,7 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
         `${VERSION} with ${RESULT_CODE_COUNT} or fewer. Run the version that wrote it, or a newer one.`,
     );
   }
-  tables.nextOffset = readInteger(head, 8);
+  tables.accountsChangedAt = tables.nextOffset = readInteger(head, 8);
   tables.lastTime = readInteger(head, 16);
   tables.replayed = readInteger(head, 24);
   tables.rulesVersion = head.readUInt32LE(60) + 1;

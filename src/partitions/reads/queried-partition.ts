@@ -110,7 +110,7 @@ export class QueriedPartition implements AnswerSource {
       return placeholder.value;
     }
     const answer = answers.get(query);
-    if (isAccount && answer !== undefined) recent?.add(partition, answer as AccountView);
+    if (isAccount && answer !== undefined) recent?.add(partition, answer as AccountView, this.known?.nextOffset ?? 0);
     if (name === 'accountsFrom' && !step && (answer as readonly unknown[]).length === args[1]) {
       this.pages.set(query, answer);
       this.queries.delete(query);

@@ -1,31 +1,43 @@
 import { type AccountView } from '../../ledger/reader';
 
+/** How long a partition's accounts are kept without a confirmation that they are unchanged. */
 const MAX_AGE_MS = 1_000;
 /** Maximum size of the cache. Each account takes two entries: one by name and one by handle. */
 const MAX_ENTRIES = 100_000;
 
-type Generation = Map<number, Map<string | number, AccountView>>;
+interface CachedPartition {
+  readonly accounts: Map<string | number, AccountView>;
+  /** The next offset of the oldest state that one of the accounts was read from. */
+  nextOffset: number;
+  confirmedAt: number;
+}
 
 /**
- * A short-lived cache of open accounts in partitions on other nodes. A write needs the same accounts for validation,
- * authorization, routing and its response, and the cache lets the write fetch each account only once. Reading from the
- * cache is like reading from a lagging replica. Missing and closed accounts are not cached, because a stale entry would
- * refuse a valid write.
+ * A cache of open accounts in partitions on other nodes. A write needs the same accounts for validation, authorization,
+ * routing and its response, and later writes often need them again. Reading from the cache is like reading from a
+ * lagging replica. Missing and closed accounts are not cached, because a stale entry would refuse a valid write.
  */
 export class RecentAccounts {
-  private current: Generation = new Map();
-  private previous: Generation = new Map();
-  private entryCount = 0;
-  private startedAt = -Infinity;
+  private readonly partitions = new Map<number, CachedPartition>();
+  private now = 0;
 
-  /** Forgets the accounts that are too old. */
+  /**
+   * Creates an empty cache.
+   * @param isUnchanged whether no account of the partition has changed since its next offset had the given value
+   */
+  constructor(private readonly isUnchanged: (partition: number, nextOffset: number) => boolean) {}
+
+  /** Forgets the accounts that may be outdated, and all accounts if there are too many. */
   expire(now: number): void {
-    const ageMs = now - this.startedAt;
-    if (ageMs < MAX_AGE_MS && this.entryCount < MAX_ENTRIES) return;
-    this.previous = ageMs < 2 * MAX_AGE_MS ? this.current : (new Map() as Generation);
-    this.current = new Map();
-    this.entryCount = 0;
-    this.startedAt = now;
+    this.now = now;
+    let entryCount = 0;
+    for (const [partition, cached] of this.partitions) {
+      entryCount += cached.accounts.size;
+      if (now - cached.confirmedAt < MAX_AGE_MS) continue;
+      if (this.isUnchanged(partition, cached.nextOffset)) cached.confirmedAt = now;
+      else this.partitions.delete(partition);
+    }
+    if (entryCount >= MAX_ENTRIES) this.clear();
   }
 
   /**
@@ -33,18 +45,23 @@ export class RecentAccounts {
    * @param key a name, or a handle that is local to the partition
    */
   find(partition: number, key: string | number): AccountView | undefined {
-    return this.current.get(partition)?.get(key) ?? this.previous.get(partition)?.get(key);
+    return this.partitions.get(partition)?.accounts.get(key);
   }
 
-  add(partition: number, account: AccountView): void {
+  /** @param nextOffset the next offset of the state that the account was read from */
+  add(partition: number, account: AccountView, nextOffset: number): void {
     if (account.closed) return;
-    const accounts = this.current.get(partition) ?? new Map<string | number, AccountView>();
-    this.current.set(partition, accounts.set(account.name, account).set(account.handle, account));
-    this.entryCount += 2;
+    const cached = this.partitions.get(partition) ?? {
+      accounts: new Map<string | number, AccountView>(),
+      nextOffset,
+      confirmedAt: this.now,
+    };
+    cached.nextOffset = Math.min(cached.nextOffset, nextOffset);
+    cached.accounts.set(account.name, account).set(account.handle, account);
+    this.partitions.set(partition, cached);
   }
 
   clear(): void {
-    this.current = new Map();
-    this.previous = new Map();
+    this.partitions.clear();
   }
 }
