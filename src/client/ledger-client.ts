@@ -180,7 +180,7 @@ export class LedgerClient {
       ...sharedSenderOptions,
       directory,
       random,
-      maxInFlight: options.transferBatchesInFlight ?? 4,
+      maxInFlight: options.transferBatchesInFlight,
       maxQueued: options.maxQueuedTransfers ?? 65_536,
     });
     this.rowPipe = new BatchPipe({

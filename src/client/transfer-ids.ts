@@ -38,8 +38,20 @@ export function newTransferId(transfer: TransferInput, placement: Placement): st
  * yet.
  */
 export function payerPartition({ debitAccount, debitHandle }: TransferInput, placement: Placement): number | undefined {
-  const name = typeof debitAccount === 'string' ? normaliseName(debitAccount) : undefined;
+  return partitionOfParty(debitAccount, debitHandle, placement);
+}
+
+/** Like `payerPartition`, but for the payee. */
+export function payeePartition(
+  { creditAccount, creditHandle }: TransferInput,
+  placement: Placement,
+): number | undefined {
+  return partitionOfParty(creditAccount, creditHandle, placement);
+}
+
+function partitionOfParty(account: unknown, handle: unknown, placement: Placement): number | undefined {
+  const name = typeof account === 'string' ? normaliseName(account) : undefined;
   if (name !== undefined) return partitionOfAccount(name, placement);
-  const partition = partitionOfHandle(Number(debitHandle));
+  const partition = partitionOfHandle(Number(handle));
   return partition >= 0 && partition < placement.partitions ? partition : undefined;
 }

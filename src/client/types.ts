@@ -33,7 +33,11 @@ export interface ClientOptions extends CredentialOptions {
   readonly attemptTimeoutMs?: number;
   /** Milliseconds between updates of the list of servers. Default 5,000. */
   readonly refreshIntervalMs?: number;
-  /** Maximum number of batches in flight for transfers that are submitted individually. Default 4. */
+  /**
+   * Maximum number of batches in flight for transfers that are submitted individually. Default 4. If each partition is
+   * on three nodes, the limit applies separately to each partition's local and cross-partition transfers, and the
+   * default is 1.
+   */
   readonly transferBatchesInFlight?: number;
   /** Maximum number of batches of packed rows in flight. Default 8. */
   readonly rowBatchesInFlight?: number;

@@ -1,8 +1,8 @@
 /** An existing cluster spreads its partitions, grows and shrinks, while clients write and read. */
-import { existsSync } from 'node:fs';
+import { cpSync, existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
@@ -82,10 +82,10 @@ const holds = (node: NodeProcess, group: number): boolean =>
 const heldBy = (node: NodeProcess): number[] => [1, 2, 3].filter((group) => holds(node, group));
 
 /** Starts the node of a restored directory, and compares all balances. */
-async function expectRestored(name: string): Promise<void> {
+async function expectRestored(name: string, folder = cluster.folder): Promise<void> {
   const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const addresses = { rpc, gossip, http };
-  const node = new NodeProcess(name, addresses, cluster.folder, ['--database-url', 'off'], { first: [], again: [] });
+  const node = new NodeProcess(name, addresses, folder, ['--database-url', 'off'], { first: [], again: [] });
   node.start();
   try {
     await node.untilReady(TIMEOUT_MS);
@@ -171,7 +171,7 @@ test(
 );
 
 test(
-  'a backup through one node restores, as does one of the stopped nodes together',
+  'a backup through one node restores, and the stopped nodes together can be backed up and recovered',
   async () => {
     const [online, offline] = [join(cluster.folder, 'online.backup'), join(cluster.folder, 'offline.backup')];
     expect(await runCommand(['backup', '--addr', cluster.addresses[5]!, '--to', online])).toMatchObject({ code: 0 });
@@ -188,6 +188,11 @@ test(
       expect(await runCommand(restore)).toMatchObject({ code: 0 });
       await expectRestored(name);
     }
+    const copy = join(cluster.folder, 'recovered', 'node-1');
+    cpSync(first, copy, { recursive: true });
+    const recover = ['recover', '--force-new-cluster', '--yes', '--data-dir', copy, '--partitions-from', ...others];
+    expect(await runCommand(recover)).toMatchObject({ code: 0 });
+    await expectRestored('node-1', dirname(copy));
     await Promise.all(cluster.nodes.map((_, i) => cluster.restart(i)));
   },
   TIMEOUT_MS,

@@ -1,7 +1,7 @@
 /** Every kind of call, through a node that holds none of the partitions that have accounts. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type LedgerClient, packTransfers, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
+import { LedgerClient, packTransfers, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
 import { start, type TestPostgres } from '../support/postgres';
@@ -66,6 +66,18 @@ test('transfers are paid once, whichever payer reuses the id, and can be looked 
   expect(await posted(shop)).toBe(10);
 });
 
+test('the client sends local and cross-partition transfers in separate batches, so that they need not wait', async () => {
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const payees = [near, other, near, other];
+  const outcomes = await Promise.all(payees.map((payee) => routing.transfer(pay(bank, payee))));
+  await routing.close();
+  expect(outcomes.map(({ result }) => result)).toEqual(['ok', 'ok', 'ok', 'ok']);
+  // The transfers of one batch have the same token.
+  const [local, crossing] = outcomes.map(({ token }) => token);
+  expect(outcomes.map(({ token }) => token)).toEqual([local, crossing, local, crossing]);
+  expect(local).not.toBe(crossing);
+});
+
 test('holds, reversals, labels and packed rows', async () => {
   const before = await posted(shop);
   const hold = await client.hold(pay(bank, shop, '5'));
@@ -102,6 +114,16 @@ test('new ledgers, changed accounts and lists', async () => {
   const first = await fromBoth((from) => from.listAccounts({ pageSize: 2 }));
   await fromBoth((from) => from.listAccounts({ pageToken: first.nextPageToken }));
   expect((await fromBoth((from) => from.listAccounts({ prefix: 'euro' }))).accounts).toHaveLength(1);
+});
+
+test('the node learns that another node has closed a payee that it has cached', async () => {
+  const [poor, payee] = [nameIn(1, 'poor'), nameIn(2, 'closing')];
+  await holder.openAccounts([poor, payee].map((name) => ({ name, ledger: 'EUR' })));
+  // The payer's partition refuses the transfer, so only the routing node can put the payee's refusal first.
+  const refusal = async (): Promise<string> => (await client.transfer(pay(poor, payee))).result;
+  expect(await refusal()).toBe('insufficient_funds');
+  await holder.updateAccounts([{ account: payee, closed: true }]);
+  await cluster.node(1).until('the closed payee', 60_000, async () => (await refusal()) === 'credit_account_closed');
 });
 
 test('small, wide and streamed dry runs give the results of the node that holds the partitions', async () => {
@@ -170,4 +192,26 @@ test('watches and filtered feeds follow the partitions', async () => {
   const feed = client.stream().consume({ from: nextOffset, partition: 1, filter: { accounts: [near] } });
   expect((await feed.next()).value?.offset).toBe(offset);
   await Promise.all([watch.return(), feed.return()]);
+});
+
+test('a named consumer receives the records of all partitions, and continues after those that it has processed', async () => {
+  const offsetsUntil = async (last: ReadonlyMap<number, number>): Promise<Map<number, number[]>> => {
+    const offsets = new Map([...last.keys()].map((partition) => [partition, [] as number[]]));
+    for await (const { partition, offset } of client.stream().join('audit')) {
+      offsets.get(partition)?.push(offset);
+      if ([...last].every(([number, end]) => offsets.get(number)!.includes(end))) break;
+    }
+    return offsets;
+  };
+  const payInBoth = async (): Promise<Map<number, number>> =>
+    new Map([
+      [1, (await holder.transfer(pay(bank, near))).offset],
+      [2, (await holder.transfer(pay(other, shop))).offset],
+    ]);
+  const first = await payInBoth();
+  for (const [partition, offsets] of await offsetsUntil(first))
+    expect(offsets.slice(0, first.get(partition)! + 1)).toEqual([...Array(first.get(partition)! + 1).keys()]);
+  // The record at which the loop ended was not processed, so it arrives again.
+  for (const [partition, offsets] of await offsetsUntil(await payInBoth()))
+    expect(offsets[0]).toBeGreaterThanOrEqual(first.get(partition)!);
 });

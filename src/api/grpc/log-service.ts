@@ -72,10 +72,11 @@ function getServers(api: GrpcApi): GetServersResponse {
 }
 
 /**
- * Returns the name of each partition's leader. Returns an empty list if every server holds every partition. In that
- * case clients should not route by partition, because sending fewer, larger batches to one server is faster.
+ * Returns the name of each partition's leader. Returns an empty list if the partitions are on all servers. Clients then
+ * send all transfers to one server, because such a ledger applies them in the order of the calls.
  */
 function partitionLeaders(api: GrpcApi, servers: number): string[] {
-  const { partitions = [] } = api.node.cluster.status({ placement: true }).placement ?? {};
-  return partitions.some(({ nodes }) => nodes.length < servers) ? partitions.map(({ leader }) => leader) : [];
+  const { partitions = [], isSpread = false } = api.node.cluster.status({ placement: true }).placement ?? {};
+  const isDivided = partitions.length > 1 && (isSpread || partitions.some(({ nodes }) => nodes.length < servers));
+  return isDivided ? partitions.map(({ leader }) => leader) : [];
 }

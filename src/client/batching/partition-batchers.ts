@@ -1,12 +1,23 @@
 import { type CallLimits } from '../caller';
 import { type Directory } from '../directory';
-import { payerPartition } from '../transfer-ids';
+import { payeePartition, payerPartition } from '../transfer-ids';
 import { type TransferInput, type TransferOutcome } from '../types';
 import { BatchPipe, type BatchPipeOptions } from './batch-pipe';
 import { TransferBatcher, type TransferBatcherOptions } from './transfer-batcher';
 
 type PartitionBatchersOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement'> &
-  Pick<BatchPipeOptions, 'random' | 'maxInFlight'> & { readonly directory: Directory };
+  Pick<BatchPipeOptions, 'random'> & {
+    readonly directory: Directory;
+    /** The number of batches in flight for each batcher, if the program has chosen one. */
+    readonly maxInFlight: number | undefined;
+  };
+
+const MAIN_BATCHES_IN_FLIGHT = 4;
+/**
+ * The batchers of the partitions already work in parallel. Further batches in flight would only divide the same
+ * transfers among more commits.
+ */
+const PARTITION_BATCHES_IN_FLIGHT = 1;
 
 interface PartitionBatcher {
   readonly pipe: BatchPipe;
@@ -15,16 +26,19 @@ interface PartitionBatcher {
 
 /**
  * Batches transfers for the leader of the cluster. If the partitions of the ledger are on different nodes, transfers
- * are batched for the leader of the payer's partition instead, so that no node has to forward them.
+ * are batched for the leader of the payer's partition instead, so that no node has to forward them. Cross-partition
+ * transfers then have batches of their own. They take three commits, and a batch is answered only when all of its
+ * transfers are done.
  */
 export class PartitionBatchers {
   private readonly main: PartitionBatcher;
-  /** The batcher and connection of each partition, keyed by partition number. Partition 0 uses `main` instead. */
-  private readonly batchersByPartition = new Map<number, PartitionBatcher>();
+  /** The batchers by partition number, for transfers within the partition and for those that leave it. */
+  private readonly localBatchers = new Map<number, PartitionBatcher>();
+  private readonly crossBatchers = new Map<number, PartitionBatcher>();
   private isClosing = false;
 
   constructor(private readonly options: PartitionBatchersOptions) {
-    this.main = this.open(0);
+    this.main = this.open(0, MAIN_BATCHES_IN_FLIGHT);
   }
 
   submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
@@ -41,31 +55,45 @@ export class PartitionBatchers {
   }
 
   followLeaders(): void {
-    for (const { pipe } of this.batchersByPartition.values()) pipe.followLeader();
+    for (const { pipe } of this.all()) pipe.followLeader();
   }
 
   async drain(): Promise<void> {
     this.isClosing = true;
-    await Promise.all(Array.from(this.batchersByPartition.values(), ({ batcher }) => batcher.drain()));
+    await Promise.all(this.all().map(({ batcher }) => batcher.drain()));
   }
 
   close(): void {
-    for (const { pipe } of this.batchersByPartition.values()) pipe.close();
+    for (const { pipe } of this.all()) pipe.close();
   }
 
   private batcherFor(transfer: TransferInput): PartitionBatcher {
     const { directory } = this.options;
     // While the client is closing, the main batcher is used, which then rejects the transfer.
     if (!directory.hasPartitionLeaders || this.isClosing) return this.main;
-    const partition = payerPartition(transfer, directory.placement) ?? 0;
-    return this.batchersByPartition.get(partition) ?? this.open(partition);
+    const { placement } = directory;
+    const partition = payerPartition(transfer, placement);
+    if (partition === undefined) return this.main;
+    const batchers = payeePartition(transfer, placement) === partition ? this.localBatchers : this.crossBatchers;
+    let batcher = batchers.get(partition);
+    if (!batcher) batchers.set(partition, (batcher = this.open(partition, PARTITION_BATCHES_IN_FLIGHT)));
+    return batcher;
   }
 
-  private open(partition: number): PartitionBatcher {
+  private all(): readonly PartitionBatcher[] {
+    return [this.main, ...this.localBatchers.values(), ...this.crossBatchers.values()];
+  }
+
+  private open(partition: number, defaultInFlight: number): PartitionBatcher {
     const { options } = this;
-    const pipe: BatchPipe = new BatchPipe({ ...options, partition, onCapacity: () => batcher.flushSoon() });
+    const { maxInFlight = defaultInFlight } = options;
+    const pipe: BatchPipe = new BatchPipe({
+      ...options,
+      partition,
+      maxInFlight,
+      onCapacity: () => batcher.flushSoon(),
+    });
     const batcher = new TransferBatcher({ ...options, pipe, placement: () => options.directory.placement });
-    this.batchersByPartition.set(partition, { pipe, batcher });
     return { pipe, batcher };
   }
 }
