@@ -39,7 +39,7 @@ export function medianRatio(results: readonly Rate[], base: readonly Rate[]): nu
   return medianOf(results.slice(0, base.length).map((result, round) => result.perSecond / base[round]!.perSecond));
 }
 
-function medianOf(values: number[]): number {
+export function medianOf(values: number[]): number {
   const sorted = values.sort((a, b) => a - b);
   const middle = sorted.length >>> 1;
   if (sorted.length === 0) return Number.NaN;

@@ -1,7 +1,7 @@
 /** Compares partitioned ledgers with one partition on three nodes, in alternating rounds. */
-import { median, medianRatio, type Rounds, runAlternating } from '../load/alternating-runs';
+import { median, medianOf, medianRatio, type Rounds, runAlternating } from '../load/alternating-runs';
 import { onStep, sayResult } from '../progress';
-import { type Mix, type MixResult, PartitionedCluster } from './partitioned-cluster';
+import { type ClusterShape, type Mix, type MixResult, type NodeCost, PartitionedCluster } from './partitioned-cluster';
 
 export interface PartitionCostOptions extends Rounds {
   readonly partitions: number;
@@ -16,78 +16,105 @@ const MAX_WARM_UP_ROUNDS = 30;
 const IN_FLIGHT = 4_096;
 const FEW_CROSS: Mix = { crossShare: 0.1, inFlight: IN_FLIGHT };
 const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
-/** The larger cluster divides the transfers among more leaders, so its comparison keeps twice as many in flight. */
-const WIDE_FEW_CROSS: Mix = { crossShare: 0.1, inFlight: 2 * IN_FLIGHT };
+/**
+ * The larger cluster divides the transfers among more leaders, so its comparisons keep more in flight. With the second
+ * number, each of nine leaders has about as many as the single leader has in the other comparisons.
+ */
+const WIDE_IN_FLIGHT = [2 * IN_FLIGHT, 8 * IN_FLIGHT];
 const LOCAL_ALONE: Mix = { crossShare: 0, inFlight: 1 };
 const CROSS_ALONE: Mix = { crossShare: 1, inFlight: 1 };
 
 type Results = readonly MixResult[];
 
+/** Rows of the two tables. */
+interface Rows {
+  readonly measured: readonly string[];
+  readonly ratios: readonly string[];
+}
+
 /** Returns two Markdown tables: the measurements, and their ratios. */
 export function measurePartitionCosts(options: PartitionCostOptions): Promise<string> {
-  const { partitions, wideNodes } = options;
   onStep('1 partition on 3 nodes');
   return PartitionedCluster.use({ nodes: 3, partitions: 1, accounts: ACCOUNTS }, async (one) => {
-    onStep(`${partitions} partitions on 3 nodes`);
-    const [base = [], few = [], most = [], local = [], cross = []] = await PartitionedCluster.use(
-      { nodes: 3, partitions, accounts: ACCOUNTS },
-      (several) =>
-        alternate(
-          [
-            [one, FEW_CROSS],
-            ...[FEW_CROSS, MOST_CROSS, LOCAL_ALONE, CROSS_ALONE].map((mix) => [several, mix] as const),
-          ],
-          options,
-        ),
-    );
-    const name = `${partitions} partitions on 3 nodes`;
-    const measured = [
+    const comparisons = [
+      () => compareOnThreeNodes(one, true, options),
+      () => compareOnThreeNodes(one, false, options),
+      ...(options.wideNodes > 0 ? [() => compareWide(one, options)] : []),
+    ];
+    const parts: Rows[] = [];
+    for (const compare of comparisons) {
+      if (options.signal.aborted) break;
+      const rows = await compare();
+      parts.push(rows);
+      if (parts.length < comparisons.length) sayResult([...MEASURED_HEADER, ...rows.measured].join('\n'));
+    }
+    const [measured, ratios] = [parts.flatMap((part) => part.measured), parts.flatMap((part) => part.ratios)];
+    return [...MEASURED_HEADER, ...measured, '', ...RATIO_HEADER, ...ratios].join('\n');
+  });
+}
+
+/** Partition 0 of a spread ledger has only metadata, so it does not count. */
+function shapeOf(nodes: number, partitions: number, isSpread: boolean): ClusterShape {
+  return { nodes, partitions: partitions + Number(isSpread), accounts: ACCOUNTS, isSpread };
+}
+
+async function compareOnThreeNodes(
+  one: PartitionedCluster,
+  isSpread: boolean,
+  options: PartitionCostOptions,
+): Promise<Rows> {
+  const name = `${options.partitions} partitions on 3 nodes, replicas ${isSpread ? '3' : 'all'}`;
+  onStep(name);
+  const mixes = [FEW_CROSS, MOST_CROSS, LOCAL_ALONE, CROSS_ALONE];
+  const [base = [], few = [], most = [], local = [], cross = []] = await PartitionedCluster.use(
+    shapeOf(3, options.partitions, isSpread),
+    (several) => alternate([[one, FEW_CROSS], ...mixes.map((mix) => [several, mix] as const)], options),
+  );
+  const latencyRatio = median(cross, 'p50Ms') / median(local, 'p50Ms');
+  return {
+    measured: [
       measuredRow('1 partition on 3 nodes', base),
       measuredRow(`${name}, 10 % cross-partition`, few),
       measuredRow(`${name}, 75 % cross-partition`, most),
       measuredRow('one local transfer alone', local),
       measuredRow('one cross-partition transfer alone', cross),
-    ];
-    const ratios = [
+    ],
+    ratios: [
       ratioRow(`${name}, 10 % cross-partition: rate`, medianRatio(few, base), 'at least 0.7'),
       ratioRow(`${name}, 75 % cross-partition: rate`, medianRatio(most, base), 'at least 0.35'),
       ratioRow(
-        'one cross-partition transfer alone: latency, against a local one',
-        ratioOf(cross, local, 'p50Ms'),
+        `${name}, one cross-partition transfer alone: latency, against a local one`,
+        latencyRatio,
         'at most 3.5',
       ),
-    ];
-    if (wideNodes > 0 && !options.signal.aborted) {
-      const wideName = `${wideNodes} partitions on ${wideNodes} nodes, 10 % cross-partition`;
-      sayResult([...MEASURED_HEADER, ...measured].join('\n'));
-      onStep(wideName);
-      // Partition 0 of such a cluster has only metadata, so it does not count.
-      const [narrow = [], wide = []] = await PartitionedCluster.use(
-        { nodes: wideNodes, partitions: wideNodes + 1, accounts: ACCOUNTS, isSpread: true },
-        (cluster) =>
-          alternate(
-            [
-              [one, WIDE_FEW_CROSS],
-              [cluster, WIDE_FEW_CROSS],
-            ],
-            options,
-          ),
-      );
-      measured.push(
-        measuredRow('1 partition on 3 nodes, in the rounds of the next row', narrow),
-        measuredRow(wideName, wide),
-      );
-      ratios.push(
-        ratioRow(`${wideName}: CPU time of the busiest node`, ratioOf(wide, narrow, 'busiestCpuMicros'), 'at most 0.5'),
-        ratioRow(
-          `${wideName}: disk bytes of the busiest node`,
-          ratioOf(wide, narrow, 'busiestDiskBytes'),
-          'at most 0.5',
-        ),
-      );
-    }
-    return [...MEASURED_HEADER, ...measured, '', ...RATIO_HEADER, ...ratios].join('\n');
+    ],
+  };
+}
+
+async function compareWide(one: PartitionedCluster, options: PartitionCostOptions): Promise<Rows> {
+  const { wideNodes } = options;
+  const name = `${wideNodes} partitions on ${wideNodes} nodes, 10 % cross-partition`;
+  onStep(name);
+  const mixes = WIDE_IN_FLIGHT.map((inFlight) => ({ ...FEW_CROSS, inFlight }));
+  const results = await PartitionedCluster.use(shapeOf(wideNodes, wideNodes, true), (cluster) =>
+    alternate(
+      mixes.flatMap((mix) => [[one, mix] as const, [cluster, mix] as const]),
+      options,
+    ),
+  );
+  const pairs = mixes.map(({ inFlight }, i) => {
+    const [narrow = [], wide = []] = results.slice(2 * i);
+    const ratioOf = (cost: keyof NodeCost): number => busiest(wide, cost) / busiest(narrow, cost);
+    const load = `${inFlight.toLocaleString('en')} in flight`;
+    return {
+      measured: [measuredRow(`1 partition on 3 nodes, ${load}`, narrow), measuredRow(`${name}, ${load}`, wide)],
+      ratios: [
+        ratioRow(`${name}, ${load}: CPU time of the busiest node`, ratioOf('cpuMicros'), 'at most 0.5'),
+        ratioRow(`${name}, ${load}: disk bytes of the busiest node`, ratioOf('diskBytes'), 'at most 0.5'),
+      ],
+    };
   });
+  return { measured: pairs.flatMap((pair) => pair.measured), ratios: pairs.flatMap((pair) => pair.ratios) };
 }
 
 async function alternate(loads: readonly (readonly [PartitionedCluster, Mix])[], rounds: Rounds): Promise<Results[]> {
@@ -108,8 +135,16 @@ async function warmUp(cluster: PartitionedCluster, mix: Mix, { seconds, signal }
   }
 }
 
-function ratioOf(results: Results, base: Results, key: keyof MixResult): number {
-  return median(results, key) / median(base, key);
+/**
+ * Returns each node's median over the rounds. The highest value of each round would favour small clusters, because among
+ * more nodes, one is more likely to be collecting garbage or compiling.
+ */
+function costsOfNodes(results: Results, cost: keyof NodeCost): number[] {
+  return results[0]?.nodes.map((_, node) => medianOf(results.map(({ nodes }) => nodes[node]![cost]))) ?? [Number.NaN];
+}
+
+function busiest(results: Results, cost: keyof NodeCost): number {
+  return Math.max(...costsOfNodes(results, cost));
 }
 
 export const MEASURED_HEADER = [
@@ -119,10 +154,15 @@ export const MEASURED_HEADER = [
 const RATIO_HEADER = ['| against 1 partition on 3 nodes | ratio | target |', '| --- | ---: | --- |'];
 
 export function measuredRow(name: string, results: Results): string {
-  const whole = (key: keyof MixResult): string => Math.round(median(results, key)).toLocaleString('en');
-  const tenths = (key: keyof MixResult): string => median(results, key).toFixed(1);
-  const costs = [tenths('allNodesCpuMicros'), tenths('busiestCpuMicros'), whole('busiestDiskBytes')];
-  return `| ${[name, whole('perSecond'), tenths('p50Ms'), tenths('p99Ms'), ...costs].join(' | ')} |`;
+  const whole = (value: number): string => Math.round(value).toLocaleString('en');
+  const allNodes = costsOfNodes(results, 'cpuMicros').reduce((sum, micros) => sum + micros);
+  const times = [median(results, 'p50Ms'), median(results, 'p99Ms'), allNodes, busiest(results, 'cpuMicros')];
+  const cells = [
+    whole(median(results, 'perSecond')),
+    ...times.map((time) => time.toFixed(1)),
+    whole(busiest(results, 'diskBytes')),
+  ];
+  return `| ${[name, ...cells].join(' | ')} |`;
 }
 
 function ratioRow(name: string, ratio: number, target: string): string {

@@ -21,11 +21,16 @@ export interface Mix {
   readonly inFlight: number;
 }
 
-/** The costs are per transfer, and NaN if the system does not report them. */
+/** NaN if the system does not report a cost. */
+export interface NodeCost {
+  readonly cpuMicros: number;
+  readonly diskBytes: number;
+}
+
+/** The costs are per transfer. */
 export interface MixResult extends LoadResult {
-  readonly allNodesCpuMicros: number;
-  readonly busiestCpuMicros: number;
-  readonly busiestDiskBytes: number;
+  /** One entry for each node. */
+  readonly nodes: readonly NodeCost[];
 }
 
 const SPREAD_TIMEOUT_MS = 600_000;
@@ -75,17 +80,14 @@ export class PartitionedCluster {
     const result = await runClosedLoop({ inFlight, seconds, signal, call });
     const after = this.usage();
     this.transfers += result.items;
-    const perTransfer = (key: 'cpuMicros' | 'diskBytes'): number[] =>
-      after.map((node, i) => (node[key] - before[i]![key]) / result.items);
-    return {
-      ...result,
-      allNodesCpuMicros: perTransfer('cpuMicros').reduce((sum, micros) => sum + micros),
-      busiestCpuMicros: Math.max(...perTransfer('cpuMicros')),
-      busiestDiskBytes: Math.max(...perTransfer('diskBytes')),
-    };
+    const nodes = after.map(({ cpuMicros, diskBytes }, i) => ({
+      cpuMicros: (cpuMicros - before[i]!.cpuMicros) / result.items,
+      diskBytes: (diskBytes - before[i]!.diskBytes) / result.items,
+    }));
+    return { ...result, nodes };
   }
 
-  private usage(): { readonly cpuMicros: number; readonly diskBytes: number }[] {
+  private usage(): NodeCost[] {
     return this.cluster.nodes.map(({ pid }) => ({
       cpuMicros: existsSync('/proc') ? cpuSecondsOf(pid) * MICROS_PER_SECOND : Number.NaN,
       diskBytes: bytesWrittenBy(pid) ?? Number.NaN,
