@@ -40,7 +40,7 @@ describe('Replica', () => {
     const { lastIndex } = leader.log;
     const followers = cluster.members.filter((member) => member !== leader);
     for (const { id } of followers) cluster.cut.add(id);
-    const writes = [];
+    const writes: ReturnType<typeof write>[] = [];
     for (const value of ['first', 'second', 'third']) {
       writes.push(write(leader, value));
       await setImmediate();
