@@ -31,8 +31,10 @@ export class DamageTracker {
   constructor(
     private readonly world: {
       readonly nodes: readonly SimNode[];
-      /** Returns every configuration that may be in effect on some node, in any group. */
-      readonly configurations: () => readonly Configuration[];
+      /** Returns, for each group, every configuration that may be in effect on some node. */
+      readonly configurations: () => readonly (readonly Configuration[])[];
+      /** Whether partitions are moved to three nodes. Damage must then stay within what three voters tolerate. */
+      readonly spread: boolean;
     },
   ) {}
 
@@ -51,10 +53,11 @@ export class DamageTracker {
 
   /** Returns true if `node` can lose data now without endangering a majority. */
   mayHurt(node: SimNode): boolean {
-    const { nodes, configurations } = this.world;
+    const { nodes, configurations, spread } = this.world;
     this.look();
     if (nodes.some(({ duty }) => duty === 'leaving')) return false;
-    return this.hurt.has(node) || this.hurt.size + 1 <= Math.min(...configurations().map(spare));
+    const tolerated = Math.min(spread ? 1 : Infinity, ...configurations().flat().map(spare));
+    return this.hurt.has(node) || this.hurt.size + 1 <= tolerated;
   }
 
   /**
@@ -90,15 +93,22 @@ export class DamageTracker {
 
   private isBack(node: SimNode, { upTo, wrong }: Harm): boolean {
     if (node.duty === 'spare') return true;
-    for (const { group, running } of node.members) {
+    const configurations = this.world.configurations();
+    const isListed = ({ servers }: Configuration): boolean => servers.some(({ name }) => name === node.name);
+    const held = node.members.filter(
+      ({ group }) => group === 0 || !this.world.spread || configurations[group]!.some(isListed),
+    );
+    for (const { group, running } of held) {
       if (!running || running.replica.appliedIndex < upTo[group]! || running.replica.status().mayHaveLost) return false;
     }
     if (wrong.some((byte) => ROWS_FILE.test(byte.path) || isOnDisk(node, byte))) return false;
     // A node may learn late that it was removed, but it cannot become a member again without knowing.
-    return this.world.configurations().every(({ voters, servers }) => {
-      const namesakes = servers.filter(({ name }) => name === node.name);
-      return voters.includes(node.id) && namesakes.length === 1;
-    });
+    return held
+      .flatMap(({ group }) => configurations[group]!)
+      .every(({ voters, servers }) => {
+        const namesakes = servers.filter(({ name }) => name === node.name);
+        return voters.includes(node.id) && namesakes.length === 1;
+      });
   }
 }
 

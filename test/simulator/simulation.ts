@@ -119,7 +119,11 @@ export class Simulation implements SimWorld {
       return new SimNode(this, `n${at + 1}`, this.random(`node ${at}`).below(0x1_0000_0000));
     });
     this.calls = new Calls(this.time, this.network, machineAt, (address) => this.calleeAt(address));
-    this.damage = new DamageTracker({ nodes: this.nodes, configurations: () => this.configurations() });
+    this.damage = new DamageTracker({
+      nodes: this.nodes,
+      configurations: () => this.groups.map((group) => group.configurations()),
+      spread: options.spread ?? false,
+    });
     this.redials = new Redials(this.time, this.network, this.random('redials'), this.counts);
     this.links = new Links(this.time, this.network, this.random('links'), this.counts);
     this.requests = new Requests(this.time, this.random('requests'), (error) => this.fail(error));
