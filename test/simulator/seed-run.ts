@@ -33,13 +33,19 @@ export async function runSeed(
   const partitions = partitionsOf(seed, choice);
   const { seconds, without } = choice;
   const spread = isSpread(seed, choice);
+  const sim = new Simulation({ seed, nodes, partitions, spread, seconds, without, everyLine });
+  // An unhandled rejection would end a real node. Here it must fail this seed, and not the process that runs many seeds.
+  const fail = (error: unknown): void => sim.fail(error);
+  process.on('unhandledRejection', fail);
   try {
-    const report = await new Simulation({ seed, nodes, partitions, spread, seconds, without, everyLine }).run();
+    const report = await sim.run();
     return { kind: 'clean', report: { ...report, nodes, partitions, faults: report.faults.entries() } };
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error;
     const { message, cause, lastLines } = error;
     const stack = cause instanceof Error ? (cause.stack ?? '') : '';
     return { kind: 'failed', seed, failure: { message, stack, lastLines, seconds: error.seconds } };
+  } finally {
+    process.off('unhandledRejection', fail);
   }
 }
