@@ -52,13 +52,22 @@ const AFTER = ['10.00', '120.00', '4.90', '80.84', '11.41', '2.85'];
 const LEGS = ['4.90', '15.10', '65.74', '11.41', '2.85'];
 const moved = ({ transfers }: FlowOutcome): string[] => transfers.map(({ amountMoved }) => amountMoved);
 
+/** On a busy machine the projection, which runs at low priority, may need several attempts to catch up. */
+const HISTORY_ATTEMPTS = 12;
+
 async function http(method: string, path: string, body?: object) {
-  const response = await fetch(`http://${running.cluster.node(0).addresses.http}/api/v1${path}`, {
-    method,
-    headers: { 'content-type': 'application/json' },
-    ...(body && { body: JSON.stringify(body) }),
-  });
-  return { status: response.status, body: (await response.json()) as Record<string, never> };
+  for (let attempt = 1; ; attempt++) {
+    const response = await fetch(`http://${running.cluster.node(0).addresses.http}/api/v1${path}`, {
+      method,
+      headers: { 'content-type': 'application/json' },
+      ...(body && { body: JSON.stringify(body) }),
+    });
+    const text = await response.text();
+    if (response.status < 500) return { status: response.status, body: JSON.parse(text) as Record<string, never> };
+    if (!text.includes('PROJECTION_BEHIND') || attempt === HISTORY_ATTEMPTS) {
+      throw new Error(`${method} ${path} answered ${response.status}: ${text}`);
+    }
+  }
 }
 
 async function ledger(...args: string[]): Promise<string> {
