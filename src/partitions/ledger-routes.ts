@@ -107,8 +107,9 @@ export class LedgerRoutes {
       const isMissing = (ref: AccountRef | undefined): boolean => ref !== undefined && !this.accountOf(ref);
       const [partition] = this.reader.partitionsWith(command.to);
       if (partition === undefined || isMissing(command.debit) || isMissing(command.credit)) return true;
-      const reversed = command.action === 'reverse' ? this.reader.transferIn(partition, command.to) : undefined;
-      return reversed !== undefined && this.accountOf({ name: reversed.debitAccount })?.closed === true;
+      const mayCredit = command.action === 'reverse' || command.action === 'adjust';
+      const other = mayCredit ? this.reader.transferIn(partition, command.to) : undefined;
+      return other !== undefined && this.hasClosedPayee(command, other);
     }
     if (command.kind !== 'transfer') return false;
     const isUnknownHandle = (ref: AccountRef): boolean => 'handle' in ref && this.nameOf(ref) === undefined;
@@ -116,6 +117,11 @@ export class LedgerRoutes {
     return (
       this.partitionOf(command.debit) !== this.partitionOf(command.credit) && this.payeeRefusal(command) !== undefined
     );
+  }
+
+  /** Whether a reversal or an adjustment of `other` would credit a closed account. */
+  private hasClosedPayee({ action }: ReferringCommand, other: ReferencedTransfer): boolean {
+    return this.accountOf({ name: action === 'reverse' ? other.debitAccount : other.creditAccount })?.closed === true;
   }
 
   isUsedIn(id: TransferId, isTransaction: boolean, partition: number): boolean {
@@ -502,23 +508,25 @@ export class LedgerRoutes {
       return { payeeRefusal: this.mismatchOf(command, other), ...localStart(from, localRoute(from, command).command) };
     const [payer, payee] = [{ name: other.debitAccount }, { name: other.creditAccount }];
     const { crossTransfer } = other;
+    const mayCredit = command.action === 'reverse' || command.action === 'adjust';
+    const isClosed = mayCredit && this.hasClosedPayee(command, other) && this.hasNewRules(from);
+    const refusal = isClosed && { payeeRefusal: ResultCode.CREDIT_ACCOUNT_CLOSED };
     if (command.action !== 'reverse') {
       const transfer = { ...command, debit: payer, credit: payee };
       if (!crossTransfer) return localStart(from, transfer);
       // The partition that decides a transaction cannot look up the hold's start offset, so the record has to include
       // that offset.
       const reversed = command.group && crossTransfer.start;
-      return { kind: 'start_crossing', transfer, from, to: crossTransfer.partition, reversed };
+      return { kind: 'start_crossing', transfer, from, to: crossTransfer.partition, reversed, ...refusal };
     }
     const amount = command.amount ?? (other.isOwn ? undefined : { minor: other.moved });
-    const isClosed = this.accountOf(payer)?.closed === true && this.hasNewRules(from);
     return {
       kind: 'start_crossing',
       transfer: { ...command, debit: payee, credit: payer, amount },
       from,
       to: partition,
       reversed: crossTransfer?.start ?? 0,
-      ...(isClosed && { payeeRefusal: ResultCode.CREDIT_ACCOUNT_CLOSED }),
+      ...refusal,
     };
   }
 
@@ -556,9 +564,9 @@ export class LedgerRoutes {
     const { starts, firstPayer } = this.startsOf(commands);
     const payers = starts.map(({ from }) => from);
     if (this.otherOwner(id, true, firstPayer, ...payers) !== undefined) return refuseAsDifferent(commands);
-    const at = starts.findIndex(({ transfer, isLocal }) =>
-      isOrdered ? kindOf(transfer) === 'adjust' : isLocal === true || kindOf(transfer) !== 'plain',
-    );
+    const at = isOrdered
+      ? -1
+      : starts.findIndex(({ transfer, isLocal }) => isLocal === true || kindOf(transfer) !== 'plain');
     if (at >= 0) return isRetry ? refuseAsDifferent(commands) : refuseTransaction(commands, at, unsupported);
     const isMultiPayer = isOrdered
       ? isRetry || needsProposals(starts, ({ credit, ledger }) => this.hasMaximum(credit, ledger))
@@ -673,7 +681,7 @@ function ownReference({ transfer, to }: Start): ReferencedTransfer | undefined {
   return {
     result: ResultCode.OK,
     kind,
-    moved: kind === 'pending' || kind === 'void' ? 0n : 1n,
+    moved: kind === 'pending' || kind === 'void' || kind === 'adjust' ? 0n : 1n,
     debitAccount,
     creditAccount,
     labels: { ...transfer.inheritedLabels, ...transfer.labels },

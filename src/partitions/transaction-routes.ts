@@ -15,6 +15,7 @@ import { decodeTransfer } from '../ledger/commands/transfer-codec';
 import { TransferFields } from '../ledger/commands/transfer-fields';
 import { WireReader } from '../ledger/commands/wire';
 import { TransactionContent } from '../ledger/rules/transaction-content';
+import { kindOf } from '../ledger/tables/cross-transfer-table';
 import { nameOf } from './cross/reservations';
 import { changesHold } from './cross/transaction-progress';
 
@@ -34,6 +35,7 @@ export function needsProposals(
   if (starts.length === 1) return false;
   if (starts.some(({ from, isLocal }) => from !== starts[0]?.from || isLocal === true)) return true;
   const transfers = starts.map(({ transfer }) => transfer);
+  if (transfers.some((one) => kindOf(one) === 'adjust')) return true;
   // Posts and voids of different holds cannot affect each other.
   const holds = transfers.flatMap((one) => (one.kind === 'refer' && changesHold(one) ? mapKeyOf(one.to) : []));
   if (transfers.some(({ kind }) => kind === 'refer')) return new Set(holds).size < transfers.length;

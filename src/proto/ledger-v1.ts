@@ -2148,6 +2148,7 @@ export interface StartCrossing<N = string> {
   is_retry: boolean;
   available_minor: Buffer;
   payee_ledger: number;
+  payee_allowance_minor: Buffer;
 }
 
 export interface StartCrossingOut {
@@ -2168,6 +2169,7 @@ export interface StartCrossingOut {
   is_retry?: boolean;
   available_minor?: Buffer;
   payee_ledger?: number;
+  payee_allowance_minor?: Buffer;
 }
 
 export interface StatementEntry {

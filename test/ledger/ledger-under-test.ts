@@ -102,6 +102,7 @@ function refer(action: ReferringCommand['action'], options: ReferringOptions): C
 
 export const post = (options: ReferringOptions): Command => refer('post', options);
 export const voids = (options: ReferringOptions): Command => refer('void', options);
+export const adjust = (options: ReferringOptions): Command => refer('adjust', options);
 export const reversal = (options: ReferringOptions): Command => refer('reverse', options);
 
 /** Combines transfers into a transaction, in the given order. */
@@ -132,7 +133,7 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
     { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest }, isOrdered: true },
     { ...proposed, isTentative: true, follows: 0, allowance: 2n ** 70n },
     { ...proposed, isCancelled: true },
-    { ...proposed, isLocal: true, isRetry: true, available: 2n ** 70n, payeeLedger: 2 },
+    { ...proposed, isLocal: true, isRetry: true, available: 2n ** 70n, payeeLedger: 2, payeeAllowance: 2n ** 65n },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, isTentative: true, allowance: 5n },
     { kind: 'decide_crossing', start: 2 ** 40, result: 6, keepsIdFree: true, namesTransaction: true },

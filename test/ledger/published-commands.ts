@@ -172,6 +172,7 @@ type OrderFields = Pick<
   | 'isRetry'
   | 'available'
   | 'payeeLedger'
+  | 'payeeAllowance'
 >;
 
 function orderOf(fields: OrderFields): object {
@@ -186,6 +187,7 @@ function orderOf(fields: OrderFields): object {
     is_retry: fields.isRetry,
     available_minor: available === undefined ? undefined : u128ToBytes(available),
     payee_ledger: fields.payeeLedger,
+    payee_allowance_minor: fields.payeeAllowance === undefined ? undefined : u128ToBytes(fields.payeeAllowance),
   };
 }
 

@@ -14,6 +14,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
 import { globalHandle } from '../../src/partitions/account-placement';
 import {
+  adjust,
   createLedger,
   LedgerUnderTest,
   linked,
@@ -218,6 +219,20 @@ describe('a refusal', () => {
     await partitions.submit(update('b', { max: '100' }));
     const commands = [pay('doomed', 'a', 'b', '60'), pay('good', 'a', 'e', '100'), pay('late', 'a', 'e', '30')];
     expect(await partitions.results(...commands)).toEqual(['exceeds_max_balance', 'ok', 'insufficient_funds']);
+  });
+
+  test('is never caused by the increase of a hold that fails', async () => {
+    await partitions.submit(update('b', { max: '101' }), pending({ id: 'hold', from: 'a', to: 'b', amount: '1' }));
+    const reserve = partitions.holdBack(3, 'reserve_crossing');
+    const doomed = partitions.results(adjust({ id: 'doomed', to: 'hold', amount: '90' }));
+    await reserve.arrived;
+    const attempt = partitions.holdBack(0, 'transfer');
+    const good = partitions.results(pay(uuidForPartition(0), 'a', 'e', '50'));
+    await attempt.arrived;
+    attempt.release();
+    await setImmediate();
+    reserve.release();
+    expect([await doomed, await good]).toEqual([['exceeds_max_balance'], ['ok']]);
   });
 
   test('is never caused by the reservation of a transaction that fails', async () => {

@@ -3,7 +3,7 @@ import type { Command } from '../../src/ledger/commands/command-codec';
 import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
-import { linked, post, reversal, transfer, update, voids } from '../ledger/ledger-under-test';
+import { adjust, linked, post, reversal, transfer, update, voids } from '../ledger/ledger-under-test';
 import type { SeededRandom } from '../support/seeded-random';
 import type { PartitionAccounts } from './cross-transfer-accounts';
 import { type CrossTransferHistory, type CrossTransferRequest, isDone, type Payment } from './cross-transfer-history';
@@ -25,7 +25,7 @@ export interface CrossTransferClientWorld {
   readonly history: CrossTransferHistory;
 }
 
-/** A client that makes transfers, holds, posts, voids, reversals and transactions, most of them across partitions. */
+/** A client that makes transfers, holds, posts, voids, adjustments, reversals and transactions, most of them across partitions. */
 export class CrossTransferClient {
   private ids = 0;
 
@@ -89,13 +89,28 @@ export class CrossTransferClient {
     return isDone(request.reply);
   }
 
-  /** Makes a payment or a hold, followed by several concurrent requests that compete to resolve or reverse it. */
+  /** Makes a payment or a hold, followed by several concurrent requests that compete to change or reverse it. */
   private async payAndFollow(isHold: boolean): Promise<void> {
     const from = this.anyPartition();
     const payment = this.drawPayment(from, this.payeePartition(from), isHold);
     if (!(await this.make([payment])) || !(isHold || this.random.chance(0.5))) return;
-    const following = Array.from({ length: this.random.below(4) }, () => this.drawFollowing(payment, isHold));
-    await Promise.all(following.map((one) => this.make([one])));
+    const following = Array.from({ length: this.random.below(4) }, () =>
+      this.random.chance(0.3) ? this.drawMixedTransaction(payment, isHold) : [this.drawFollowing(payment, isHold)],
+    );
+    await Promise.all(following.map((payments) => this.make(payments)));
+  }
+
+  /** Draws a transaction that has a new payment among transfers that refer to an earlier one. */
+  private drawMixedTransaction(earlier: Payment, isHold: boolean): readonly Payment[] {
+    const payments = Array.from({ length: 1 + this.random.below(2) }, () => this.drawFollowing(earlier, isHold));
+    const from = this.anyPartition();
+    payments.splice(this.random.below(3), 0, this.drawPayment(from, this.payeePartition(from), false));
+    return this.asTransaction(payments);
+  }
+
+  private asTransaction(payments: readonly Payment[]): readonly Payment[] {
+    const commands = linked(this.newId(), ...payments.map(({ command }) => command));
+    return payments.map((payment, at) => ({ ...payment, command: commands[at]! }));
   }
 
   /** Two payers in different partitions use the same id at the same time. At most one of them may pay. */
@@ -123,8 +138,7 @@ export class CrossTransferClient {
       const from = hasSeveralPayers && at > 0 ? this.anyPartition() : first;
       return this.drawPayment(from, this.payeePartition(from), this.random.chance(0.1));
     });
-    const commands = linked(this.newId(), ...payments.map(({ command }) => command));
-    return payments.map((payment, at) => ({ ...payment, command: commands[at]! }));
+    return this.asTransaction(payments);
   }
 
   /** Draws a transaction that passes more money through two customers than they have or may have. */
@@ -140,8 +154,7 @@ export class CrossTransferClient {
       return { id, payer, payee, command: transfer({ id, from: payer, to: payee, amount, flags }) };
     });
     if (this.random.chance(0.3)) payments.unshift(payments.pop()!);
-    const commands = linked(this.newId(), ...payments.map(({ command }) => command));
-    return payments.map((payment, at) => ({ ...payment, command: commands[at]! }));
+    return this.asTransaction(payments);
   }
 
   private drawPayment(from: number, to: number, isHold: boolean, id = this.newId()): Payment {
@@ -165,6 +178,8 @@ export class CrossTransferClient {
 
   private drawFollowing({ id: to, payer, payee }: Payment, isHold: boolean): Payment {
     const id = this.newId();
+    if (isHold && this.random.chance(0.35))
+      return { id, payer, payee, command: adjust({ id, to, amount: BigInt(1 + this.random.below(600)) }) };
     if (isHold && this.random.chance(0.3)) return { id, payer, payee, command: voids({ id, to }) };
     const options = this.random.chance(0.5) ? { id, to, amount: BigInt(1 + this.random.below(200)) } : { id, to };
     return isHold

@@ -126,6 +126,7 @@ function exactAmountOf(command: Command): bigint | undefined {
   if (command.kind !== 'transfer' && command.kind !== 'refer') return undefined;
   if (command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0) return 0n;
   if (command.kind === 'transfer' && (command.flags & TransferFlag.BALANCING) !== 0) return undefined;
+  if (command.kind === 'refer' && command.action === 'adjust') return 0n;
   return command.amount && 'minor' in command.amount ? command.amount.minor : undefined;
 }
 

@@ -280,9 +280,9 @@ const CROSS_TRANSFER_FIELDS = {
 } as const;
 /** Field numbers of the options that make the transfers of a cross-partition transaction start in order. */
 const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
-const StartField = { LOCAL: 105, RETRY: 106, AVAILABLE: 107, PAYEE_LEDGER: 108 } as const;
+const StartField = { LOCAL: 105, RETRY: 106, AVAILABLE: 107, PAYEE_LEDGER: 108, PAYEE_ALLOWANCE: 109 } as const;
 const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
-const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbn`;
+const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnb`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
 const DECIDE_TYPES = `${'nnnn'.padEnd(99, '-')}nn`;
 const DIGEST_BYTES = 32;
@@ -341,6 +341,8 @@ function writeCrossTransferCommand(
     out.bool(StartField.RETRY, command.isRetry === true);
     if (command.available !== undefined) out.bytes(StartField.AVAILABLE, u128ToBytes(command.available));
     out.uint(StartField.PAYEE_LEDGER, command.payeeLedger ?? 0);
+    if (command.payeeAllowance !== undefined)
+      out.bytes(StartField.PAYEE_ALLOWANCE, u128ToBytes(command.payeeAllowance));
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
@@ -741,6 +743,9 @@ function readOptionalStartFields(
   if (available.length === 16) command.available = u128FromBytes(available);
   else if (available.length > 0) return false;
   if (payeeLedger !== 0) command.payeeLedger = payeeLedger;
+  const payeeAllowance = message.bytes(StartField.PAYEE_ALLOWANCE);
+  if (payeeAllowance.length === 16) command.payeeAllowance = u128FromBytes(payeeAllowance);
+  else if (payeeAllowance.length > 0) return false;
   return Number.isSafeInteger(follows) && payeeLedger < 2 ** 32 && readSharedOrderFields(message, command);
 }
 

@@ -354,7 +354,7 @@ export interface StartCrossTransferCommand {
   /** The amount that earlier transfers of the transaction have reserved for the payer, in minor units. */
   readonly allowance?: bigint | undefined;
   /**
-   * Whether partition `from` decides the transfer without an in-transit account. Such a transfer either posts or voids
+   * Whether partition `from` decides the transfer without an in-transit account. Such a transfer either changes
    * a hold within one partition, or is going to be refused. If the transfer omits an account, that account has an empty
    * name. `payeeRefusal` is then any refusal that the sender has foreseen.
    */
@@ -375,6 +375,11 @@ export interface StartCrossTransferCommand {
    * determine the ledger itself.
    */
   readonly payeeLedger?: number | undefined;
+  /**
+   * For an adjustment with `isLocal`: the amount that earlier transfers of the transaction take from the payee, in minor
+   * units. Any other transfer carries this amount in its `reserve_crossing` record.
+   */
+  readonly payeeAllowance?: bigint | undefined;
 }
 
 /** A system record that moves the right to use an id; see partitions/id-claims.ts. Requires rules version 4. */

@@ -331,7 +331,7 @@ export class CrossTransferPayeeRules {
     if (transfer) rules.storeDecided(ResultCode.OK, fields, subject, context);
     else rules.holds.release(hold, context.offset);
     if ((effect & OutcomeFlag.KEEPS_HOLD) === 0) crossTransfers.endHold(hold);
-    const status = command.amount > 0n ? 'posted' : 'cancelled';
+    const status = command.amount > 0n || (effect & OutcomeFlag.KEEPS_HOLD) !== 0 ? 'posted' : 'cancelled';
     crossTransfers.putIncoming({ ...parties, status, result: ResultCode.OK, transfer: NO_BYTES });
     this.writeOkOutcome(effect, parties.debit, parties.credit, toBigInt128(rules.plan.moved, 0), context);
     context.setHold(hold);

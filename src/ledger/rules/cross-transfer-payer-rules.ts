@@ -14,6 +14,7 @@ import { AmountForm, TransferFields, TransferFlag } from '../commands/transfer-f
 import { WireReader } from '../commands/wire';
 import { fromBigInt128, toBigInt128, word } from '../commands/words';
 import {
+  changesExistingHold,
   type CrossTransferDecision,
   type CrossTransferKind,
   type TransactionRange,
@@ -105,7 +106,7 @@ export class CrossTransferPayerRules {
   }
 
   private decideStart(command: StartCommand, context: ApplyContext): ResultCode {
-    const { from, to, reversed, payeeRefusal, payeeLedger, allowance } = command;
+    const { from, to, reversed, payeeRefusal, payeeLedger } = command;
     if (command.isLocal === true) return this.decideLocally(command, context);
     const payee = {
       isDebit: false,
@@ -114,21 +115,20 @@ export class CrossTransferPayerRules {
       reversed: reversed ?? 0,
       refusal: payeeRefusal,
       ledger: payeeLedger,
-      allowance,
       isHere: from === to && this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION,
       inTransitAccount: (ledger: LedgerEntry) => this.inTransit.findOrOpen(from, to, ledger, context),
     };
-    return this.rules.decide(this.fields, context.time, payee, senderKnowledgeOf(command));
+    return this.rules.decide(this.fields, context.time, payee, senderKnowledgeOf(command), command);
   }
 
   /**
-   * Only a post or void in a multi-payer transaction can start without an in-transit account. If the rules accept any
+   * Only a change to a hold in a multi-payer transaction can start without an in-transit account. If the rules accept any
    * other transfer here, the state has changed since the transfer was routed, so the sender has to route the transfer
    * again.
    */
   private decideLocally(command: StartCommand, context: ApplyContext): ResultCode {
     const { fields, rules } = this;
-    const result = rules.decide(fields, context.time, undefined, senderKnowledgeOf(command));
+    const result = rules.decide(fields, context.time, undefined, senderKnowledgeOf(command), command);
     const canStart = command.multiPayer !== undefined && fields.pending.isGiven;
     return result !== ResultCode.OK || rules.originalRow >= 0 || canStart ? result : ResultCode.PARTITION_UNAVAILABLE;
   }
@@ -174,7 +174,7 @@ export class CrossTransferPayerRules {
   /** Looks up the hold or the row that an earlier transfer of the same transaction has just created. */
   private withOwnReference(started: OpenCrossTransfer): OpenCrossTransfer {
     const { kind, hold, holdStart, reversed, to, transfer } = started;
-    if (usesExistingHold(kind) && hold === 0) {
+    if (changesExistingHold(kind) && hold === 0) {
       const createdHold = this.tables.crossTransfers.openAt(holdStart)?.hold ?? 0;
       invariant(createdHold !== 0, 'The transfers of a transaction must be decided in order.');
       return { ...started, hold: createdHold };

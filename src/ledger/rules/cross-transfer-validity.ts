@@ -39,7 +39,7 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
  * `to`.
  */
 function isAllowedKind(step: EncodedStep, fields: TransferFields): boolean {
-  if (fields.groupSize > 0) return (fields.flags & TransferFlag.ADJUST) === 0;
+  if (fields.groupSize > 0) return true;
   return step.from !== step.to || fields.hasReference || (step.kind === 'start_crossing' && step.isLocal === true);
 }
 
@@ -55,7 +55,8 @@ function usesOrderingFields(step: EncodedStep): boolean {
   if ((step.isTentative ?? step.allowance) !== undefined) return true;
   return (
     step.kind === 'start_crossing' &&
-    (step.follows ?? step.isCancelled ?? step.isOrdered ?? step.isRetry ?? step.available) !== undefined
+    (step.follows ?? step.isCancelled ?? step.isOrdered ?? step.isRetry ?? step.available ?? step.payeeAllowance) !==
+      undefined
   );
 }
 
@@ -68,6 +69,7 @@ function hasValidMultiPayerFields(
   if (multiPayer === undefined) return !usesOrderingFields(step);
   const { proposal } = multiPayer;
   if (step.available !== undefined && (step.available > MAX_MINOR || !fields.hasReference)) return false;
+  if ((step.payeeAllowance ?? 0n) > MAX_MINOR) return false;
   return fields.groupSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
 }
 

@@ -1,7 +1,7 @@
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { compare128, copy128, subtract128 } from '../commands/words';
+import { compare128, subtract128 } from '../commands/words';
 import { HoldStatus } from '../tables/hold-table';
 import { type Tables } from '../tables/tables';
 import { HOLD_DECREASE_DETAIL, TransferExtras } from '../tables/transfer-extras';
@@ -59,18 +59,10 @@ export class HoldRules {
     return this.checkStatus(hold, time);
   }
 
-  /**
-   * Sets `moved` to the difference between the plan's amount and the amount on hold. Sets `detail` to say whether the
-   * hold grows or shrinks.
-   */
+  /** Plans the adjustment of the plan's hold to the plan's amount. */
   planAdjustment(plan: TransferPlan): void {
-    const { heldAmount } = this;
-    this.tables.holds.copyAmount(plan.hold, heldAmount);
-    const decreases = compare128(plan.amount, 0, heldAmount, 0) < 0;
-    copy128(plan.moved, 0, decreases ? heldAmount : plan.amount, 0);
-    subtract128(plan.moved, 0, decreases ? plan.amount : heldAmount, 0);
-    plan.detail = decreases ? HOLD_DECREASE_DETAIL : 0;
-    plan.isBalancing = true;
+    this.tables.holds.copyAmount(plan.hold, this.heldAmount);
+    plan.adjustFrom(this.heldAmount);
   }
 
   /**

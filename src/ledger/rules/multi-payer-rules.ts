@@ -116,6 +116,8 @@ export class MultiPayerRules {
     if (crossTransfer !== undefined) {
       this.rules.writeInProgress(crossTransfer, context);
       this.setStartedAmount(crossTransfer, fields, context);
+      // The coordinator tells an increase from other adjustments by this flag.
+      if (crossTransfer.kind === 'increase') context.addFlags(OutcomeFlag.HOLDS);
     } else {
       const isRefused = response !== undefined && response.result !== ResultCode.OK;
       this.refuse(isRefused ? response.result : ResultCode.PENDING_TRANSFER_NOT_FOUND, OutcomeFlag.REPLAYED, context);
@@ -125,10 +127,12 @@ export class MultiPayerRules {
 
   /**
    * Writes the amount of a started transfer to the transfer's outcome. If a post or void specifies an amount, the
-   * outcome has the hold's amount instead, because the coordinator has to know how much is released.
+   * outcome has the hold's amount instead, because the coordinator has to know how much is released. The same applies to
+   * an adjustment that is not an increase.
    */
   setStartedAmount({ kind, hold, moved }: OpenCrossTransfer, fields: TransferFields, context: ApplyContext): void {
-    const reportsHold = usesExistingHold(kind) && hold !== 0 && fields.amountForm !== AmountForm.NONE;
+    const reportsHold =
+      usesExistingHold(kind) && hold !== 0 && (kind === 'adjust' || fields.amountForm !== AmountForm.NONE);
     fromBigInt128(this.amount, 0, reportsHold ? this.tables.holds.amount(hold) : moved);
     context.setAmount(this.amount, 0);
   }

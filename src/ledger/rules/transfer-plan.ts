@@ -1,9 +1,9 @@
 import { type DecimalBytes } from '../commands/decimal-bytes';
 import { ResultCode } from '../commands/result-codes';
 import { AmountForm, type TransferFields } from '../commands/transfer-fields';
-import { copy128 } from '../commands/words';
+import { compare128, copy128, subtract128 } from '../commands/words';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { type RemoteSide } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, type RemoteSide } from '../tables/transfer-extras';
 
 /** The values that the rules compute while deciding a transfer. A single instance is reused for every transfer. */
 export class TransferPlan {
@@ -48,6 +48,8 @@ export class TransferPlan {
   isInMinorUnits = false;
   /** The amount that earlier transfers of a cross-partition transaction have reserved for the payer, in minor units. */
   allowance = 0n;
+  /** The amount that those transfers take from the payee. It is set only if the payee is checked in this plan. */
+  payeeAllowance = 0n;
 
   constructor(private readonly decimal: DecimalBytes) {}
 
@@ -62,7 +64,7 @@ export class TransferPlan {
     this.labels = undefined;
     this.remote = undefined;
     this.isInMinorUnits = false;
-    this.allowance = 0n;
+    this.allowance = this.payeeAllowance = 0n;
   }
 
   /**
@@ -97,6 +99,15 @@ export class TransferPlan {
     } else copy128(this.amount, 0, fields.amountForm === AmountForm.NONE ? fullAmount : fields.amount, 0);
     copy128(this.moved, 0, this.amount, 0);
     return ResultCode.OK;
+  }
+
+  /** Sets `moved` to the difference between `amount` and the amount on hold, and `detail` to whether the hold shrinks. */
+  adjustFrom(heldAmount: Uint32Array): void {
+    const decreases = compare128(this.amount, 0, heldAmount, 0) < 0;
+    copy128(this.moved, 0, decreases ? heldAmount : this.amount, 0);
+    subtract128(this.moved, 0, decreases ? this.amount : heldAmount, 0);
+    this.detail = decreases ? HOLD_DECREASE_DETAIL : 0;
+    this.isBalancing = true;
   }
 
   /**

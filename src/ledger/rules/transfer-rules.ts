@@ -44,8 +44,6 @@ export interface RemotePayee extends RemoteSide {
   readonly reversed?: number | undefined;
   /** The reason why the payee's account would refuse the transfer, if known. */
   readonly refusal?: ResultCode | undefined;
-  /** See `TransferPlan.allowance`. */
-  readonly allowance?: bigint | undefined;
   /** Whether the payee is in this partition, which is possible for a transfer of a cross-partition transaction. */
   readonly isHere?: boolean | undefined;
   /** The number of the payee's ledger, if the sender has looked it up. */
@@ -60,6 +58,12 @@ export interface SenderKnowledge {
   readonly refusal: ResultCode;
   /** The number of the transfer's ledger, in case this partition has neither of its accounts. */
   readonly ledger: number | undefined;
+}
+
+/** See the fields of the same names in `TransferPlan`. */
+interface Allowances {
+  readonly allowance?: bigint | undefined;
+  readonly payeeAllowance?: bigint | undefined;
 }
 
 /** The refusals that take precedence over the check of the imported time. */
@@ -137,7 +141,13 @@ export class TransferRules {
    * OK if the two transfers are identical. If they differ, the result is the code for the first difference.
    * @param payee set if the payee is in another partition
    */
-  decide(fields: TransferFields, time: number, payee?: RemotePayee, known?: SenderKnowledge): ResultCode {
+  decide(
+    fields: TransferFields,
+    time: number,
+    payee?: RemotePayee,
+    known?: SenderKnowledge,
+    allowances?: Allowances,
+  ): ResultCode {
     const { validator, plan, tables } = this;
     this.originalRow = -1;
     const validationResult = validator.check(fields);
@@ -158,6 +168,10 @@ export class TransferRules {
     this.remotePayee = payee;
     this.payeeRefusal = payee?.refusal;
     this.known = known;
+    if (allowances !== undefined) {
+      plan.allowance = allowances.allowance ?? 0n;
+      plan.payeeAllowance = allowances.payeeAllowance ?? 0n;
+    }
     if (payee?.ledger !== undefined) plan.ledger ??= tables.ledgers.byNumber(payee.ledger);
     if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
       // Store the refusal in the same way as for a missing local payee, so that retries are compared in the same way.
@@ -165,7 +179,6 @@ export class TransferRules {
       plan.credit = 0;
     } else if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
-      plan.allowance = payee.allowance ?? 0n;
       plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
@@ -263,7 +276,9 @@ export class TransferRules {
     fromBigInt128(this.available, 0, available);
     const result = plan.readAmount(fields, this.available);
     if (result !== ResultCode.OK) return result;
-    if (compare128(plan.amount, 0, this.available, 0) <= 0) return refusal;
+    const adjusts = (fields.flags & TransferFlag.ADJUST) !== 0;
+    if (adjusts) plan.adjustFrom(this.available);
+    if (adjusts || compare128(plan.amount, 0, this.available, 0) <= 0) return refusal;
     const { REVERSED_TRANSFER_AMOUNT_EXCEEDED, PENDING_TRANSFER_AMOUNT_EXCEEDED } = ResultCode;
     return fields.reverses.isGiven ? REVERSED_TRANSFER_AMOUNT_EXCEEDED : PENDING_TRANSFER_AMOUNT_EXCEEDED;
   }
@@ -331,7 +346,8 @@ export class TransferRules {
     const mayCredit =
       credit === 0
         ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, moved, 0)
-        : posting.mayCredit(credit, moved);
+        : posting.mayCredit(credit, moved) ||
+          (plan.payeeAllowance > 0n && posting.mayMove(credit, 'credit', moved, plan.payeeAllowance));
     if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
     return posting.overflows(debit, credit, moved) ? ResultCode.OVERFLOW : ResultCode.OK;
   }

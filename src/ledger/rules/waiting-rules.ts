@@ -3,6 +3,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
 import { findClaim } from '../tables/claim-rows';
+import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
@@ -51,11 +52,15 @@ export class WaitingRules {
    * Returns the amount that the account would get back if each of its transfers in flight failed or voided its hold.
    */
   heldInFlight(handle: number): bigint {
-    const { crossTransfers, holds } = this.tables;
     let sum = 0n;
-    for (const { hold, moved } of crossTransfers.outgoingHolds.of(handle).keys())
-      sum += hold === 0 ? moved : holds.amount(hold);
+    for (const transfer of this.tables.crossTransfers.outgoingHolds.of(handle).keys())
+      sum += this.amountAtStake(transfer);
     return sum;
+  }
+
+  /** Returns the most that the end of a transfer in flight can release. */
+  private amountAtStake({ hold, kind, moved }: OpenCrossTransfer): bigint {
+    return hold === 0 || kind === 'increase' ? moved : this.tables.holds.amount(hold);
   }
 
   /**
@@ -106,7 +111,7 @@ export class WaitingRules {
       return this.couldDebit(plan.debit, amount - plan.allowance, fields.transactionId);
     }
     if (result === ResultCode.EXCEEDS_MAX_BALANCE) {
-      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0), fields.transactionId);
+      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0) - plan.payeeAllowance, fields.transactionId);
     }
     return false;
   }
@@ -162,9 +167,9 @@ export class WaitingRules {
    * transfers of `ownTransaction`.
    */
   private *amountsInFlight(handle: number, ownTransaction: string): Generator<bigint> {
-    const { crossTransfers, holds } = this.tables;
-    for (const [{ hold, moved }, transaction] of crossTransfers.outgoingHolds.of(handle)) {
-      if (ownTransaction === '' || transaction !== ownTransaction) yield hold === 0 ? moved : holds.amount(hold);
+    const { crossTransfers } = this.tables;
+    for (const [transfer, transaction] of crossTransfers.outgoingHolds.of(handle)) {
+      if (ownTransaction === '' || transaction !== ownTransaction) yield this.amountAtStake(transfer);
     }
     for (const [{ amount }, transaction] of crossTransfers.incomingReservations.of(handle)) {
       if (ownTransaction === '' || transaction !== ownTransaction) yield amount;

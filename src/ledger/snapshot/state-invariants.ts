@@ -64,14 +64,19 @@ function amountsInFlight(
   handle: number,
 ): { received: bigint; paid: bigint } {
   let [released, paid] = [0n, 0n];
+  let hasReservations = crossTransfers.incomingReservations.of(handle).size > 0;
   for (const { multiPayer, moved, hold, kind, holdStart } of crossTransfers.outgoingHolds.of(handle).keys()) {
     if (!multiPayer) continue;
     paid += moved;
+    if (kind === 'increase') {
+      // A later transfer may release the increase again. If the hold is local, the increase is its payee's reservation.
+      released += moved;
+      hasReservations = true;
+    }
     if (usesExistingHold(kind))
       released += hold === 0 ? (crossTransfers.openAt(holdStart)?.moved ?? 0n) : holds.amount(hold);
   }
   const held = accounts.creditsPending(handle);
-  const hasReservations = crossTransfers.incomingReservations.of(handle).size > 0;
   return { received: paid > 0n ? released + held : 0n, paid: hasReservations ? paid + held : paid };
 }
 

@@ -55,6 +55,11 @@ export function usesExistingHold(kind: CrossTransferKind): boolean {
   return kind === 'post' || kind === 'void' || kind === 'adjust' || kind === 'expiry';
 }
 
+/** Whether a transfer of this kind ends or changes a hold that another transfer has created. */
+export function changesExistingHold(kind: CrossTransferKind): boolean {
+  return kind === 'increase' || usesExistingHold(kind);
+}
+
 /** A cross-partition transfer in the payer's partition, from its `start_crossing` record until it is finished. */
 export interface OpenCrossTransfer {
   /** Offset of the record that started the transfer. This offset identifies the transfer in both partitions. */
@@ -242,7 +247,7 @@ export class CrossTransferTable {
   }
 
   /**
-   * Whether an unfinished multi-payer transaction posts or voids the hold. Another partition decides that transaction.
+   * Whether an unfinished multi-payer transaction changes the hold. Another partition decides that transaction.
    * Until the transaction has finished, the hold does not expire, and other transfers cannot change the hold.
    */
   isLocked(hold: number): boolean {
@@ -424,7 +429,7 @@ function isUndecidedTransfer({ decision, kind }: OpenCrossTransfer): boolean {
 }
 
 export function locksHold({ multiPayer, kind }: OpenCrossTransfer): boolean {
-  return multiPayer !== undefined && usesExistingHold(kind);
+  return multiPayer !== undefined && changesExistingHold(kind);
 }
 
 const NO_CROSS_TRANSFERS: readonly OpenCrossTransfer[] = [];

@@ -7,6 +7,7 @@ import { type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { type LedgerReader } from '../../ledger/reader';
+import { changesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { type EventLog } from '../../platform/environment';
 import { type CommittedCrossTransfers, type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type AppliedRecord, CrossTransferBatcher, type SeenPartitions } from './cross-transfer-batcher';
@@ -394,7 +395,7 @@ export class CrossTransferDriver implements SeenPartitions {
     const { start, to } = crossTransfer;
     const { partition: from } = this.options;
     // The payee's partition must see a hold and its changes in order, so the unfinished earlier steps are repeated first.
-    const holdStarts = endsHold(crossTransfer) || crossTransfer.kind === 'increase' ? [crossTransfer.holdStart] : [];
+    const holdStarts = changesExistingHold(crossTransfer.kind) ? [crossTransfer.holdStart] : [];
     const records = (): CrossTransferStep[] => {
       const ledger = this.options.ledger();
       const changes = posts ? [...holdStarts, ...(ledger.crossTransfer(start)?.earlierChanges ?? [])] : [];

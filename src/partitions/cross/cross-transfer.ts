@@ -50,9 +50,12 @@
  * hold needs no `reserve`, since the amount is already reserved at the payee: `decide` ends the hold in P, `resolve`
  * ends the hold in Q, and `finish` follows. Only P expires holds, and then continues with `resolve`.
  *
- * In a multi-payer transaction, D decides a post or void. So the `start` of the post or void locks the hold in P until
+ * An adjustment that increases a hold is reserved and settled like a transfer of a transaction. Any other adjustment
+ * takes the steps of a void.
+ *
+ * In a multi-payer transaction, D decides a change to a hold. So the `start` of the change locks the hold in P until
  * `finish`. A locked hold does not expire, and other changes to the hold have to wait. A hold that did not cross
- * partitions needs no `resolve`.
+ * partitions needs no step in Q.
  *
  * **Reversals** are transfers that start in Q, because the original payee now pays, and Q tracks the total reversed
  * amount.

@@ -7,14 +7,14 @@ import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
-import { type MultiPayerInfo } from '../../ledger/tables/cross-transfer-table';
+import { kindOf, type MultiPayerInfo, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { type ProposalFields } from '../../ledger/tables/proposal-table';
 import { type AppliedRecord } from './cross-transfer-batcher';
 import { reservationOf, type TransferReference } from './cross-transfer-steps';
 import { hasResult, isOpen } from './multi-payer-results';
 import { type Failure, nameOf, type Reservation, Reservations } from './reservations';
-import { changesHold, TransactionProgress } from './transaction-progress';
+import { changesHold, startedKindOf, TransactionProgress } from './transaction-progress';
 import { type Step, type StepSequence, submitSteps } from './step-sequence';
 
 /** A transfer of a multi-payer transaction, as the deciding partition stores it. */
@@ -42,6 +42,8 @@ type Start = Encoded<StartCrossTransferCommand>;
  * - A round ends before a transfer that depends on an earlier transfer of that round: either the earlier transfer pays
  *   this transfer's payer, or both involve the same referenced transfer. In the next round, the dependent transfer's
  *   record can then include the amounts from the earlier transfers; see TransactionProgress.
+ * - A round also ends before an adjustment of a hold within one partition. Its `start` step checks the payee too, so the
+ *   earlier credits must have been reserved by then.
  * - Only the first transfer of a round may be refused, because all transfers before it have succeeded. The round's
  *   other transfers are tentative. If a tentative transfer does not start, nothing is stored, and the next round begins
  *   with that transfer.
@@ -107,7 +109,9 @@ export class MultiPayerPreparation {
   private endOfRound(first: number): number {
     const [payees, ids] = [new Set<string>(), new Set<string>()];
     for (let at = first; at < this.proposals.length; at++) {
-      const { transfer } = this.proposals[at] as Proposal;
+      const proposal = this.proposals[at] as Proposal;
+      const { transfer } = proposal;
+      if (at > first && adjustsLocalHold(proposal)) return at;
       const referencedIdKey = transfer.kind === 'refer' ? mapKeyOf(transfer.to) : undefined;
       if (payees.has(nameOf(transfer.debit)) || (referencedIdKey !== undefined && ids.has(referencedIdKey))) return at;
       payees.add(nameOf(transfer.credit));
@@ -126,10 +130,12 @@ export class MultiPayerPreparation {
     /** Maps each payer's partition to the most recent proposal for that partition. */
     const previousStartByPartition = new Map<number, number>();
     for (let at = first; at < end; at++) {
-      const { multiPayer, start, transfer, proposal } = this.proposals[at] as Proposal;
+      const member = this.proposals[at] as Proposal;
+      const { multiPayer, start, transfer, proposal } = member;
       const isRefused = proposal.isLocal === true && proposal.payeeRefusal !== undefined;
       const orderingFields = {
         ...(!isRefused && this.progress.startFieldsOf(transfer)),
+        ...(adjustsLocalHold(member) && { payeeAllowance: this.progress.payeeAllowanceOf(transfer) }),
         isTentative: at > first,
         follows: previousStartByPartition.get(multiPayer.from),
       };
@@ -170,19 +176,24 @@ export class MultiPayerPreparation {
   }
 
   /**
-   * Builds the reservation for the transfer at this index. Call this once for each transfer, in order. A post or void
-   * needs no reservation, because its hold has already reserved the amount.
+   * Builds the reservation for the transfer at this index. Call this once for each transfer, in order. A change to a
+   * hold needs no reservation, unless it increases a hold that has crossed partitions.
    */
   private reservationAt(at: number): Reservation | undefined {
     const [proposal, begun] = [this.proposals[at] as Proposal, this.begun[at] as AppliedRecord];
     const allowance = this.isOrdered ? this.progress.payeeAllowanceOf(proposal.transfer) : undefined;
     this.progress.add(proposal.transfer, begun.outcome);
-    if (changesHold(proposal.transfer)) return undefined;
+    if (adjustsLocalHold(proposal) || usesExistingHold(startedKindOf(proposal.transfer, begun.outcome)))
+      return undefined;
     const { amount, ledgerNumber, scale } = decodeOutcomeRow(begun.outcome);
     const startedTransfer = { ...proposal, ledger: this.coordinator.ledgerCode(ledgerNumber), scale, amount };
     const record = { allowance, ...reservationOf(startedTransfer, referenceTo(proposal, begun)) };
     return { at, partition: proposal.to, record: () => record };
   }
+}
+
+function adjustsLocalHold({ transfer, proposal }: Proposal): boolean {
+  return proposal.isLocal === true && kindOf(transfer) === 'adjust';
 }
 
 /** Whether the transfer is not attempted, because the transaction only stores the refusal of another transfer. */

@@ -2,13 +2,12 @@ import { type GroupPosition } from '../../group/node-port';
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
-import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { type AppliedRecord } from './cross-transfer-batcher';
 import { finalOutcomeOf, assertSettled, settlementOf } from './cross-transfer-steps';
 import { type Coordinator, MultiPayerPreparation, type Proposal, referenceTo } from './multi-payer-preparation';
 import { failedEarlierAttempt, hasResult, isOpen, isRefusedBefore, isReplay, resultsOf } from './multi-payer-results';
 import { type Step, type StepSequence, submitSteps } from './step-sequence';
-import { changesHold, startedAmountOf } from './transaction-progress';
+import { changesHold, startedAmountOf, startedKindOf } from './transaction-progress';
 
 /** The final result of a transfer. */
 export interface FinalResult {
@@ -158,8 +157,8 @@ export class MultiPayerTransaction {
   }
 
   /**
-   * Returns the settlement step for the payee's partition. A post or void needs no such step if it is cancelled, or if
-   * its hold is within one partition.
+   * Returns the settlement step for the payee's partition. A change to a hold needs no such step if the hold is within
+   * one partition, or if the change is cancelled and has reserved nothing.
    */
   private settlementAt(at: number, begun: readonly AppliedRecord[], posts: boolean): Step | undefined {
     const [proposal, started] = [this.proposals[at] as Proposal, begun[at] as AppliedRecord];
@@ -170,7 +169,7 @@ export class MultiPayerTransaction {
     const holdStart = ownHoldRecord ? decodeOutcomeRow(ownHoldRecord.outcome).offset : proposal.holdStart;
     const amount = startedAmountOf(transfer, started.outcome);
     const record = settlementOf(
-      { ...proposal, kind: kindOf(transfer), holdStart, amount },
+      { ...proposal, kind: startedKindOf(transfer, started.outcome), holdStart, amount },
       referenceTo(proposal, started),
       posts,
       proposal.proposal.isOrdered,
@@ -208,7 +207,7 @@ export class MultiPayerTransaction {
     flags: number,
   ): FinalResult {
     const proposal = this.proposals[at] as Proposal;
-    const kind = kindOf(proposal.transfer);
+    const kind = startedKindOf(proposal.transfer, begun.outcome);
     const outcome = finalOutcomeOf({ kind, amount: decodeOutcomeRow(begun.outcome).amount }, decided.outcome);
     outcome.writeUInt16LE(outcome.readUInt16LE(2) | flags, 2);
     return { outcome, index, others: [{ group: proposal.multiPayer.from, index: decided.index }] };

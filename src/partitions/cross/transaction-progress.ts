@@ -1,13 +1,13 @@
 import { minorFromText, u128FromBytes } from '../../ledger/commands/amounts';
 import { type CrossTransferRequest, type StartCrossTransferCommand } from '../../ledger/commands/commands';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
-import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { kindOf } from '../../ledger/tables/cross-transfer-table';
+import { type CrossTransferKind, kindOf, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { AMOUNT_AT } from './cross-transfer-steps';
 import { nameOf } from './reservations';
 
-/** The part of a transfer that later transfers in the transaction can still post, void or reverse. */
+/** The part of a transfer that later transfers in the transaction can still post, void, adjust or reverse. */
 interface Remainder {
   /**
    * The start offset of the referenced transfer, if that transfer belongs to this transaction. Otherwise, the start
@@ -16,7 +16,7 @@ interface Remainder {
   readonly start: number;
   /** Minor units. */
   readonly available: bigint;
-  /** If the hold has ended: the result that a further post or void would get. */
+  /** If the hold has ended: the result that a further change would get. */
   readonly ended?: ResultCode;
   /** Whether a part has been reversed. */
   readonly isReduced?: boolean;
@@ -63,6 +63,7 @@ export class TransactionProgress {
    */
   add(transfer: CrossTransferRequest, outcome: Buffer): void {
     const [kind, amount] = [kindOf(transfer), startedAmountOf(transfer, outcome)];
+    if (transfer.kind === 'refer' && kind === 'adjust') return this.addAdjustment(transfer, outcome);
     const { offset: start } = decodeOutcomeRow(outcome);
     const moved = kind === 'pending' || kind === 'void' ? 0n : amount;
     const [payer, payee] = [nameOf(transfer.debit), nameOf(transfer.credit)];
@@ -91,15 +92,42 @@ export class TransactionProgress {
     const remainderFields = staysOpen ? { available: held - amount } : { available: held, ended };
     this.remainders.set(key, { start: previousRemainder?.start ?? start, ...remainderFields });
   }
+
+  private addAdjustment(transfer: CrossTransferRequest & { readonly kind: 'refer' }, outcome: Buffer): void {
+    const key = mapKeyOf(transfer.to);
+    const previousRemainder = this.remainders.get(key);
+    const start = previousRemainder?.start ?? decodeOutcomeRow(outcome).offset;
+    const requested = requestedAmountOf(transfer, outcome);
+    // An increase is on hold from its start, and makes nothing available. Its outcome has the amount that it adds.
+    if (requested !== undefined && startedKindOf(transfer, outcome) === 'increase')
+      return void this.remainders.set(key, { start, available: requested });
+    const held = previousRemainder?.available ?? u128FromBytes(outcome, AMOUNT_AT);
+    const available = requested ?? held;
+    increase(this.payerAllowances, nameOf(transfer.debit), held - available);
+    increase(this.payeeAllowances, nameOf(transfer.credit), held - available);
+    this.remainders.set(key, { start, available });
+  }
+}
+
+/** Returns the kind of a started transfer. Only the payer's partition knows whether an adjustment is an increase. */
+export function startedKindOf(transfer: CrossTransferRequest, outcome: Buffer): CrossTransferKind {
+  const kind = kindOf(transfer);
+  return kind === 'adjust' && (outcome.readUInt16LE(2) & OutcomeFlag.HOLDS) !== 0 ? 'increase' : kind;
 }
 
 /**
  * Returns the amount that a started transfer moves, holds or releases. If a post or void specifies an amount, this
- * amount cannot be read from the outcome, which has the hold's amount instead.
+ * amount cannot be read from the outcome, which has the hold's amount instead. For an adjustment that is not an increase,
+ * returns the hold's new amount, or 0 if the amount stays the same.
  */
 export function startedAmountOf(transfer: CrossTransferRequest, outcome: Buffer): bigint {
-  const requestedAmount = changesHold(transfer) ? transfer.amount : undefined;
-  if (requestedAmount === undefined) return u128FromBytes(outcome, AMOUNT_AT);
+  const kind = startedKindOf(transfer, outcome);
+  const requested = usesExistingHold(kind) ? requestedAmountOf(transfer, outcome) : undefined;
+  return requested ?? (kind === 'adjust' ? 0n : u128FromBytes(outcome, AMOUNT_AT));
+}
+
+function requestedAmountOf({ amount: requestedAmount }: CrossTransferRequest, outcome: Buffer): bigint | undefined {
+  if (requestedAmount === undefined) return undefined;
   const parsed =
     'minor' in requestedAmount
       ? requestedAmount

@@ -8,6 +8,7 @@ import { ResultCode } from '../../ledger/commands/result-codes';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
 import { type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
 import {
+  changesExistingHold,
   type IncomingCrossTransfer,
   type OpenCrossTransfer,
   usesExistingHold,
@@ -67,15 +68,14 @@ export class CommittedView extends PartitionedReader {
       const isCommitted = this.isCommitted(partition, transfer);
       if (!usesExistingHold(transfer.kind))
         yield reservation(transfer.debit, transfer.moved, transfer.kind, isCommitted);
-      else if (isCommitted) {
-        const { debit, credit, hold, holdStart } = transfer;
-        const key = `${hold} ${holdStart}`;
-        const amount =
-          remaining.get(key) ?? (hold === 0 ? (state.openAt(holdStart)?.moved ?? 0n) : state.hold(hold).amount);
-        const correction = holdChange({ debit, credit, amount }, transfer);
-        remaining.set(key, amount + correction.pending);
-        yield correction;
-      }
+      if (!isCommitted || !changesExistingHold(transfer.kind)) continue;
+      const { debit, credit, hold, holdStart } = transfer;
+      const key = `${hold} ${holdStart}`;
+      const amount =
+        remaining.get(key) ?? (hold === 0 ? (state.openAt(holdStart)?.moved ?? 0n) : state.hold(hold).amount);
+      const correction = transfer.kind === 'increase' ? undefined : holdChange({ debit, credit, amount }, transfer);
+      remaining.set(key, amount + (correction?.pending ?? transfer.moved));
+      if (correction) yield correction;
     }
     for (const { from, start, debit, amount } of state.incoming(local)) {
       const transfer = this.inFlightIn(from).openAt(start);
@@ -94,8 +94,8 @@ export class CommittedView extends PartitionedReader {
     const heldAmountsByHold = new Map<string, HeldAmount>();
     for (const from of this.partitions()) {
       for (const transfer of this.inFlightIn(from).open()) {
-        const changesHold = usesExistingHold(transfer.kind) || transfer.kind === 'increase';
-        if (transfer.holdStart === 0 || !changesHold || !this.isCommitted(from, transfer)) continue;
+        if (transfer.holdStart === 0 || !changesExistingHold(transfer.kind) || !this.isCommitted(from, transfer))
+          continue;
         const key = `${from} ${transfer.holdStart}`;
         const payee = this.inFlightIn(transfer.to);
         const hold =

@@ -361,6 +361,28 @@ function holds(): void {
     expect((await client.adjust(id, { amount: '1' })).result).toBe('pending_transfer_already_posted');
   });
 
+  test.each(['bonus', 'seller'] as const)('for the %s is adjusted in a transaction', async (payee) => {
+    const { client } = running;
+    const { id, cash, fees, [payee]: to } = await marketplace();
+    await client.hold({ id, debitAccount: cash, creditAccount: to, amount: '150' });
+    const change = (name: string, amount: string, fee: string) => {
+      const transfers = [
+        { kind: 'adjust', pendingId: id, amount },
+        { debitAccount: cash, creditAccount: fees, amount: fee },
+      ] as const;
+      return client.transaction({ id: `${id} ${name}`, transfers });
+    };
+    expect((await change('too much', '160', '41')).result).toBe('insufficient_funds');
+    expect((await change('more', '160', '10')).result).toBe('ok');
+    // The fee needs the money that the decrease releases.
+    expect((await change('less', '60', '100')).result).toBe('ok');
+    expect(await change('less', '60', '100')).toMatchObject({ result: 'ok', replayed: true });
+    expect((await client.getTransfer(id)).hold).toMatchObject({ amount: '60.00', status: 'pending' });
+    expect(await client.balance(cash)).toMatchObject({ posted: '90.00', available: '30.00' });
+    expect((await client.balance(to)).creditsPending).toBe('60.00');
+    expect((await http('GET', `/transfers?account=${to}&kind=adjust&result=ok`)).body['transfers']).toHaveLength(2);
+  });
+
   test('expires at its adjusted time', async () => {
     const { client } = running;
     const { id, cash, seller } = await marketplace();
