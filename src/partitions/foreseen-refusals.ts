@@ -1,5 +1,5 @@
 /**
- * Keeps a refused transfer or transaction from opening accounts. The steps of a cross-partition transfer open a new
+ * Keeps a refused transfer, transaction or send from opening accounts. The steps of a cross-partition transfer open a new
  * account before all other checks are done, and an account cannot be removed. So such a write is first tried in a dry
  * run. If that refuses it, only the refusal is written.
  */
@@ -8,6 +8,7 @@ import { type AccountRef, type StartCrossTransferCommand } from '../ledger/comma
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
+import { legCommand, type SplitCommand } from '../ledger/splits/split';
 import { localHandle, partitionOfHandle } from './account-placement';
 import { type RoutedUnit } from './call-rounds';
 import { type Ledger, type Outcome } from './ledger';
@@ -21,13 +22,18 @@ const MAX_TRANSFERS = 1_000;
 /** How long a dry run waits for the partitions. This is enough for an election. */
 const MAX_WAIT_MS = 3_000;
 
-/** The results that the real attempt has to find out, because they are temporary or come with further details. */
+/** The results that the real attempt has to find out, because they are temporary or concern a used id. */
 const UNFORESEEABLE_RESULTS: ReadonlySet<ResultCode> = new Set([
   ResultCode.TRANSFER_UNDER_WAY,
   ResultCode.PARTITION_UNAVAILABLE,
   ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
   ResultCode.EXISTS_WITH_DIFFERENT_LABELS,
-  ResultCode.CONDITION_FAILED,
+]);
+
+const NO_CAUSE_OF_REFUSAL: ReadonlySet<ResultCode> = new Set([
+  ResultCode.OK,
+  ResultCode.LINKED_TRANSFER_FAILED,
+  ResultCode.RECORD_UNUSED,
 ]);
 
 /** Checks the rounds of one call. */
@@ -93,21 +99,36 @@ export class ForeseenRefusals {
     const end = round.findIndex(
       ({ commands }) =>
         (remainingCommands -= commands.length) < 0 ||
-        commands.some(({ kind }) => kind !== 'transfer' && kind !== 'refer'),
+        commands.some(({ kind }) => kind !== 'transfer' && kind !== 'refer' && kind !== 'split'),
     );
     return end < 0 ? round : round.slice(0, end);
   }
 
   private refusalOf(unit: RoutedUnit, outcomes: readonly Outcome[]): RoutedUnit | undefined {
     const rows = outcomes.filter((outcome): outcome is OutcomeRow => 'result' in outcome);
-    const at = rows.findIndex(({ result }) => result !== ResultCode.OK && result !== ResultCode.LINKED_TRANSFER_FAILED);
+    const at = rows.findIndex(({ result }) => !NO_CAUSE_OF_REFUSAL.has(result));
     const row = rows[at];
     if (rows.length < outcomes.length || !row || UNFORESEEABLE_RESULTS.has(row.result)) return undefined;
     const routes = unit.routes as readonly Route[];
+    const { command: first } = routes[0] as Route;
+    if (first.kind === 'split') return this.refusalOfSend(unit, first, at, row);
     const starts = routes.map(({ command }) => command as StartCrossTransferCommand);
     if (this.dependsOnTransfersInFlight(starts.slice(0, at + 1), row.result)) return undefined;
     const records = refusalRecords(starts, unit.commands as readonly AnyTransfer[], at, row);
     return { ...unit, routes: routes.map((route, i) => ({ ...route, command: records[i] ?? route.command })) };
+  }
+
+  private refusalOfSend(unit: RoutedUnit, first: SplitCommand, at: number, row: OutcomeRow): RoutedUnit | undefined {
+    const { request } = first;
+    // A send that is refused as a whole has no legs, and opens nothing.
+    if (request?.order.action !== 'send' || row.leg === undefined) return undefined;
+    const { result, condition = 0 } = row;
+    const leg = legCommand(request, row.leg, { id: first.id, index: at, size: row.leg.size }, request.conditions);
+    // The balances of the sources determine the legs.
+    const hasBusySource = request.order.sources.some(({ account }) => this.isBusy({ name: account }));
+    if (hasBusySource || this.dependsOnTransfersInFlight([leg as StartCrossTransferCommand], result)) return undefined;
+    const command = { ...first, request: { ...request, refusal: { leg: at, result, condition } } };
+    return { ...unit, routes: unit.routes.with(0, { ...(unit.routes[0] as Route), command }) };
   }
 
   /**
@@ -120,7 +141,12 @@ export class ForeseenRefusals {
       const hasOpenAmount = transfer.kind === 'refer' || (transfer.flags & TransferFlag.BALANCING) !== 0;
       const checksPayer = hasOpenAmount || (isLast && result === ResultCode.INSUFFICIENT_FUNDS);
       const checksPayee = isLast && result === ResultCode.EXCEEDS_MAX_BALANCE;
-      return (checksPayer && this.isBusy(transfer.debit)) || (checksPayee && this.isBusy(transfer.credit));
+      const conditions = isLast && result === ResultCode.CONDITION_FAILED ? (transfer.conditions ?? []) : [];
+      return (
+        (checksPayer && this.isBusy(transfer.debit)) ||
+        (checksPayee && this.isBusy(transfer.credit)) ||
+        conditions.some(({ account }) => this.isBusy({ name: account }))
+      );
     });
   }
 

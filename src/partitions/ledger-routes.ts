@@ -197,20 +197,23 @@ export class LedgerRoutes {
    * new payee is opened last, unless a later transfer needs the payee's account.
    */
   opensEarly(transfers: readonly Parties[]): boolean {
-    const isNew = (ref: AccountRef, ledger: string): boolean =>
-      this.opensByTransfer(ledger, ref) && !this.accountOf(ref);
     const laterNames = new Set<string>();
     for (let at = transfers.length - 1; at >= 0; at--) {
       const { debit, credit, ledger } = transfers[at] as Parties;
       if (ledger !== '') {
         const mayFailLater = laterNames.size > 0 || this.hasMaximum(credit, ledger);
         const isOpened =
-          (mayFailLater && isNew(debit, ledger)) || (laterNames.has(nameOf(credit)) && isNew(credit, ledger));
+          (mayFailLater && this.wouldOpen(debit, ledger)) ||
+          (laterNames.has(nameOf(credit)) && this.wouldOpen(credit, ledger));
         if (isOpened) return this.reader.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
       }
       if (at > 0) laterNames.add(nameOf(debit)).add(nameOf(credit));
     }
     return false;
+  }
+
+  private wouldOpen(ref: AccountRef, ledger: string): boolean {
+    return this.opensByTransfer(ledger, ref) && !this.accountOf(ref);
   }
 
   /** Whether the account has a maximum balance, or would get one if a transfer opened it in this ledger. */
@@ -275,7 +278,18 @@ export class LedgerRoutes {
       partition,
       command: i === 0 ? { ...record, request } : record,
       split: request,
+      ...(i === 0 && { opensEarly: this.sendOpensEarly(request) }),
     }));
+  }
+
+  /** Like `opensEarly`, but for a send. Its legs are not known yet, so any account may be in several of them. */
+  private sendOpensEarly({ order, ledger, partitions }: SplitRequest): boolean {
+    if (order.action !== 'send' || partitions === undefined) return false;
+    const { sources, destinations } = order;
+    const mayRepeatPayee =
+      sources.length > 1 || new Set(destinations.map(({ account }) => account)).size < destinations.length;
+    const parties = mayRepeatPayee ? [...sources, ...destinations] : sources;
+    return parties.some(({ account }) => this.wouldOpen({ name: account }, ledger));
   }
 
   /**

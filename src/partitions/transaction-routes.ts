@@ -9,12 +9,12 @@ import {
 import { DecimalBytes } from '../ledger/commands/decimal-bytes';
 import { mapKeyOf } from '../ledger/commands/identifiers';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
-import { ResultCode } from '../ledger/commands/result-codes';
 import { transactionDigest } from '../ledger/commands/transaction-digest';
 import { decodeTransfer } from '../ledger/commands/transfer-codec';
 import { TransferFields } from '../ledger/commands/transfer-fields';
 import { WireReader } from '../ledger/commands/wire';
 import { TransactionContent } from '../ledger/rules/transaction-content';
+import { refusedStart } from '../ledger/splits/split';
 import { kindOf } from '../ledger/tables/cross-transfer-table';
 import { nameOf } from './cross/reservations';
 import { changesHold } from './cross/transaction-progress';
@@ -81,15 +81,12 @@ export function refusalRecords(
   starts: readonly Start[],
   requests: readonly AnyTransfer[],
   at: number,
-  { result, ledgerNumber }: OutcomeRow,
+  { result, ledgerNumber, condition = 0 }: OutcomeRow,
 ): readonly Start[] {
-  const refusedStarts = starts.map(({ kind, transfer, from }, i): Start => {
-    const refusal =
-      i === at
-        ? { payeeRefusal: result, payeeLedger: ledgerNumber }
-        : { payeeRefusal: ResultCode.LINKED_TRANSFER_FAILED };
-    return { kind, transfer, from, to: from, isLocal: true, ...refusal };
-  });
+  const refusedStarts = starts.map((start, i) => ({
+    ...refusedStart(start, i, { leg: at, result, condition }),
+    ...(i === at && { payeeLedger: ledgerNumber }),
+  }));
   if (refusedStarts.length > 1) return proposalsOf(refusedStarts, requests, { isOrdered: true });
   return requests[0]?.group ? withDigest(refusedStarts) : refusedStarts;
 }

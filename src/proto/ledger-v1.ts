@@ -585,6 +585,7 @@ export interface DecideCrossing<N = string> {
   counts_once: boolean;
   keeps_id_free: boolean;
   names_transaction: boolean;
+  failed_condition: number;
 }
 
 export interface DecideCrossingOut {
@@ -594,6 +595,7 @@ export interface DecideCrossingOut {
   counts_once?: boolean;
   keeps_id_free?: boolean;
   names_transaction?: boolean;
+  failed_condition?: number;
 }
 
 export interface DeleteConsumer {
@@ -2060,6 +2062,18 @@ export interface SplitDestinationOut {
   share?: string;
 }
 
+export interface SplitRefusal {
+  leg: number;
+  result: number;
+  condition: number;
+}
+
+export interface SplitRefusalOut {
+  leg?: number;
+  result?: number;
+  condition?: number;
+}
+
 export interface SplitRequest<N = string> {
   id: string;
   action: number;
@@ -2081,6 +2095,7 @@ export interface SplitRequest<N = string> {
   partitions: number[];
   may_wait: boolean;
   lists_refusal: boolean;
+  refusal: SplitRefusal | null;
 }
 
 export interface SplitRequestOut {
@@ -2104,6 +2119,7 @@ export interface SplitRequestOut {
   partitions?: number[];
   may_wait?: boolean;
   lists_refusal?: boolean;
+  refusal?: SplitRefusalOut | null;
 }
 
 export interface SplitSource {
@@ -2149,6 +2165,7 @@ export interface StartCrossing<N = string> {
   available_minor: Buffer;
   payee_ledger: number;
   payee_allowance_minor: Buffer;
+  failed_condition: number;
 }
 
 export interface StartCrossingOut {
@@ -2170,6 +2187,7 @@ export interface StartCrossingOut {
   available_minor?: Buffer;
   payee_ledger?: number;
   payee_allowance_minor?: Buffer;
+  failed_condition?: number;
 }
 
 export interface StatementEntry {
@@ -2725,6 +2743,7 @@ export interface Messages {
   'ledger.v1.SignedSeal': MessageTypeDefinition<SignedSealOut, SignedSeal>;
   'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
   'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
+  'ledger.v1.SplitRefusal': MessageTypeDefinition<SplitRefusalOut, SplitRefusal>;
   'ledger.v1.SplitRequest': MessageTypeDefinition<SplitRequestOut, SplitRequest>;
   'ledger.v1.SplitSource': MessageTypeDefinition<SplitSourceOut, SplitSource>;
   'ledger.v1.SplitTarget': MessageTypeDefinition<SplitTargetOut, SplitTarget>;

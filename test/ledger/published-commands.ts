@@ -141,9 +141,15 @@ function publishedCrossTransfer(command: CrossTransferCommand): object {
       };
     }
     case 'decide_crossing': {
-      const { kind, keepsIdFree, namesTransaction, countsOnce, ...rest } = command;
+      const { kind, keepsIdFree, namesTransaction, countsOnce, failedCondition, ...rest } = command;
       return {
-        [kind]: { ...rest, keeps_id_free: keepsIdFree, names_transaction: namesTransaction, counts_once: countsOnce },
+        [kind]: {
+          ...rest,
+          keeps_id_free: keepsIdFree,
+          names_transaction: namesTransaction,
+          failed_condition: failedCondition,
+          counts_once: countsOnce,
+        },
       };
     }
     case 'settle_crossing': {
@@ -173,6 +179,7 @@ type OrderFields = Pick<
   | 'available'
   | 'payeeLedger'
   | 'payeeAllowance'
+  | 'failedCondition'
 >;
 
 function orderOf(fields: OrderFields): object {
@@ -187,6 +194,7 @@ function orderOf(fields: OrderFields): object {
     is_retry: fields.isRetry,
     available_minor: available === undefined ? undefined : u128ToBytes(available),
     payee_ledger: fields.payeeLedger,
+    failed_condition: fields.failedCondition,
     payee_allowance_minor: fields.payeeAllowance === undefined ? undefined : u128ToBytes(fields.payeeAllowance),
   };
 }

@@ -50,7 +50,7 @@ import { toBigInt64, toBigInt128, word } from './words';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
-import { decodeConditions, encodeConditions } from './conditions';
+import { decodeConditions, encodeConditions, MAX_CONDITIONS } from './conditions';
 import { TRANSFER_ATTRIBUTES, withAttributes } from './transfer-attributes';
 import { decodeClaim, encodeClaim } from './claim-codec';
 import { isResultCode, ResultCode } from './result-codes';
@@ -280,11 +280,17 @@ const CROSS_TRANSFER_FIELDS = {
 } as const;
 /** Field numbers of the options that make the transfers of a cross-partition transaction start in order. */
 const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
-const StartField = { LOCAL: 105, RETRY: 106, AVAILABLE: 107, PAYEE_LEDGER: 108, PAYEE_ALLOWANCE: 109 } as const;
-const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
-const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnb`;
+const StartField = {
+  LOCAL: 105,
+  RETRY: 106,
+  AVAILABLE: 107,
+  PAYEE_LEDGER: 108,
+  PAYEE_ALLOWANCE: 109,
+  FAILED_CONDITION: 110,
+} as const;
+const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101, FAILED_CONDITION: 102 } as const;
+const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnbn`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
-const DECIDE_TYPES = `${'nnnn'.padEnd(99, '-')}nn`;
 const DIGEST_BYTES = 32;
 
 function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: MultiPayerTransaction): void {
@@ -343,6 +349,7 @@ function writeCrossTransferCommand(
     out.uint(StartField.PAYEE_LEDGER, command.payeeLedger ?? 0);
     if (command.payeeAllowance !== undefined)
       out.bytes(StartField.PAYEE_ALLOWANCE, u128ToBytes(command.payeeAllowance));
+    out.uint(StartField.FAILED_CONDITION, command.failedCondition ?? 0);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
@@ -350,6 +357,7 @@ function writeCrossTransferCommand(
     out.bool(4, command.countsOnce === true);
     out.bool(DecideField.KEEPS_ID_FREE, command.keepsIdFree === true);
     out.bool(DecideField.NAMES_TRANSACTION, command.namesTransaction === true);
+    out.uint(DecideField.FAILED_CONDITION, command.failedCondition ?? 0);
   } else {
     out.uint(1, command.from);
     out.uint(2, command.start);
@@ -746,6 +754,9 @@ function readOptionalStartFields(
   const payeeAllowance = message.bytes(StartField.PAYEE_ALLOWANCE);
   if (payeeAllowance.length === 16) command.payeeAllowance = u128FromBytes(payeeAllowance);
   else if (payeeAllowance.length > 0) return false;
+  const failedCondition = message.number(StartField.FAILED_CONDITION);
+  if (failedCondition > MAX_CONDITIONS) return false;
+  if (failedCondition !== 0) command.failedCondition = failedCondition;
   return Number.isSafeInteger(follows) && payeeLedger < 2 ** 32 && readSharedOrderFields(message, command);
 }
 
@@ -790,18 +801,29 @@ function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCros
 
 /** Decodes a `decide_crossing` step. Returns undefined if it is malformed. */
 export function decodeDecision(bytes: Uint8Array, start: number, end: number): DecideCrossTransferCommand | undefined {
-  const { step: message } = scratch;
-  if (!message.read(bytes, start, end, DECIDE_TYPES) || !message.areSafeIntegers(1)) return undefined;
+  const { reader } = scratch;
   const command: Writable<DecideCrossTransferCommand> = {
     kind: 'decide_crossing',
-    start: message.number(1),
-    result: message.number(2),
+    start: 0,
+    result: ResultCode.OK,
+    finishes: undefined,
+    countsOnce: undefined,
   };
-  if (message.number(3) !== 0) command.finishes = true;
-  if (message.number(4) !== 0) command.countsOnce = true;
-  if (message.number(DecideField.KEEPS_ID_FREE) !== 0) command.keepsIdFree = true;
-  if (message.number(DecideField.NAMES_TRANSACTION) !== 0) command.namesTransaction = true;
-  return command;
+  reader.reset(bytes, start, end);
+  while (reader.next()) {
+    const { field, type, value } = reader;
+    const flag = value !== 0 || undefined;
+    if (type !== WireType.VARINT) return undefined;
+    if (field === 1) command.start = value;
+    else if (field === 2) command.result = value;
+    else if (field === 3) command.finishes = flag;
+    else if (field === 4) command.countsOnce = flag;
+    else if (field === DecideField.KEEPS_ID_FREE) command.keepsIdFree = flag;
+    else if (field === DecideField.NAMES_TRANSACTION) command.namesTransaction = flag;
+    else if (field === DecideField.FAILED_CONDITION && value <= MAX_CONDITIONS) command.failedCondition = value;
+    else return undefined;
+  }
+  return reader.malformed || !Number.isSafeInteger(command.start) ? undefined : command;
 }
 
 function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferCommand | undefined {

@@ -380,6 +380,8 @@ export interface StartCrossTransferCommand {
    * units. Any other transfer carries this amount in its `reserve_crossing` record.
    */
   readonly payeeAllowance?: bigint | undefined;
+  /** If `payeeRefusal` is CONDITION_FAILED: the number of the condition. */
+  readonly failedCondition?: number | undefined;
 }
 
 /** A system record that moves the right to use an id; see partitions/id-claims.ts. Requires rules version 4. */
@@ -439,13 +441,15 @@ export interface DecideCrossTransferCommand {
   /** A result code. 0 posts the transfer, and any other code cancels it and gives the reason. */
   readonly result: number;
   /** True if the payee's side is already settled, so the payer's partition can stop tracking the transfer. */
-  readonly finishes?: boolean;
+  readonly finishes?: boolean | undefined;
   /** Whether the temporary hold is taken out of the versions of the two balances. Requires rules version 4. */
   readonly countsOnce?: boolean | undefined;
   /** Whether a refusal leaves the id of the transaction unused. Requires rules version 4. */
   readonly keepsIdFree?: boolean | undefined;
   /** Whether the id of the transaction is stored with the transfer, for lookups. Requires rules version 4. */
   readonly namesTransaction?: boolean | undefined;
+  /** If the result is CONDITION_FAILED: the number of the condition. Requires rules version 4. */
+  readonly failedCondition?: number | undefined;
 }
 
 export interface SettleCrossTransferCommand extends CrossTransferOrigin {

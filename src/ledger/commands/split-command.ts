@@ -5,6 +5,7 @@
 import { type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
 import { type TransferId } from './identifiers';
+import { type ResultCode } from './result-codes';
 
 export interface Source {
   readonly account: string;
@@ -78,6 +79,16 @@ export interface SplitRequest {
   readonly mayWait?: boolean | undefined;
   /** Whether a send that is refused as a whole is shown in the history. See splits/refused-send.ts. */
   readonly listsRefusal?: boolean | undefined;
+  /** Set if a dry run has refused a cross-partition leg. The refusal is then stored, and no leg starts. */
+  readonly refusal?: SplitRefusal | undefined;
+}
+
+export interface SplitRefusal {
+  /** The index of the refused leg. */
+  readonly leg: number;
+  readonly result: ResultCode;
+  /** The number of the condition that has failed, or 0. */
+  readonly condition: number;
 }
 
 /** One of the log records that a split reserves for its legs. */

@@ -36,7 +36,7 @@ import { type SenderKnowledge, type TransferRules } from './transfer-rules';
 import { decodeLabels, type Labels, ownLabelBytes } from '../labels/labels';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
-import { TransactionIdRules } from './transaction-id-rules';
+import { type Refusal, TransactionIdRules } from './transaction-id-rules';
 import { digestOfEncodedTransfers } from '../commands/transaction-digest';
 import { isValidStep } from './cross-transfer-validity';
 
@@ -195,12 +195,20 @@ export class CrossTransferPayerRules {
     // From rules version 4 on, only the first failed transfer in a transaction may use up its id. Older rules also
     // stored the refusals of later transfers.
     const defersToEarlierRefusal = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
+    // The transfers before a foreseen refusal do not start, but it is that refusal that makes the transaction fail.
+    const isForeseen = command.isLocal === true && command.payeeRefusal !== undefined;
     if (conflict !== undefined) rules.writeRefusal(conflict, context);
     else if (unsettledTransfer !== undefined) rules.writeInProgress(unsettledTransfer, context);
-    else if (isNew && defersToEarlierRefusal && this.followsRefusal(group, context.offset))
+    else if (isNew && defersToEarlierRefusal && !isForeseen && this.followsRefusal(group, context.offset))
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
     else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, group, context);
-    else if (isNew) this.transactionIds.rememberRefusal(fields, result, () => command.transactionDigest, context);
+    else if (isNew)
+      this.transactionIds.rememberRefusal(
+        fields,
+        { result, failedCondition: rules.plan.detail },
+        () => command.transactionDigest,
+        context,
+      );
   }
 
   /**
@@ -378,7 +386,7 @@ export class CrossTransferPayerRules {
     const { fields, rules, multiPayer, tables } = this;
     const proposedResult = this.resultInTransaction(started, requested);
     if (started.group !== undefined && burnsId(proposedResult) && !keepsIdFree)
-      this.rememberRefusal(started, proposedResult, context);
+      this.rememberRefusal(started, { result: proposedResult, failedCondition: command.failedCondition }, context);
     if (started.kind === 'proposal') return multiPayer.decide(started, proposedResult, context);
     // In a multi-payer transaction, the hold stays locked after the first check, so no second check is needed.
     const checksHold = requested === ResultCode.OK && started.hold !== 0 && started.multiPayer === undefined;
@@ -409,7 +417,7 @@ export class CrossTransferPayerRules {
   /** Remembers the refusal of a transaction that this partition decides. */
   private rememberRefusal(
     { group, multiPayer, transfer }: OpenCrossTransfer,
-    result: ResultCode,
+    refusal: Refusal,
     context: ApplyContext,
   ): void {
     const { fields } = this;
@@ -419,7 +427,7 @@ export class CrossTransferPayerRules {
       Array.from({ length: size }, (_, i) => this.tables.crossTransfers.openAt(first + i)?.transfer ?? []).flat();
     this.transactionIds.rememberRefusal(
       fields,
-      result,
+      refusal,
       () => multiPayer?.digest ?? digestOfEncodedTransfers(members()),
       context,
     );
@@ -632,11 +640,12 @@ function senderKnowledgeOf({
   isLocal,
   payeeRefusal,
   payeeLedger,
+  failedCondition,
 }: StartCommand): SenderKnowledge | undefined {
   // A closed payee in another partition is checked later, together with the payer.
   const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED && isLocal !== true ? undefined : payeeRefusal;
   if (available === undefined && (isLocal !== true || refusal === undefined)) return undefined;
-  return { available, refusal: refusal ?? ResultCode.OK, ledger: payeeLedger };
+  return { available, refusal: refusal ?? ResultCode.OK, ledger: payeeLedger, failedCondition };
 }
 
 function kindOfFields({ flags, reverses }: TransferFields): CrossTransferKind {

@@ -7,8 +7,17 @@ import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 
-/** The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. */
-const RefusalNoteLayout = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
+/**
+ * The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. Only a refusal that a
+ * condition has caused has the last byte.
+ */
+const RefusalNoteLayout = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, CONDITION: 51 } as const;
+
+export interface Refusal {
+  readonly result: ResultCode;
+  /** If the result is CONDITION_FAILED: the number of the condition. */
+  readonly failedCondition?: number | undefined;
+}
 
 /**
  * Reserves the id of a cross-partition transaction in the partition that decides the transaction. The id then cannot be
@@ -46,6 +55,7 @@ export class TransactionIdRules {
       refusal.readDoubleLE(RefusalNoteLayout.OFFSET) + distance,
       refusal.readDoubleLE(RefusalNoteLayout.TIME),
     );
+    if (distance === 0) context.setCondition(refusal[RefusalNoteLayout.CONDITION] ?? 0);
     this.tables.replayed++;
     return true;
   }
@@ -115,13 +125,15 @@ export class TransactionIdRules {
   /** If the refusal is permanent, records that this transfer made its transaction fail. */
   rememberRefusal(
     fields: TransferFields,
-    result: ResultCode,
+    { result, failedCondition = 0 }: Refusal,
     digest: () => Buffer | undefined,
     context: ApplyContext,
   ): void {
     const requestDigest = burnsId(result) && this.appliesTo(fields) ? digest() : undefined;
     if (requestDigest === undefined) return;
-    const note = Buffer.alloc(RefusalNoteLayout.BYTES);
+    const hasCondition = result === ResultCode.CONDITION_FAILED && failedCondition !== 0;
+    const note = Buffer.alloc(RefusalNoteLayout.CONDITION + Number(hasCondition));
+    if (hasCondition) note.writeUInt8(failedCondition, RefusalNoteLayout.CONDITION);
     requestDigest.copy(note);
     note.writeUInt16LE(fields.groupIndex, RefusalNoteLayout.INDEX);
     note.writeUInt8(result, RefusalNoteLayout.RESULT);

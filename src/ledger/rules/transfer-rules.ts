@@ -58,6 +58,8 @@ export interface SenderKnowledge {
   readonly refusal: ResultCode;
   /** The number of the transfer's ledger, in case this partition has neither of its accounts. */
   readonly ledger: number | undefined;
+  /** If `refusal` is CONDITION_FAILED: the number of the condition. */
+  readonly failedCondition: number | undefined;
 }
 
 /** See the fields of the same names in `TransferPlan`. */
@@ -248,9 +250,14 @@ export class TransferRules {
   }
 
   /** Returns a refusal that the sender has foreseen, and leaves the plan as the other checks would. */
-  private knownRefusal({ refusal, ledger = 0 }: SenderKnowledge, fields: TransferFields, time: number): ResultCode {
+  private knownRefusal(
+    { refusal, ledger = 0, failedCondition = 0 }: SenderKnowledge,
+    fields: TransferFields,
+    time: number,
+  ): ResultCode {
     const { plan } = this;
     plan.ledger ??= this.tables.ledgers.byNumber(ledger);
+    plan.detail = failedCondition;
     if (ACCOUNT_REFUSALS.has(refusal)) return refusal;
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     if (!burnsId(refusal)) return refusal;

@@ -1,9 +1,10 @@
 /** Encodes and decodes `ledger.v1.Split`. As with any other command, an unknown field makes a split malformed. */
 import { hash } from 'node:crypto';
 import { normaliseAmount } from '../commands/amounts';
-import { decodeConditions, encodeConditions } from '../commands/conditions';
+import { decodeConditions, encodeConditions, MAX_CONDITIONS } from '../commands/conditions';
 import { formatId, normaliseId, type TransferId } from '../commands/identifiers';
 import { copyOf, MessageFields } from '../commands/message-fields';
+import { isResultCode, ResultCode } from '../commands/result-codes';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
 import { decodeLabels, encodeLabels, hasLabels } from '../labels/labels';
 import {
@@ -16,6 +17,7 @@ import {
   type Send,
   type Source,
   type SplitCommand,
+  type SplitRefusal,
   type SplitRequest,
   type Target,
 } from './split';
@@ -45,8 +47,9 @@ export const Field = {
   PARTITIONS: 18,
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
+  REFUSAL: 106,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n`;
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----nb`;
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -124,6 +127,13 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
     out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
   out.bool(Field.MAY_WAIT, request.mayWait === true);
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
+  if (request.refusal) out.nested(Field.REFUSAL, writeRefusal, request.refusal);
+}
+
+function writeRefusal(out: WireWriter, { leg, result, condition }: SplitRefusal): void {
+  out.uint(1, leg);
+  out.uint(2, result);
+  out.uint(3, condition);
 }
 
 function writeSource(out: WireWriter, { account, max = '' }: Source): void {
@@ -209,13 +219,15 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
   const conditions = decodeConditions(message.bytes(Field.CONDITIONS));
   if (!id || !order || !labels || !conditions || amount === '0' || !isAmount(amount)) return undefined;
   const partitions = readPartitions(message.bytes(Field.PARTITIONS), order);
-  if (partitions === 'malformed') return undefined;
+  const refusal = message.has(Field.REFUSAL) ? message.decode(Field.REFUSAL, readRefusal) : undefined;
+  if (partitions === 'malformed' || refusal === 'malformed') return undefined;
   return {
     id,
     order,
     amount,
     conditions,
     partitions,
+    refusal,
     mayWait: message.number(Field.MAY_WAIT) !== 0 || undefined,
     listsRefusal: message.number(Field.LISTS_REFUSAL) !== 0 || undefined,
     ledger: message.text(Field.LEDGER),
@@ -225,6 +237,14 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
     effectiveTime: message.number(Field.EFFECTIVE_TIME) || undefined,
     labels: hasLabels(labels) ? labels : undefined,
   };
+}
+
+function readRefusal(bytes: Uint8Array, start: number, end: number): SplitRefusal | 'malformed' {
+  const message = scratch.item;
+  if (!message.read(bytes, start, end, 'nnn')) return 'malformed';
+  const [leg, result, condition] = [message.number(1), message.number(2), message.number(3)];
+  const isRefusal = isResultCode(result) && result !== ResultCode.OK && result !== ResultCode.TRANSFER_UNDER_WAY;
+  return isRefusal && condition <= MAX_CONDITIONS ? { leg, result, condition } : 'malformed';
 }
 
 function readSend(message: MessageFields): Send | undefined {

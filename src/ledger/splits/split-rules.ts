@@ -13,7 +13,7 @@ import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import { type Leg, legCommand, type SplitRequest } from './split';
+import { type Leg, legCommand, refusedStart, type SplitRefusal, type SplitRequest } from './split';
 import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
 import { readUuidFields, setLegFields, storedDigest, StoredSend } from './stored-send';
@@ -148,7 +148,9 @@ export class SplitRules {
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const transactionCountBefore = transactions.count;
-    this.applyLegs(split, legs, context, applyRecords);
+    // If the balances have changed since the dry run, the refused leg may not exist anymore.
+    const refusal = request.refusal && request.refusal.leg < legs.length ? request.refusal : undefined;
+    this.applyLegs(split, legs, context, applyRecords, refusal);
     if (transactions.count === transactionCountBefore && request.partitions === undefined) return;
     const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
@@ -178,11 +180,17 @@ export class SplitRules {
     return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
   }
 
-  private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
+  private applyLegs(
+    split: Split,
+    legs: readonly Leg[],
+    context: ApplyContext,
+    applyRecords: ApplyRecords,
+    refusal?: SplitRefusal,
+  ): void {
     const { request } = split;
     const size = legs.length;
     if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
-    else applyRecords(encodeLegs(split, legs, this.transactionDigestOf(split)), size);
+    else applyRecords(encodeLegs(split, legs, this.transactionDigestOf(split), refusal), size);
     for (let index = 0; index < size; index++) {
       const { selector, amount } = legs[index] as Leg;
       context.markLeg(size - index, selector, size, amount);
@@ -245,14 +253,20 @@ export class SplitRules {
   }
 }
 
-function encodeLegs({ body, request, records }: Split, legs: readonly Leg[], transactionDigest: Buffer): Buffer {
+function encodeLegs(
+  { body, request, records }: Split,
+  legs: readonly Leg[],
+  transactionDigest: Buffer,
+  refusal: SplitRefusal | undefined,
+): Buffer {
   const size = legs.length;
   const commands = legs.map((leg, index) => {
     const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
     const conditions =
       request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
     const command = legCommand(request, leg, position, conditions);
-    return command.kind === 'start_crossing' ? { transactionDigest, ...command } : command;
+    if (command.kind !== 'start_crossing') return command;
+    return { transactionDigest, ...(refusal ? refusedStart(command, index, refusal) : command) };
   });
   return encodeCommands(commands);
 }

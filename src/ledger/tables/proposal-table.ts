@@ -3,7 +3,7 @@ import { type ResultCode } from '../commands/result-codes';
 
 export type ProposalFields = Pick<
   StartCrossTransferCommand,
-  'payeeRefusal' | 'payeeLedger' | 'isOrdered' | 'isLocal' | 'isRetry'
+  'payeeRefusal' | 'payeeLedger' | 'failedCondition' | 'isOrdered' | 'isLocal' | 'isRetry'
 >;
 
 /**
@@ -16,13 +16,17 @@ interface PackedProposal {
 }
 
 const ProposalFlag = { ORDERED: 1, LOCAL: 2, RETRY: 4 } as const;
+const FLAG_BITS = 8;
 const RESULT_VALUES = 256;
 
 export function packProposal(fields: ProposalFields): PackedProposal {
-  const { payeeRefusal = 0, payeeLedger = 0, isOrdered, isLocal, isRetry } = fields;
+  const { payeeRefusal = 0, payeeLedger = 0, failedCondition = 0, isOrdered, isLocal, isRetry } = fields;
   const { ORDERED, LOCAL, RETRY } = ProposalFlag;
   const flags = (isOrdered === true ? ORDERED : 0) | (isLocal === true ? LOCAL : 0) | (isRetry === true ? RETRY : 0);
-  return { amount: BigInt(payeeLedger * RESULT_VALUES + payeeRefusal), moved: BigInt(flags) };
+  return {
+    amount: BigInt(payeeLedger * RESULT_VALUES + payeeRefusal),
+    moved: BigInt((failedCondition << FLAG_BITS) | flags),
+  };
 }
 
 export function unpackProposal({ amount, moved }: PackedProposal): ProposalFields {
@@ -30,6 +34,7 @@ export function unpackProposal({ amount, moved }: PackedProposal): ProposalField
   return {
     payeeRefusal: numbers % RESULT_VALUES || undefined,
     payeeLedger: Math.floor(numbers / RESULT_VALUES) || undefined,
+    failedCondition: flags >>> FLAG_BITS || undefined,
     isOrdered: (flags & ProposalFlag.ORDERED) !== 0,
     isLocal: (flags & ProposalFlag.LOCAL) !== 0,
     isRetry: (flags & ProposalFlag.RETRY) !== 0,

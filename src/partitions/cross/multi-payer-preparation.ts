@@ -156,7 +156,7 @@ export class MultiPayerPreparation {
 
   private startOf(proposal: Proposal, fields: Partial<Start>): Step {
     const { multiPayer, start, subject, to, encoded, holdStart } = proposal;
-    const { payeeRefusal, payeeLedger, isLocal, isRetry } = proposal.proposal;
+    const { payeeRefusal, payeeLedger, failedCondition, isLocal, isRetry } = proposal.proposal;
     const { oldest, partition } = this.coordinator;
     const { digest, from } = multiPayer;
     const record = (): Start => ({
@@ -167,6 +167,7 @@ export class MultiPayerPreparation {
       reversed: holdStart,
       payeeRefusal,
       payeeLedger,
+      failedCondition,
       isLocal,
       isRetry,
       multiPayer: { digest, proposal: { partition, start, oldest: oldest(start), subject } },

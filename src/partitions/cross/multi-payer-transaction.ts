@@ -94,7 +94,8 @@ export class MultiPayerTransaction {
       // If the transaction fails because one of its transfers was already refused outside this transaction, the
       // transaction's id stays unused. A ledger with one partition behaves in the same way.
       const keepsIdFree = isOrdered && burnsId(result) && isRefusedBefore(begun[i]);
-      const record = () => ({ kind: 'decide_crossing', start, result, keepsIdFree }) as const;
+      const failedCondition = begun[i] && decodeOutcomeRow(begun[i].outcome).condition;
+      const record = () => ({ kind: 'decide_crossing', start, result, keepsIdFree, failedCondition }) as const;
       return { partition: this.coordinator.partition, record };
     });
     const decided = yield* submitSteps(steps, false);

@@ -105,6 +105,7 @@ export function moneyFlowsContract(partitions: number): void {
 
   jest.setTimeout(90_000);
   describe('a send', sends);
+  describe('a send', refusedOpenings);
   describe('a transaction as a whole', wholeTransactions);
   describe('concurrent and retried parts of a transaction', concurrentParts);
   describe('a hold', holds);
@@ -331,6 +332,27 @@ function concurrentParts(): void {
     await eachThreeTimes(['2', '4'], (amount) => client.reverseTransaction(id, { id: id + amount, amount }));
     expect(moved(await client.reverseTransaction(id))).toEqual(['7.00', '7.00']);
     expect(await balances()).toEqual(BEFORE);
+  });
+}
+
+function refusedOpenings(): void {
+  test('that is refused opens no account, and is listed', async () => {
+    const { client } = running;
+    await client.createLedgers([
+      { code: 'PTS', scale: 0, autoOpen: true, defaultMinBalance: '-50', defaultMaxBalance: '10' },
+    ]);
+    const [from, first, second] = [nameIn(1, 'issuer'), nameIn(2, 'member'), nameIn(3, 'member')];
+    const to = [
+      { account: first, amount: '5' },
+      { account: second, amount: '11' },
+    ];
+    const send = { id: 'points', ledger: 'PTS', amount: '16', from: [{ account: from }], to };
+    expect(await client.send(send)).toMatchObject({ result: 'exceeds_max_balance', replayed: false });
+    expect(await client.send(send)).toMatchObject({ result: 'exceeds_max_balance', replayed: true });
+    for (const name of [from, first, second]) expect((await http('GET', `/accounts/${name}`)).status).toBe(404);
+    expect((await http('GET', '/transfers?ledger=PTS&result=exceeds_max_balance')).body['transfers']).toMatchObject([
+      { debit_account: from, credit_account: second, amount: '11' },
+    ]);
   });
 }
 
