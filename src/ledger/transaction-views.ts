@@ -89,11 +89,10 @@ function membersOf(
   }
   const row = transactions.find(key.source, key.id);
   const size = row < 0 ? 0 : transactions.size(row);
-  // Before rules version 4, the transfers of a cross-partition transaction were not recorded as its members.
-  if (size === 0 || transfers.readExtras(transactions.firstRow(row), new TransferExtras()).group !== row + 1) {
-    return { size: 0, members: [] };
-  }
+  if (size === 0) return { size, members: [] };
   const [firstRow, failed] = [transactions.firstRow(row), transactions.failed(row)];
   if (failed >= 0) return { size, members: [{ index: failed, transfer: firstRow }] };
+  // Before rules version 4, the transfers of a cross-partition transaction were not recorded as its members.
+  if (transfers.readExtras(firstRow, new TransferExtras()).group !== row + 1) return { size: 0, members: [] };
   return { size, members: Array.from({ length: size }, (_, index) => ({ index, transfer: firstRow + index })) };
 }

@@ -152,6 +152,15 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     expect([find('poor')?.result, reader.account('m')]).toEqual([ResultCode.INSUFFICIENT_FUNDS, undefined]);
     expect([find('kept')?.hold?.status, reader.nextExpiry()]).toEqual(['pending', undefined]);
   },
+  'adjusting-transactions': ({ reader }) => {
+    const find = (text: string) => reader.transferById({ kind: 'text', text });
+    expect(['local', 'out'].map((id) => find(id)?.hold?.amount)).toEqual([500n, 300n]);
+    // An increase of 7.00 is still undecided.
+    expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ debitsPending: 1_500n, creditsPending: 600n });
+    expect(reader.transactionById({ kind: 'text', text: 'send' })?.result).toBe(ResultCode.EXCEEDS_MAX_BALANCE);
+    expect(find('second')?.result).toBe(ResultCode.CONDITION_FAILED);
+    expect(reader.accountsFrom(1, 100).filter(({ ledger }) => ledger.code === 'PTS')).toEqual([]);
+  },
   'ordered-transactions-payers': ({ reader }) => {
     expect(reader.balance(reader.account('d')!.handle)).toMatchObject({ posted: 500n, debitsPending: 5_500n });
     expect(reader.transferById({ kind: 'text', text: 'cancelled' })).toBeUndefined();

@@ -1,7 +1,7 @@
 /** Random transfers and transactions get the same outcomes from four partitions as from the model of the rules. */
 import { inspect } from 'node:util';
 import { type Command } from '../../src/ledger/commands/commands';
-import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { formatId, normaliseId, type TransferId } from '../../src/ledger/commands/identifiers';
 import { type AccountView, type LedgerReader } from '../../src/ledger/reader';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type Outcome } from '../../src/partitions/ledger';
@@ -49,6 +49,7 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
   /** The model knows neither the versions of balances nor how a refusal is stored, so one partition tells these. */
   const single = new LedgerUnderTest();
   const ids = new Set<string>();
+  const transactions: TransferId[] = [];
   const decide = (commands: readonly Command[]) => {
     single.do(...commands);
     return model.applyAll(commands, 0, Date.now() * 1000);
@@ -63,6 +64,7 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
     if (!isValid(unit)) continue;
     const commands = commandsOf(unit);
     for (const { id } of unit.transfers) ids.add(id);
+    if (commands[0] && 'group' in commands[0] && commands[0].group) transactions.push(commands[0].group.id);
     const expected = decide(commands).map(({ result, replayed, amount }) => `${result} ${replayed} ${amount}`);
     const answers = (await partitions.submit(...commands)).map(answerOf);
     const repeat = `LEDGER_SEED=${seed} LEDGER_HISTORIES=1 npm test -- test/partitions/against-model`;
@@ -84,6 +86,12 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
       return [id, result, ledger?.code, amount, debitAccount, creditAccount, moved, reversedBy, hold?.status].join();
     });
   expect(stored(partitions.ledger.reader)).toEqual(stored(reader));
+  const storedTransactions = (from: LedgerReader): unknown[] =>
+    transactions.map((id) => {
+      const { result, size, members = [] } = from.transactionById(id) ?? {};
+      return [formatId(id), result, size, ...members.map(({ index, transfer }) => `${index} ${transfer.id}`)].join();
+    });
+  expect(storedTransactions(partitions.ledger.reader)).toEqual(storedTransactions(reader));
   for (const group of partitions.groups) group['state'].assertInvariants();
 }
 

@@ -56,7 +56,7 @@ test(`random writes (LEDGER_SEED=${SEED} npm test -- test/partitions/refused-ope
   const results = new Set<string>();
   const call = async (commands: Command[], names: readonly string[] = []): Promise<void> => {
     const opened = (reader: LedgerReader): string[] => names.filter((name) => reader.account(name));
-    const rows = single.do(...commands);
+    const [rows, head] = [single.do(...commands), commands[0]];
     const answers = (await partitions.submit(...commands)).map(answerOf);
     const text = inspect(commands, { depth: 5, breakLength: Infinity, compact: true });
     const expected = rows.map(answerOf);
@@ -65,6 +65,9 @@ test(`random writes (LEDGER_SEED=${SEED} npm test -- test/partitions/refused-ope
     const hasTwoCauses = /exceeds_max|credit_account/.test(expected.join()) && /condition_failed/.test(answers.join());
     if (hasTwoCauses) return;
     expect([text, answers]).toEqual([text, expected]);
+    const id = head?.kind === 'split' ? head.request?.id : head?.kind === 'transfer' ? head.group?.id : undefined;
+    const storedResult = (reader: LedgerReader) => id && reader.transactionById(id)?.result;
+    expect([text, storedResult(partitions.ledger.reader)]).toEqual([text, storedResult(single.state.reader)]);
     for (const { result } of rows) results.add(`${commands[0]!.kind} ${resultName(result)}`);
   };
   try {

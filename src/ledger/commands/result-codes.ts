@@ -74,8 +74,7 @@ const VALIDATION_MESSAGES = {
   rows_length_invalid: 'Packed rows are one or more whole rows of 64 bytes.',
   batch_empty: 'A batch needs at least one item.',
   batch_too_large: 'A batch has at most 8,190 items.',
-  partitions_must_be_same:
-    'A transaction that spans several ledger partitions can contain at most 1,000 transfers, and cannot adjust a hold.',
+  partitions_must_be_same: 'A transaction that spans several ledger partitions can contain at most 1,000 transfers.',
   labels_invalid:
     'Labels are key-value pairs of strings without NUL characters. Each key has 1 to 64 bytes and appears only once.',
   condition_invalid:

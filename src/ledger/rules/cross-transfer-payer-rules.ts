@@ -202,13 +202,15 @@ export class CrossTransferPayerRules {
     else if (isNew && defersToEarlierRefusal && !isForeseen && this.followsRefusal(group, context.offset))
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
     else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, group, context);
-    else if (isNew)
-      this.transactionIds.rememberRefusal(
-        fields,
-        { result, failedCondition: rules.plan.detail },
-        () => command.transactionDigest,
-        context,
-      );
+    else if (isNew && burnsId(result)) this.rememberPayerRefusal(result, command.transactionDigest, context);
+  }
+
+  /** If the transfer whose refusal was just stored belongs to a transaction, remembers that transaction as refused. */
+  private rememberPayerRefusal(result: ResultCode, digest: Buffer | undefined, context: ApplyContext): void {
+    const { fields, rules, tables } = this;
+    if (digest === undefined) return;
+    this.transactionIds.rememberRefusal(fields, { result, failedCondition: rules.plan.detail }, () => digest, context);
+    this.addToTransaction(tables.transfers.count - 1);
   }
 
   /**
@@ -442,14 +444,17 @@ export class CrossTransferPayerRules {
     const { fields, tables } = this;
     const row = tables.transfers.count;
     this.rules.storeDecided(result, fields, subject, context);
-    if (fields.groupSize === 0 || tables.rulesVersion < MONEY_FLOWS_VERSION || !fields.isIdValid(fields.group)) return;
-    tables.notes.add(
-      NoteKind.TRANSACTION_MEMBER,
-      fields.group.words,
-      encodeMember(row, fields.groupIndex, fields.groupSize),
-    );
-    if (namesTransaction === true)
+    if (this.addToTransaction(row) && namesTransaction === true)
       tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(fields.transactionId));
+  }
+
+  /** Lets a lookup of the current transfer's transaction find its row. Returns false if there is no such transaction. */
+  private addToTransaction(row: number): boolean {
+    const { fields, tables } = this;
+    const { group, groupIndex, groupSize } = fields;
+    if (groupSize === 0 || tables.rulesVersion < MONEY_FLOWS_VERSION || !fields.isIdValid(group)) return false;
+    tables.notes.add(NoteKind.TRANSACTION_MEMBER, group.words, encodeMember(row, groupIndex, groupSize));
+    return true;
   }
 
   /**
