@@ -288,7 +288,7 @@ export class LedgerRoutes {
     const { sources, destinations } = order;
     const mayRepeatPayee =
       sources.length > 1 || new Set(destinations.map(({ account }) => account)).size < destinations.length;
-    const parties = mayRepeatPayee ? [...sources, ...destinations] : sources;
+    const parties: readonly { readonly account: string }[] = mayRepeatPayee ? [...sources, ...destinations] : sources;
     return parties.some(({ account }) => this.wouldOpen({ name: account }, ledger));
   }
 

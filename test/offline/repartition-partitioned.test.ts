@@ -61,7 +61,7 @@ async function expectPlacedByKeys(partitions: number): Promise<void> {
   expect(expected).not.toEqual(NAMES.map((name) => partitionOfKey(name, partitions)));
 }
 
-/** Makes payments, holds, reversals and transactions among accounts with tight limits, so that their order matters. */
+/** Makes payments, holds, adjustments, reversals and transactions among accounts with tight limits, so that their order matters. */
 async function write(random: SeededRandom, caller: number, sent: [TransferInput, string][]): Promise<void> {
   const draw = (id: string): TransferInput => {
     const payer = random.below(NAMES.length);
@@ -76,6 +76,8 @@ async function write(random: SeededRandom, caller: number, sent: [TransferInput,
     else if (action === 1) await client.hold({ ...transfer, timeoutMs: 1 + random.below(20) });
     else if (action <= 3) {
       await client.hold(transfer);
+      const adjustment = { kind: 'adjust', pendingId: id, amount: String(1 + random.below(8)) } as const;
+      await client.transaction({ id: `${id} changed`, transfers: [adjustment, draw(`${id} fee`)] });
       await (action === 2 ? client.post(id, { amount: '1' }) : client.void(id));
     } else {
       sent.push([transfer, (await client.transfer(transfer)).result]);

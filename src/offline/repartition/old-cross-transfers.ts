@@ -14,6 +14,7 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
+import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { encodeValues, RecordType } from '../../log/chunk';
 import { settlementOf } from '../../partitions/cross/cross-transfer-steps';
 import { type OldPartition, type OldRecord } from './old-partition';
@@ -107,7 +108,8 @@ export class OldCrossTransfers {
     // dependency order.
     if (proposed?.started && outcome.result === ResultCode.OK) {
       proposed.isReplayed = true;
-      const amountMoved = isPending(proposed.transfer) ? 0n : proposed.started.amount;
+      const amountMoved =
+        isPending(proposed.transfer) || kindOf(proposed.transfer) === 'adjust' ? 0n : proposed.started.amount;
       return {
         transfer: this.toDecidedTransfer(proposed, { ...proposed.started, result: ResultCode.OK, amountMoved }),
       };
@@ -130,8 +132,9 @@ export class OldCrossTransfers {
     }
     const subject = proposal?.subject ?? writer;
     if (!hasStarted) return { transfer: this.toDecidedTransfer({ transfer, subject }, outcome) };
-    // If a step puts nothing on hold, the step changes an existing hold. The payee has already accepted that hold.
-    const isAccepted = outcome.effect !== 'held';
+    // If a step puts nothing on hold, the step changes an existing hold. The payee has already accepted that hold. A
+    // step that increases a local hold has checked the payee itself.
+    const isAccepted = outcome.effect !== 'held' || command.isLocal === true;
     const undecided = { transfer, subject, send, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
     if (proposal && this.proposals.has(keyOf(proposal.partition, proposal.start)))
