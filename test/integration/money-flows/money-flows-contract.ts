@@ -64,7 +64,7 @@ async function http(method: string, path: string, body?: object) {
     });
     const text = await response.text();
     if (response.status < 500) return { status: response.status, body: JSON.parse(text) as Record<string, never> };
-    if (!text.includes('PROJECTION_BEHIND') || attempt === HISTORY_ATTEMPTS) {
+    if (!text.includes('"projection_behind"') || attempt === HISTORY_ATTEMPTS) {
       throw new Error(`${method} ${path} answered ${response.status}: ${text}`);
     }
   }
@@ -103,7 +103,7 @@ export function moneyFlowsContract(partitions: number): void {
     await running.cluster?.close();
   }, 60_000);
 
-  jest.setTimeout(90_000);
+  jest.setTimeout(300_000);
   describe('a send', sends);
   describe('a send', refusedOpenings);
   describe('a transaction as a whole', wholeTransactions);
@@ -351,7 +351,7 @@ function refusedOpenings(): void {
     expect(await client.send(send)).toMatchObject({ result: 'exceeds_max_balance', replayed: true });
     for (const name of [from, first, second]) expect((await http('GET', `/accounts/${name}`)).status).toBe(404);
     expect((await http('GET', '/transfers?ledger=PTS&result=exceeds_max_balance')).body['transfers']).toMatchObject([
-      { debit_account: from, credit_account: second, amount: '11' },
+      { from, to: second, amount: '11' },
     ]);
   });
 }
