@@ -78,6 +78,14 @@ test('the client sends local and cross-partition transfers in separate batches, 
   expect(local).not.toBe(crossing);
 });
 
+test('the client puts local transfers into the same batches once most transfers cross partitions', async () => {
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  await Promise.all(Array.from({ length: 300 }, () => routing.transfer(pay(bank, other))));
+  const [local, crossing] = await Promise.all([near, other].map((payee) => routing.transfer(pay(bank, payee))));
+  await routing.close();
+  expect(local).toMatchObject({ result: 'ok', token: crossing!.token });
+});
+
 test('holds, reversals, labels and packed rows', async () => {
   const before = await posted(shop);
   const hold = await client.hold(pay(bank, shop, '5'));

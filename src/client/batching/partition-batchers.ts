@@ -19,6 +19,14 @@ const MAIN_BATCHES_IN_FLIGHT = 4;
  */
 const PARTITION_BATCHES_IN_FLIGHT = 1;
 
+/** The number of recent transfers from which the share of cross-partition transfers is estimated. */
+const SHARE_WINDOW = 256;
+/**
+ * Above this share of cross-partition transfers, the local ones join their batches. Batches of their own would be so small
+ * that their commits would slow down all transfers.
+ */
+const MAX_SHARE_FOR_SEPARATE_BATCHES = 0.5;
+
 interface PartitionBatcher {
   readonly pipe: BatchPipe;
   readonly batcher: TransferBatcher;
@@ -26,8 +34,8 @@ interface PartitionBatcher {
 
 /**
  * Batches transfers for the leader of the cluster. If the partitions of the ledger are on different nodes, transfers
- * are batched for the leader of the payer's partition instead, so that no node has to forward them. Cross-partition
- * transfers then have batches of their own. They take three commits, and a batch is answered only when all of its
+ * are batched for the leader of the payer's partition instead, so that no node has to forward them. While most
+ * transfers are local, cross-partition transfers then have batches of their own. They take three commits, and a batch is answered only when all of its
  * transfers are done.
  */
 export class PartitionBatchers {
@@ -35,6 +43,7 @@ export class PartitionBatchers {
   /** The batchers by partition number, for transfers within the partition and for those that leave it. */
   private readonly localBatchers = new Map<number, PartitionBatcher>();
   private readonly crossBatchers = new Map<number, PartitionBatcher>();
+  private crossShare = 0;
   private isClosing = false;
 
   constructor(private readonly options: PartitionBatchersOptions) {
@@ -74,7 +83,10 @@ export class PartitionBatchers {
     const { placement } = directory;
     const partition = payerPartition(transfer, placement);
     if (partition === undefined) return this.main;
-    const batchers = payeePartition(transfer, placement) === partition ? this.localBatchers : this.crossBatchers;
+    const crosses = payeePartition(transfer, placement) !== partition;
+    this.crossShare += (Number(crosses) - this.crossShare) / SHARE_WINDOW;
+    const batchers =
+      crosses || this.crossShare > MAX_SHARE_FOR_SEPARATE_BATCHES ? this.crossBatchers : this.localBatchers;
     let batcher = batchers.get(partition);
     if (!batcher) batchers.set(partition, (batcher = this.open(partition, PARTITION_BATCHES_IN_FLIGHT)));
     return batcher;
