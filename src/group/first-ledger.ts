@@ -1,6 +1,6 @@
 import { encodeValues, RecordType } from '../log/chunk';
 import { encodeCommand } from '../ledger/commands/command-codec';
-import { REPLICAS } from '../ledger/metadata/replication';
+import { ON_ALL_NODES, REPLICAS } from '../ledger/metadata/replication';
 import { encodeRulesVersion } from '../ledger/rules-versions';
 import { EntryKind, type Configuration } from '../raft/core';
 import type { EventLog } from '../platform/environment';
@@ -13,6 +13,7 @@ interface FirstLedgerOptions {
   /** How long the cluster remembers ids, in milliseconds. Undefined means forever. */
   readonly dedupAge?: number | undefined;
   readonly placementKeys?: boolean;
+  readonly partitions?: number | undefined;
   readonly partitionReplicas?: '3' | 'all' | undefined;
 }
 
@@ -27,7 +28,7 @@ const RETRY_MS = 50;
  */
 export async function createFirstLedger(
   group: GroupRuntime,
-  { dev, dedupAge, placementKeys = false, partitionReplicas }: FirstLedgerOptions,
+  { dev, dedupAge, placementKeys = false, partitions = 1, partitionReplicas }: FirstLedgerOptions,
   events: EventLog,
 ): Promise<void> {
   const createUsdCommand = encodeCommand({
@@ -46,9 +47,10 @@ export async function createFirstLedger(
   // set.
   const placementCommands = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
   const hasLimitedReplicas = partitionReplicas === '3';
-  const replicationCommands = hasLimitedReplicas
-    ? [encodeCommand({ kind: 'set_replication', replicas: REPLICAS })]
-    : [];
+  // Even the default is written, because that tells every node that the ledger has no ids without a claim.
+  const replicas = hasLimitedReplicas ? REPLICAS : ON_ALL_NODES;
+  const replicationCommands =
+    hasLimitedReplicas || partitions > 1 ? [encodeCommand({ kind: 'set_replication', replicas })] : [];
   const records = [...dedupCommands, ...placementCommands, ...replicationCommands, createUsdCommand];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;

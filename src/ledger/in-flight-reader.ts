@@ -5,6 +5,7 @@ import { type IncomingCrossTransfer, type MultiPayerInfo, type OpenCrossTransfer
 import { PARTITION_GUARANTEES_VERSION, type Tables } from './tables/tables';
 import { type IdFields, idFieldsOf, type IdSource } from './commands/transfer-fields';
 import { type CrossTransferState, crossTransferState } from './cross-transfer-views';
+import { hasOnlyClaimedIds } from './metadata/replication';
 import { NoteKind } from './tables/note-table';
 
 /** The accounts and the remaining amount of a hold, with partition-local handles. */
@@ -32,6 +33,11 @@ export class InFlightReader {
   /** Whether the active rules support claims of ids. */
   get supportsClaims(): boolean {
     return this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
+  }
+
+  /** Whether the ledger has claimed ids from its start. Only partition 0 knows this. */
+  get hasOnlyClaimedIds(): boolean {
+    return hasOnlyClaimedIds(this.tables);
   }
 
   /**

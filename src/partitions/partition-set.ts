@@ -65,7 +65,7 @@ export class PartitionSet {
    * Whether it is known that this ledger has always claimed an id before using the id outside the id's home partition.
    */
   get hasOnlyClaimedIds(): boolean {
-    return this.source.reader(0).replication()?.isFromStart === true;
+    return this.source.reader(0).inFlight.hasOnlyClaimedIds;
   }
 
   get count(): number {

@@ -71,6 +71,22 @@ describe('an id', () => {
     },
   );
 
+  test.each([true, false])(
+    'that was claimed cannot be used in its home, if ids were always claimed: %s',
+    async (isNew) => {
+      partitions.stop();
+      partitions = new InMemoryPartitions(4);
+      const setting = encodeCommand({ kind: 'set_replication', replicas: 0 });
+      const commands = [setting, encodeCommand(createLedger('USD', { autoOpen: true, min: undefined }))];
+      const chunk = encodeValues(1, isNew ? commands : commands.toReversed());
+      await partitions.groups[0]!.submit({ type: 1, kind: 'system', chunk, count: 2, subject: '' }, 60_000);
+      expect(partitions.groups[0]!.reader.inFlight.hasOnlyClaimedIds).toBe(isNew);
+      const id = uuidForPartition(0);
+      expect(await partitions.results(pay(id, 'd', 'h', '1', 'USD'))).toEqual(['ok']);
+      expect(await partitions.results(pay(id, 'a', 'e', '1', 'USD'))).toEqual(['exists_with_different_debit_account']);
+    },
+  );
+
   test("needs no claim if its home is the payer's partition", async () => {
     const submitted = (): number =>
       partitions.groups.reduce((sum, group) => sum + group.submitted.filter(({ kind }) => kind === 'system').length, 0);

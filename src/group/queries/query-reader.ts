@@ -131,6 +131,9 @@ function chartOf(data: ChartData | undefined): StoredChart | undefined {
 class QueryInFlightView implements InFlightView {
   private cachedTable: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;
 
+  /** Only partition 0 knows this, and that partition is never on another node. */
+  readonly hasOnlyClaimedIds = false;
+
   constructor(private readonly source: AnswerSource) {}
 
   get supportsClaims(): boolean {

@@ -17,8 +17,8 @@ export interface Replication {
   /** REPLICAS or ON_ALL_NODES. */
   readonly replicas: number;
   /**
-   * Whether the setting was made before the first ledger was created. In that case partition 0 has no accounts, and
-   * every id was claimed before it was used. The value never changes.
+   * Whether the setting was made before the first ledger was created, with REPLICAS. In that case partition 0 has no
+   * accounts. The value never changes.
    */
   readonly isFromStart: boolean;
 }
@@ -29,9 +29,22 @@ export function replicationOf({ notes }: Tables): Replication | undefined {
   return value && { replicas: value.readUInt8(0), isFromStart: value.readUInt8(1) === 1 };
 }
 
+/**
+ * Whether every id was claimed before it was used outside its home partition. This is known if the replication was set
+ * before the first ledger was created, because the rules that have this setting have claims too.
+ */
+export function hasOnlyClaimedIds(tables: Tables): boolean {
+  return (
+    replicationOf(tables)?.isFromStart === true ||
+    tables.notes.find(NoteKind.ONLY_CLAIMED_IDS, noteKey(0)) !== undefined
+  );
+}
+
 export function setReplication({ replicas }: SetReplicationCommand, tables: Tables): MetadataDecision {
   if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) return MetadataResult.MALFORMED;
   const previous = replicationOf(tables);
+  if (replicas === ON_ALL_NODES && tables.ledgers.count === 0 && !hasOnlyClaimedIds(tables))
+    tables.notes.add(NoteKind.ONLY_CLAIMED_IDS, noteKey(0), new Uint8Array(0));
   if (replicas !== (previous?.replicas ?? ON_ALL_NODES)) {
     const isFromStart = previous?.isFromStart ?? tables.ledgers.count === 0;
     tables.notes.add(NoteKind.REPLICATION, noteKey(0), Uint8Array.of(replicas, isFromStart ? 1 : 0));
