@@ -11,9 +11,8 @@
  * fail at any step.
  */
 import { type ClaimIdCommand } from '../ledger/commands/commands';
-import { encodeCommand } from '../ledger/commands/command-codec';
 import { type TransferId } from '../ledger/commands/identifiers';
-import { decodeOutcomeRow, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { homeOfId } from './id-placement';
 import { type PartitionSet } from './partition-set';
@@ -125,10 +124,12 @@ export class IdClaims {
       const partitionSteps = steps.filter(({ command }) => command.from === partition);
       return Array.from({ length: Math.ceil(partitionSteps.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
         const claimBatch = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
-        const submitted = this.batcherFor(partition).submit(claimBatch.map(({ command }) => encodeCommand(command)));
+        const submitted = this.batcherFor(partition).submit(claimBatch.map(({ command }) => command));
         const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
         if (!applied) throw notClaimedError(partition);
-        return applied.map(({ outcome }, at) => [claimBatch[at] as Step, decodeOutcomeRow(outcome)] as const);
+        return claimBatch.map(
+          (step, at) => [step, decodeOutcomeRow(applied.outcomes, at * OUTCOME_ROW_BYTES)] as const,
+        );
       });
     });
     return (await Promise.all(writes)).flat();

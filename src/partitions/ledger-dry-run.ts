@@ -1,6 +1,6 @@
 import { type Command, type CrossTransferCommand, type EncodedStep } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type CrossTransferView } from '../ledger/cross-transfer-views';
 import { type LedgerReader } from '../ledger/reader';
@@ -100,12 +100,11 @@ export class LedgerDryRun {
     for (const [i, crossTransfer] of started.entries()) {
       if (!settlesAtOnce(crossTransfer)) this.settle(first.partition, crossTransfer, posts);
       const row = rowOf(rows, run.length, crossTransfer.start);
-      const { openedDebit } = decodeOutcomeRow(row);
       const finalOutcome = finalOutcomeOf(
         crossTransfer,
         decided.subarray(i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES),
       );
-      writeFinalOutcome(row, finalOutcome, openedDebit ? OutcomeFlag.OPENED_DEBIT : 0);
+      writeFinalOutcome(row, 0, finalOutcome, 0);
     }
     if (transferCount > 1) linkOutcomes(rows.subarray(0, transferCount * OUTCOME_ROW_BYTES));
     return rows;

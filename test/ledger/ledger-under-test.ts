@@ -146,6 +146,7 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
       failedCondition: 32,
     },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, settles: true },
+    { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, subject: 'shop', settles: true },
     { kind: 'decide_crossing', start: 2 ** 40, result: 6 },
     { kind: 'decide_crossing', start: 2 ** 40, result: 0, finishes: true },
     { kind: 'settle_crossing', ...place, posts: true },

@@ -4,7 +4,7 @@ import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/com
 import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
-import { encodeValues } from '../../src/log/chunk';
+import { encodeValues, iterateChunks } from '../../src/log/chunk';
 import { type CrossTransferPartition } from '../../src/partitions/cross/cross-transfer';
 import { type CrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
 import { MILLISECOND, SECOND, type VirtualTime } from '../simulator/virtual-time';
@@ -98,7 +98,7 @@ export class SimNetwork {
   to(number: number): CrossTransferPartition {
     const partition = this.partitions[number];
     if (partition === undefined) throw new NodeError('GROUP_NOT_FOUND', `There is no partition ${number}.`);
-    return { submit: (records) => this.send(partition, records.map(commandOf)) };
+    return { submit: (chunk) => this.send(partition, commandsOf(chunk)) };
   }
 
   private send(partition: SimPartition, commands: readonly Command[]): Promise<Committed> {
@@ -119,6 +119,12 @@ export class SimNetwork {
       time.after(300 * MILLISECOND, late);
     });
   }
+}
+
+function commandsOf(chunk: Buffer): Command[] {
+  return [...iterateChunks(chunk)].flatMap((part) =>
+    Array.from({ length: part.count }, (_, i) => commandOf(part.record(i))),
+  );
 }
 
 function commandOf(record: Buffer): Command {

@@ -2,7 +2,6 @@ import { firstRulesOf } from '../../src/group/ledger-machine';
 import { decodeRulesVersion } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
-import { encodeValues, RecordType } from '../../src/log/chunk';
 import { consistentCut, dependentEntry, type PartitionLog } from '../../src/partitions/consistent-cut';
 import type { CrossTransferPartition } from '../../src/partitions/cross/cross-transfer';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
@@ -78,12 +77,12 @@ class RestoredPartition implements CrossTransferPartition {
     }
   }
 
-  submit(records: readonly Buffer[]): ReturnType<CrossTransferPartition['submit']> {
+  submit(chunk: Buffer, count: number): ReturnType<CrossTransferPartition['submit']> {
     this.index += 1;
     this.time += MILLISECOND;
     const { index, time, state } = this;
-    const batch = { time, baseOffset: state.nextOffset, kind: 'records', count: records.length } as const;
-    const outcomes = Buffer.from(NEW_RULES.apply(state, batch, encodeValues(RecordType.Ledger, records)));
+    const batch = { time, baseOffset: state.nextOffset, kind: 'records', count } as const;
+    const outcomes = Buffer.from(NEW_RULES.apply(state, batch, chunk));
     return Promise.resolve({ outcomes, index, baseOffset: batch.baseOffset });
   }
 }

@@ -50,6 +50,7 @@ import { toBigInt64, toBigInt128, word } from './words';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
+import { decodePlainReservation, decodePlainStart } from './plain-step-codec';
 import { decodeConditions, encodeConditions, MAX_CONDITIONS } from './conditions';
 import { TRANSFER_ATTRIBUTES, withAttributes } from './transfer-attributes';
 import { decodeClaim, encodeClaim } from './claim-codec';
@@ -126,7 +127,7 @@ const USUAL_RECORD_BYTES = 128;
 const RECORD_LENGTH_BYTES = 4;
 
 /** Encodes the body of a chunk of type 1 and width 0, in which each record is preceded by its length. */
-export function encodeCommands(commands: readonly Command[]): Buffer {
+export function encodeCommands(commands: readonly (Command | EncodedStep)[]): Buffer {
   const body = new WireWriter(commands.length * USUAL_RECORD_BYTES);
   for (const command of commands) {
     const start = body.beginRecord();
@@ -671,9 +672,13 @@ export function decodeEncodedStep(
   start: number,
   end: number,
 ): EncodedStep | undefined {
+  const isStart = field === LogRecordField.START_CROSSING;
+  const plainStep = isStart
+    ? decodePlainStart(bytes, start, end)
+    : Buffer.isBuffer(bytes) && decodePlainReservation(bytes, start, end);
+  if (plainStep) return plainStep;
   const { step: message } = scratch;
-  if (field === LogRecordField.START_CROSSING)
-    return message.read(bytes, start, end, START_TYPES) ? decodeStartCrossTransfer(message) : undefined;
+  if (isStart) return message.read(bytes, start, end, START_TYPES) ? decodeStartCrossTransfer(message) : undefined;
   return message.read(bytes, start, end, RESERVE_TYPES) ? decodeReserveCrossTransfer(message) : undefined;
 }
 

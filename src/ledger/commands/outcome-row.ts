@@ -141,13 +141,14 @@ export function readLegMark(rows: Buffer, at = 0): LegMark {
  * Overwrites an outcome row with a later outcome of the same transfer. If the row is marked as the leg of a split, the
  * mark is kept.
  */
-export function replaceOutcome(row: Buffer, later: Buffer): void {
-  const mark = isLegRow(row) ? readLegMark(row) : undefined;
-  later.copy(row);
+export function replaceOutcome(rows: Buffer, at: number, later: Buffer, laterAt: number): void {
+  const mark = isLegRow(rows, at) ? readLegMark(rows, at) : undefined;
+  // For one row, a loop is faster than a call into C++.
+  for (let i = 0; i < OUTCOME_ROW_BYTES; i++) rows[at + i] = later[laterAt + i] as number;
   if (mark === undefined) return;
-  row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.LEG, 2);
-  row.writeUInt16LE(mark.selector, SELECTOR_AT);
-  row.writeUInt16LE(mark.size, LEGS_AND_CONDITION_AT);
+  rows.writeUInt16LE(rows.readUInt16LE(at + 2) | OutcomeFlag.LEG, at + 2);
+  rows.writeUInt16LE(mark.selector, at + SELECTOR_AT);
+  rows.writeUInt16LE(mark.size, at + LEGS_AND_CONDITION_AT);
 }
 
 /** Whether the ledger has written the row at `at`. Missing rows and the rows of producers' records are all zeros. */

@@ -4,7 +4,7 @@
  */
 import { DECODED_MEMBERS } from '../rules/transaction-rules';
 import { type AccountTable } from '../tables/account-table';
-import { ByteRange, type CanonicalReader, decodeTextRange } from './canonical-reader';
+import { ByteRange, type CanonicalReader, decodeTextRange } from '../commands/canonical-reader';
 import { type Destination, type Source } from './split';
 
 /** A source or a destination. The name is decoded only on demand. A successful send never needs the decoded name. */

@@ -18,7 +18,7 @@ import {
 } from '../commands/transfer-fields';
 import { copy128, fromBigInt128, highWord, lowWord } from '../commands/words';
 import { DECODED_MEMBERS } from '../rules/transaction-rules';
-import { ByteRange, canonicalId, CanonicalReader, decodeTextRange } from './canonical-reader';
+import { ByteRange, canonicalId, CanonicalReader, decodeTextRange } from '../commands/canonical-reader';
 import { type Leg, maxLegsOf, type Send, type SplitRequest } from './split';
 import { digestOf, Field, isAmount } from './split-codec';
 import { PartyReader, StoredParty } from './stored-parties';

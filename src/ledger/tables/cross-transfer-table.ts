@@ -170,9 +170,11 @@ export class CrossTransferTable {
   private readonly openByHold = new Map<number, Set<OpenCrossTransfer>>();
   readonly proposals = new ProposalTable();
   /** The holds of the undecided transfers that started in this partition. */
-  readonly outgoingHolds = new TemporaryHolds<OpenCrossTransfer>();
+  readonly outgoingHolds = new TemporaryHolds(() => [...this.open()].filter(isUndecidedTransfer));
   /** The reservations of the incoming transfers that are on hold. */
-  readonly incomingReservations = new TemporaryHolds<IncomingCrossTransfer>();
+  readonly incomingReservations = new TemporaryHolds(() =>
+    [...this.incoming()].filter(({ status }) => status === 'held'),
+  );
   /**
    * For each partition, the highest seen offset among all steps that were applied here. A seen offset says how far the
    * step's sender had read that partition; see seen-offsets.ts.
@@ -388,9 +390,6 @@ export class CrossTransferTable {
       for (const crossTransfer of this.open()) this.indexHold(crossTransfer);
       this.outgoingHolds.clear();
       this.incomingReservations.clear();
-      for (const crossTransfer of this.open())
-        if (isUndecidedTransfer(crossTransfer)) this.outgoingHolds.add(crossTransfer);
-      for (const arrival of this.incoming()) if (arrival.status === 'held') this.incomingReservations.add(arrival);
     };
   }
 

@@ -12,6 +12,11 @@ interface LocalTransferSide {
 }
 
 const NO_HOLDS: ReadonlyMap<never, string> = new Map<never, string>();
+/**
+ * After this many new transfers without a lookup, the index is dropped. The number exceeds the limit of transfers in
+ * flight, so rebuilding the index costs no more than maintaining it would have.
+ */
+export const MAX_ADDITIONS_WITHOUT_LOOKUP = 65_536;
 const scratch = { reader: new WireReader(), fields: new TransferFields() };
 
 /**
@@ -26,6 +31,11 @@ export class TemporaryHolds<T extends LocalTransferSide> {
    * lookup.
    */
   private readonly unindexedSides = new Set<T>();
+  /** The number of transfers that may be added before the index is dropped. It is 0 while there is no index. */
+  private remainingAdditions = 0;
+
+  /** @param currentSides returns all transfers that belong in the index */
+  constructor(private readonly currentSides: () => Iterable<T>) {}
 
   /** Returns the transfers that involve the account, each with the id of its transaction or an empty string. */
   of(handle: number): ReadonlyMap<T, string> {
@@ -39,10 +49,14 @@ export class TemporaryHolds<T extends LocalTransferSide> {
   }
 
   add(side: T): void {
-    this.unindexedSides.add(side);
+    if (this.remainingAdditions === 0) return;
+    if (--this.remainingAdditions === 0) this.clear();
+    else this.unindexedSides.add(side);
   }
 
   private indexNewSides(): void {
+    if (this.remainingAdditions === 0) for (const side of this.currentSides()) this.index(side);
+    this.remainingAdditions = MAX_ADDITIONS_WITHOUT_LOOKUP;
     if (this.unindexedSides.size === 0) return;
     for (const side of this.unindexedSides) this.index(side);
     this.unindexedSides.clear();
@@ -61,7 +75,7 @@ export class TemporaryHolds<T extends LocalTransferSide> {
 
   /** Removes a transfer. Does nothing if it is not in the index. */
   remove(side: T | undefined): void {
-    if (side === undefined || this.unindexedSides.delete(side)) return;
+    if (side === undefined || this.remainingAdditions === 0 || this.unindexedSides.delete(side)) return;
     const transaction = this.byAccount.get(side.debit)?.get(side);
     if (transaction === undefined) return;
     for (const handle of [side.debit, side.credit]) {
@@ -72,7 +86,9 @@ export class TemporaryHolds<T extends LocalTransferSide> {
     this.countTransaction(transaction, -1);
   }
 
+  /** Drops the index. The next lookup rebuilds it. */
   clear(): void {
+    this.remainingAdditions = 0;
     this.unindexedSides.clear();
     this.byAccount.clear();
     this.countByTransaction.clear();

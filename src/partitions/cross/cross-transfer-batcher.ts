@@ -1,5 +1,8 @@
+import { encodeCommands } from '../../ledger/commands/command-codec';
+import { type Command, type EncodedStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import { type SeenOffset, withSeenOffsets } from '../../ledger/commands/seen-offsets';
+import { encodeRecords, RecordType } from '../../log/chunk';
 import { type WriteTrace } from '../../group/node-port';
 import { type CrossTransferPartition } from './cross-transfer';
 import { type CrossTransferClock } from './cross-transfer-clock';
@@ -12,10 +15,27 @@ export interface AppliedRecord {
   readonly index: number;
 }
 
+/** Consecutive records that were committed and applied together. */
+export interface AppliedRecords {
+  /** One outcome row for each record. */
+  readonly outcomes: Buffer;
+  /** Raft index of their batch. */
+  readonly index: number;
+}
+
+export function separateRecords({ outcomes, index }: AppliedRecords): AppliedRecord[] {
+  const records: AppliedRecord[] = [];
+  for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES)
+    records.push({ outcome: outcomes.subarray(at, at + OUTCOME_ROW_BYTES), index });
+  return records;
+}
+
 interface WaitingRecords {
-  readonly records: readonly Buffer[];
+  /** The records, each preceded by its length. */
+  readonly body: Buffer;
+  readonly count: number;
   readonly traces: readonly WriteTrace[];
-  readonly resolve: (applied: readonly AppliedRecord[]) => void;
+  readonly resolve: (applied: AppliedRecords) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -26,6 +46,7 @@ export interface SeenPartitions {
   recordSeen(partition: SeenOffset): void;
 }
 
+const LENGTH_BYTES = 4;
 const MAX_RECORDS = 1_000;
 const MAX_BYTES = 256 << 10;
 const DEADLINE_MS = 5_000;
@@ -59,9 +80,11 @@ export class CrossTransferBatcher {
    * Commits the records and resolves to their outcomes. If the promise rejects, the records may still have been
    * applied.
    */
-  submit(records: readonly Buffer[], traces: readonly WriteTrace[] = []): Promise<readonly AppliedRecord[]> {
+  submit(records: readonly (Command | EncodedStep)[], traces: readonly WriteTrace[] = []): Promise<AppliedRecords> {
+    if (records.length === 0) return Promise.resolve({ outcomes: Buffer.alloc(0), index: 0 });
+    const body = encodeCommands(records);
     return new Promise((resolve, reject) => {
-      this.waiting.push({ records, traces, resolve, reject });
+      this.waiting.push({ body, count: records.length, traces, resolve, reject });
       if (this.waiting.length > 1) return;
       this.cancelFlushTimer = this.time.after(this.sent === 0 ? 0 : this.lingerMs, () => this.flush());
     });
@@ -75,14 +98,14 @@ export class CrossTransferBatcher {
     let chunk: WaitingRecords[] = [];
     let [count, bytes] = [0, 0];
     for (const submission of waiting) {
-      const length = submission.records.reduce((sum, record) => sum + record.length, 0);
-      if (chunk.length > 0 && (count + submission.records.length > MAX_RECORDS || bytes + length > MAX_BYTES)) {
+      const { length } = submission.body;
+      if (chunk.length > 0 && (count + submission.count > MAX_RECORDS || bytes + length > MAX_BYTES)) {
         void this.send(chunk);
         chunk = [];
         [count, bytes] = [0, 0];
       }
       chunk.push(submission);
-      count += submission.records.length;
+      count += submission.count;
       bytes += length;
     }
     void this.send(chunk);
@@ -91,15 +114,18 @@ export class CrossTransferBatcher {
   private async send(chunk: readonly WaitingRecords[]): Promise<void> {
     this.sent += 1;
     try {
-      const [first, ...laterRecords] = chunk.flatMap(({ records }) => records);
-      if (first === undefined) return;
+      const total = chunk.reduce((sum, { count }) => sum + count, 0);
       const trace = mergedTrace(chunk.flatMap(({ traces }) => traces));
-      const sent = [this.partitions ? withSeenOffsets(first, this.partitions.seen()) : first, ...laterRecords];
-      const { outcomes, index, baseOffset } = await this.partition().submit(sent, DEADLINE_MS, trace);
-      this.partitions?.recordSeen({ partition: this.number, nextOffset: baseOffset + sent.length });
+      const { outcomes, index, baseOffset } = await this.partition().submit(
+        this.encode(chunk, total),
+        total,
+        DEADLINE_MS,
+        trace,
+      );
+      this.partitions?.recordSeen({ partition: this.number, nextOffset: baseOffset + total });
       let at = 0;
-      const takeNextOutcome = (): Buffer => outcomes.subarray(at, (at += OUTCOME_ROW_BYTES));
-      for (const { records, resolve } of chunk) resolve(records.map(() => ({ outcome: takeNextOutcome(), index })));
+      for (const { count, resolve } of chunk)
+        resolve({ outcomes: outcomes.subarray(at, (at += count * OUTCOME_ROW_BYTES)), index });
     } catch (error) {
       for (const { reject } of chunk) reject(error);
     } finally {
@@ -107,5 +133,17 @@ export class CrossTransferBatcher {
       // Flush on the next tick, so that follow-up steps join this batch.
       if (this.sent === 0) this.time.after(0, () => this.flush());
     }
+  }
+
+  /** The first record of the chunk carries the offsets that the sender has seen. */
+  private encode(chunk: readonly WaitingRecords[], count: number): Buffer {
+    const bodies = chunk.map(({ body }) => body);
+    const first = bodies[0] as Buffer;
+    if (this.partitions === undefined) return encodeRecords(RecordType.Ledger, bodies, count);
+    const firstEnd = LENGTH_BYTES + first.readUInt32LE(0);
+    const record = withSeenOffsets(first.subarray(LENGTH_BYTES, firstEnd), this.partitions.seen());
+    const length = Buffer.alloc(LENGTH_BYTES);
+    length.writeUInt32LE(record.length);
+    return encodeRecords(RecordType.Ledger, [length, record, first.subarray(firstEnd), ...bodies.slice(1)], count);
   }
 }

@@ -1,7 +1,6 @@
 import { NodeError } from '../../errors/node-error';
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
 import { type CrossTransferStep } from '../../ledger/commands/commands';
-import { encodeCommand } from '../../ledger/commands/command-codec';
 import { OUTCOME_ROW_BYTES, OutcomeFlag, replaceOutcome } from '../../ledger/commands/outcome-row';
 import { type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -10,12 +9,19 @@ import { type LedgerReader } from '../../ledger/reader';
 import { changesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { type EventLog } from '../../platform/environment';
 import { type CommittedCrossTransfers, type CrossTransferPartition, type TransactionRange } from './cross-transfer';
-import { type AppliedRecord, CrossTransferBatcher, type SeenPartitions } from './cross-transfer-batcher';
+import {
+  type AppliedRecord,
+  type AppliedRecords,
+  CrossTransferBatcher,
+  type SeenPartitions,
+  separateRecords,
+} from './cross-transfer-batcher';
 import {
   AMOUNT_AT,
   finalOutcomeOf,
   assertSettled,
   endsHold,
+  makeOutcomeFinal,
   reservationOf,
   settlementOf,
   settlesAtOnce,
@@ -47,25 +53,27 @@ interface CrossTransferDriverOptions {
   readonly responseTimeoutMs?: number | undefined;
 }
 
-/**
- * The final results of transfers that were driven together, keyed by start offset. Undefined if another leader has
- * taken over, because this node then cannot learn the results.
- */
-type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
+/** The final results of transfers that were driven together. */
+interface RunResults {
+  /** The start offsets of the transfers. */
+  readonly starts: readonly number[];
+  /** One outcome row for each transfer. Its result is TRANSFER_UNDER_WAY if another leader has finished the transfer. */
+  readonly outcomes: Buffer;
+  /** The positions that include the transfers, in the payer's partition and in the others. */
+  readonly index: number;
+  readonly others: readonly GroupPosition[];
+}
+
+/** Undefined if another leader has taken over, because this node then cannot learn the results. */
+type FinalResults = RunResults | undefined;
 
 type Reply = (results: FinalResults) => void;
-
-/** The outcome row of a transfer in flight. The final outcome will overwrite this row. */
-interface WaitingRow {
-  readonly row: Buffer;
-  readonly start: number;
-  /** Outcome flags that carry over to the final outcome. */
-  readonly flags: number;
-}
 
 const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
 /** Position, in bytes, of the log offset field within an outcome row. */
 const OFFSET_AT = 24;
+/** The result of a decision on a transfer that another leader has already decided and finished. */
+const ALREADY_FINISHED: number = ResultCode.PENDING_TRANSFER_NOT_FOUND;
 const MIN_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 1_000;
 const POLL_INTERVAL_MS = 500;
@@ -147,13 +155,10 @@ export class CrossTransferDriver implements SeenPartitions {
     let { index } = committed;
     const runCompletions = Array.from(this.runsOf(outcomes, trace), async ([run, rows]) => {
       const results = await run;
-      for (const { row, start, flags } of rows) {
-        const result = results?.get(start);
-        if (result === undefined) continue;
-        index = Math.max(index, result.index);
-        writeFinalOutcome(row, result.outcome, flags);
-        for (const other of result.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
-      }
+      if (results === undefined) return;
+      copyFinalOutcomes(results, outcomes, rows);
+      index = Math.max(index, results.index);
+      for (const other of results.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
     });
     if (runCompletions.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(runCompletions));
     // Copy the rows, so that transfers that complete after the deadline don't modify the result.
@@ -165,29 +170,26 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Starts driving the transfers that these outcomes report as in flight. Returns their outcome rows, grouped by the
-   * run (background task) that will complete the transfers. A transfer that has already finished has no run, so the
+   * Starts driving the transfers that these outcomes report as in flight. Returns the positions of their outcome rows,
+   * grouped by the run (background task) that will complete the transfers. A transfer that has already finished has no run, so the
    * caller has to resubmit that transfer to get the result.
    */
   private runsOf(
     outcomes: Buffer,
     trace: WriteTrace | undefined,
-  ): ReadonlyMap<Promise<FinalResults>, readonly WaitingRow[]> {
-    const waiting: WaitingRow[] = [];
-    for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
-      if (outcomes.readUInt8(at) !== (ResultCode.TRANSFER_UNDER_WAY as number)) continue;
-      const start = outcomes.readIntLE(at + OFFSET_AT, 6);
-      const flags = outcomes.readUInt16LE(at + 2) & (OutcomeFlag.OPENED_DEBIT | OutcomeFlag.REPLAYED);
-      waiting.push({ row: outcomes.subarray(at, at + OUTCOME_ROW_BYTES), start, flags });
-      if (trace) this.traces.set(start, trace);
-    }
-    this.drive(waiting.map(({ start }) => start));
-    const runs = new Map<Promise<FinalResults>, WaitingRow[]>();
-    for (const row of waiting) {
-      const run = this.inFlight.get(row.start);
-      if (run === undefined) this.traces.delete(row.start);
-      else if (runs.get(run)?.push(row) === undefined) runs.set(run, [row]);
-    }
+  ): ReadonlyMap<Promise<FinalResults>, readonly number[]> {
+    const waiting: number[] = [];
+    for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES)
+      if (outcomes[at] === (ResultCode.TRANSFER_UNDER_WAY as number)) waiting.push(at);
+    const starts = waiting.map((at) => startOf(outcomes, at));
+    if (trace) for (const start of starts) this.traces.set(start, trace);
+    this.drive(starts);
+    const runs = new Map<Promise<FinalResults>, number[]>();
+    starts.forEach((start, i) => {
+      const [run, at] = [this.inFlight.get(start), waiting[i] as number];
+      if (run === undefined) this.traces.delete(start);
+      else if (runs.get(run)?.push(at) === undefined) runs.set(run, [at]);
+    });
     return runs;
   }
 
@@ -208,7 +210,9 @@ export class CrossTransferDriver implements SeenPartitions {
   private drive(starts: readonly number[]): void {
     const { inFlight } = this.options.ledger();
     const standalone = new Map<number, CrossTransferState[]>();
-    for (const start of new Set(starts)) {
+    // Only a retry makes a start offset appear twice.
+    const isAscending = starts.every((start, i) => i === 0 || start > (starts[i - 1] as number));
+    for (const start of isAscending ? starts : new Set(starts)) {
       const first = this.inFlight.has(start) ? undefined : inFlight.stateAt(start);
       // A transfer of a multi-payer transaction is driven by the partition that proposed it.
       if (first === undefined || (first.multiPayer !== undefined && first.kind !== 'proposal')) continue;
@@ -305,9 +309,7 @@ export class CrossTransferDriver implements SeenPartitions {
         throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
       },
     });
-    return this.runSteps(
-      transaction.run((ends) => reply(new Map(proposals.map(({ start }, i) => [start, ends[i] as FinalResult])))),
-    );
+    return this.runSteps(transaction.run((ends) => reply(combineResults(proposals, ends))));
   }
 
   private runSteps<T>(sequence: StepSequence<T>): Promise<T> {
@@ -325,9 +327,9 @@ export class CrossTransferDriver implements SeenPartitions {
   private reserveStandalone(
     to: number,
     crossTransfers: readonly CrossTransferState[],
-  ): Promise<readonly AppliedRecord[] | undefined> {
+  ): Promise<AppliedRecords | undefined> {
     const { partition: from, ledger } = this.options;
-    return this.submitWithRetries(to, () => {
+    return this.submitTogether(to, () => {
       const oldest = ledger().oldestCrossTransfer() ?? 0;
       return crossTransfers.map((one) =>
         reservationOf(one, { from, start: one.start, oldest: Math.min(one.start, oldest) }),
@@ -337,14 +339,14 @@ export class CrossTransferDriver implements SeenPartitions {
 
   private async decideStandalone(
     crossTransfers: readonly CrossTransferState[],
-    reserved: readonly AppliedRecord[],
+    reserved: AppliedRecords,
     reply: Reply,
   ): Promise<boolean> {
     const { partition: from } = this.options;
     const { to } = crossTransfers[0] as CrossTransferState;
     const countsOnce = this.options.ledger().inFlight.supportsClaims;
-    const resultAt = (i: number): ResultCode => (reserved[i] as AppliedRecord).outcome.readUInt8(0);
-    const decided = await this.submitWithRetries(from, () =>
+    const resultAt = (i: number): ResultCode => reserved.outcomes.readUInt8(i * OUTCOME_ROW_BYTES);
+    const decided = await this.submitTogether(from, () =>
       crossTransfers.map(({ start }, i) => ({
         kind: 'decide_crossing',
         start,
@@ -354,19 +356,16 @@ export class CrossTransferDriver implements SeenPartitions {
       })),
     );
     if (decided === undefined) return false;
-    const creditPositions = [{ group: to, index: reserved[0]?.index ?? 0 }];
-    const results = new Map<number, FinalResult>();
+    const outcomes = Buffer.from(decided.outcomes);
     crossTransfers.forEach((crossTransfer, i) => {
-      const decision = decided[i] as AppliedRecord;
-      if (isAlreadyFinished(decision)) return;
-      const outcome = finalOutcomeOf(crossTransfer, decision.outcome);
-      results.set(crossTransfer.start, {
-        outcome,
-        index: decision.index,
-        others: resultAt(i) === ResultCode.OK ? creditPositions : [],
-      });
+      const at = i * OUTCOME_ROW_BYTES;
+      if (outcomes[at] === ALREADY_FINISHED) outcomes[at] = ResultCode.TRANSFER_UNDER_WAY;
+      else makeOutcomeFinal(crossTransfer, outcomes, at);
     });
-    reply(results);
+    const others = crossTransfers.some((_, i) => resultAt(i) === ResultCode.OK)
+      ? [{ group: to, index: reserved.index }]
+      : [];
+    reply({ starts: crossTransfers.map(({ start }) => start), outcomes, index: decided.index, others });
     return true;
   }
 
@@ -435,23 +434,33 @@ export class CrossTransferDriver implements SeenPartitions {
     }
   }
 
+  /** Like `submitTogether`, but returns the outcome of each record separately. */
+  private async submitWithRetries(
+    partition: number,
+    records: () => readonly CrossTransferStep[],
+    timeoutMs = Infinity,
+  ): Promise<readonly AppliedRecord[] | undefined> {
+    const applied = await this.submitTogether(partition, records, timeoutMs);
+    return applied && separateRecords(applied);
+  }
+
   /**
    * Submits records in one batch, and retries until they are applied. The records are idempotent, so duplicates are
    * harmless.
    * @param timeoutMs how long to keep retrying
    * @returns undefined if this node no longer leads the payer's partition, or after the timeout
    */
-  private async submitWithRetries(
+  private async submitTogether(
     partition: number,
     records: () => readonly CrossTransferStep[],
     timeoutMs = Infinity,
-  ): Promise<readonly AppliedRecord[] | undefined> {
+  ): Promise<AppliedRecords | undefined> {
     const { events, time } = this.options;
     const deadline = time.now() + timeoutMs;
     for (let wait = MIN_BACKOFF_MS; this.isDriving && time.now() < deadline; wait = nextBackoff(wait)) {
       try {
         const steps = records();
-        return await this.batcherFor(partition).submit(steps.map(encodeCommand), this.tracesOf(steps));
+        return await this.batcherFor(partition).submit(steps, this.tracesOf(steps));
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         events.debug({ partition, reason: error.reason }, 'retrying a step of a cross-partition transfer');
@@ -492,9 +501,8 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 }
 
-/** Whether another leader has already decided and finished the transfer. */
 function isAlreadyFinished({ outcome }: AppliedRecord): boolean {
-  return outcome.readUInt8(0) === (ResultCode.PENDING_TRANSFER_NOT_FOUND as number);
+  return outcome.readUInt8(0) === ALREADY_FINISHED;
 }
 
 function nextBackoff(wait: number): number {
@@ -505,14 +513,38 @@ function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPositio
   return Array.from(others, ([group, index]) => ({ group, index })).sort((a, b) => a.group - b.group);
 }
 
-/**
- * Overwrites a transfer's outcome row with its final outcome.
- * @param flags outcome flags from the start of the transfer, which are carried over
- */
-export function writeFinalOutcome(row: Buffer, decided: Buffer, flags: number): void {
-  replaceOutcome(row, decided);
-  row.writeUInt16LE(row.readUInt16LE(2) | flags, 2);
-  if (row.readUInt8(0) !== (ResultCode.OK as number)) row.fill(0, AMOUNT_AT, AMOUNT_AT + 16);
+/** Returns the start offset of the transfer in flight whose outcome row is at `at`. */
+function startOf(rows: Buffer, at: number): number {
+  return rows.readUIntLE(at + OFFSET_AT, 6);
+}
+
+/** Overwrites the outcome rows at these positions with the final outcomes of their transfers. */
+function copyFinalOutcomes({ starts, outcomes }: RunResults, rows: Buffer, positions: readonly number[]): void {
+  let i = -1;
+  for (const at of positions) {
+    const start = startOf(rows, at);
+    // The rows usually have the order of the run.
+    i = starts[i + 1] === start ? i + 1 : starts.indexOf(start);
+    if (i < 0 || outcomes[i * OUTCOME_ROW_BYTES] === (ResultCode.TRANSFER_UNDER_WAY as number)) continue;
+    writeFinalOutcome(rows, at, outcomes, i * OUTCOME_ROW_BYTES);
+  }
+}
+
+/** Overwrites the outcome row of a transfer's start with its final outcome, and keeps the flags that still apply. */
+export function writeFinalOutcome(rows: Buffer, at: number, decided: Buffer, decidedAt: number): void {
+  const flags = rows.readUInt16LE(at + 2) & (OutcomeFlag.OPENED_DEBIT | OutcomeFlag.REPLAYED);
+  replaceOutcome(rows, at, decided, decidedAt);
+  rows.writeUInt16LE(rows.readUInt16LE(at + 2) | flags, at + 2);
+  if (rows[at] !== (ResultCode.OK as number)) rows.fill(0, at + AMOUNT_AT, at + AMOUNT_AT + 16);
+}
+
+function combineResults(crossTransfers: readonly CrossTransferState[], results: readonly FinalResult[]): RunResults {
+  return {
+    starts: crossTransfers.map(({ start }) => start),
+    outcomes: Buffer.concat(results.map(({ outcome }) => outcome)),
+    index: Math.max(...results.map(({ index }) => index)),
+    others: results.flatMap(({ others }) => others),
+  };
 }
 
 function finalResultsOf(
@@ -524,7 +556,7 @@ function finalResultsOf(
     const { outcome, index } = decided[i] as AppliedRecord;
     return { outcome: finalOutcomeOf(crossTransfer, outcome), index, others: [settled[i] ?? []].flat() };
   };
-  return new Map(crossTransfers.map((crossTransfer, i) => [crossTransfer.start, resultAt(crossTransfer, i)]));
+  return combineResults(crossTransfers, crossTransfers.map(resultAt));
 }
 
 /**

@@ -4,7 +4,7 @@ import { decodeSplit } from '../../ledger/splits/split-codec';
 import { decodeTransfer } from '../../ledger/commands/transfer-codec';
 import { TransferFields } from '../../ledger/commands/transfer-fields';
 import { WireReader, WireType } from '../../ledger/commands/wire';
-import { encodeValues, iterateChunks, RecordType } from '../../log/chunk';
+import { iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
@@ -16,10 +16,8 @@ export function partitionOf(
   kind: SubmitRequest['kind'] = 'records',
 ): CrossTransferPartition {
   return {
-    submit: (records, deadlineMs, trace) => {
-      const chunk = encodeValues(RecordType.Ledger, records);
-      return port.submit({ type: 1, kind, chunk, count: records.length, subject: '', trace }, deadlineMs);
-    },
+    submit: (chunk, count, deadlineMs, trace) =>
+      port.submit({ type: 1, kind, chunk, count, subject: '', trace }, deadlineMs),
   };
 }
 

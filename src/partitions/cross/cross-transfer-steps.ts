@@ -102,10 +102,19 @@ export function assertSettled(
  */
 export function finalOutcomeOf(crossTransfer: Pick<CrossTransferState, 'kind' | 'amount'>, decided: Buffer): Buffer {
   const finalOutcome = Buffer.from(decided);
-  const addsToHold = crossTransfer.kind === 'pending' || crossTransfer.kind === 'increase';
-  const isHeld = addsToHold && decided.readUInt8(0) === (ResultCode.OK as number);
-  if (isHeld) u128ToBytes(crossTransfer.amount).copy(finalOutcome, AMOUNT_AT);
-  const effect = isHeld ? OutcomeFlag.HOLDS : endsHold(crossTransfer) ? decided.readUInt16LE(2) & HOLD_EFFECTS : 0;
-  finalOutcome.writeUInt16LE(OutcomeFlag.ROW_IS_SET | effect, 2);
+  makeOutcomeFinal(crossTransfer, finalOutcome, 0);
   return finalOutcome;
+}
+
+/** Like `finalOutcomeOf`, but changes the row at `at` in place. */
+export function makeOutcomeFinal(
+  crossTransfer: Pick<CrossTransferState, 'kind' | 'amount'>,
+  rows: Buffer,
+  at: number,
+): void {
+  const addsToHold = crossTransfer.kind === 'pending' || crossTransfer.kind === 'increase';
+  const isHeld = addsToHold && rows.readUInt8(at) === (ResultCode.OK as number);
+  if (isHeld) u128ToBytes(crossTransfer.amount).copy(rows, at + AMOUNT_AT);
+  const effect = isHeld ? OutcomeFlag.HOLDS : endsHold(crossTransfer) ? rows.readUInt16LE(at + 2) & HOLD_EFFECTS : 0;
+  rows.writeUInt16LE(OutcomeFlag.ROW_IS_SET | effect, at + 2);
 }

@@ -77,11 +77,12 @@ export interface CommittedCrossTransfers extends Committed {
 /** The driver's interface to a ledger partition, which may be the payer's partition or any other. */
 export interface CrossTransferPartition {
   /**
-   * Commits ledger records and resolves to their outcome rows. Rejects with a NodeError. Even after a rejection the
+   * Commits a chunk of ledger records and resolves to their outcome rows. Rejects with a NodeError. Even after a rejection the
    * records may have been committed, so the driver retries the records.
    */
   submit(
-    records: readonly Buffer[],
+    chunk: Buffer,
+    count: number,
     deadlineMs: number,
     trace?: WriteTrace,
   ): Promise<{ readonly outcomes: Buffer; readonly index: number; readonly baseOffset: number }>;

@@ -13,7 +13,7 @@ import { WireWriter } from '../../ledger/commands/wire';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
-import { ByteRange, canonicalId, CanonicalReader } from '../../ledger/splits/canonical-reader';
+import { ByteRange, canonicalId, CanonicalReader } from '../../ledger/commands/canonical-reader';
 import { parseShare, REMAINING, weightsOf } from '../../ledger/splits/shares';
 import { Field, writeSplitPosition } from '../../ledger/splits/split-codec';
 import { PartyReader, type StoredParty } from '../../ledger/splits/stored-parties';

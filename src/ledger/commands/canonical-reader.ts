@@ -1,6 +1,6 @@
-import { normaliseId, readUuidBytes, type TransferId } from '../commands/identifiers';
-import { textOf } from '../commands/message-fields';
-import { WireType } from '../commands/wire';
+import { normaliseId, readUuidBytes, type TransferId } from './identifiers';
+import { textOf } from './message-fields';
+import { WireType } from './wire';
 
 /** Maximum length of a varint. Eight bytes are enough for every safe integer. */
 const MAX_VARINT_BYTES = 8;

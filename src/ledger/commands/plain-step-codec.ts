@@ -1,0 +1,49 @@
+/**
+ * Decodes the `start` and `reserve` steps of a standalone cross-partition transfer, which every replica applies for each
+ * such transfer. A step with any other field or encoding is declined, and is left to the general decoder in
+ * command-codec.ts.
+ */
+import { u128FromBytes } from './amounts';
+import { ByteRange, CanonicalReader } from './canonical-reader';
+import { type Encoded, type ReserveCrossTransferCommand, type StartCrossTransferCommand } from './commands';
+import { copyOf } from './message-fields';
+
+const AMOUNT_BYTES = 16;
+const reader = new CanonicalReader();
+const ranges = { transfer: new ByteRange(), amount: new ByteRange() };
+
+export function decodePlainStart(
+  bytes: Uint8Array,
+  at: number,
+  end: number,
+): Encoded<StartCrossTransferCommand> | undefined {
+  const { transfer: range } = ranges;
+  reader.reset(bytes, at, end);
+  if (!reader.range(1, range)) return undefined;
+  const from = reader.number(2);
+  const to = reader.number(3);
+  if (!reader.isAtEnd) return undefined;
+  return { kind: 'start_crossing', transfer: copyOf(bytes, range.start, range.start + range.length), from, to };
+}
+
+/** The result refers to `bytes`, which must not change while the result is in use. */
+export function decodePlainReservation(
+  bytes: Buffer,
+  at: number,
+  end: number,
+): Encoded<ReserveCrossTransferCommand> | undefined {
+  reader.reset(bytes, at, end);
+  const from = reader.number(1);
+  const start = reader.number(2);
+  const oldest = reader.number(3);
+  const to = reader.number(4);
+  if (!reader.range(5, ranges.transfer)) return undefined;
+  const ledger = reader.text(6) ?? '';
+  const scale = reader.number(7);
+  if (!reader.range(8, ranges.amount) || ranges.amount.length !== AMOUNT_BYTES) return undefined;
+  const subject = reader.text(9) ?? '';
+  if (reader.number(10) === 0 || !reader.isAtEnd) return undefined;
+  const transfer = bytes.subarray(ranges.transfer.start, ranges.transfer.start + ranges.transfer.length);
+  const amount = u128FromBytes(bytes, ranges.amount.start);
+  return { kind: 'reserve_crossing', from, start, oldest, to, transfer, ledger, scale, amount, subject, settles: true };
+}
