@@ -10,6 +10,7 @@ import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/resul
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import { type MultiPayerTransaction } from '../../src/ledger/commands/commands';
 import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
+import { encodeValues, RecordType } from '../../src/log/chunk';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
 import {
   createLedger,
@@ -312,7 +313,7 @@ class CrossTransferRun {
     );
     const submitted = await this.network
       .to(from)
-      .submit(records, 0)
+      .submit(encodeValues(RecordType.Ledger, records), records.length, 0)
       .catch(() => undefined);
     if (submitted === undefined) return undefined;
     const begun = decodeRows(submitted.outcomes);
