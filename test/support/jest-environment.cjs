@@ -2,10 +2,11 @@
 
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
-const { delayWasmOptimization } = require('./short-lived-wasm.cjs');
+const { delayOptimization, delayWasmOptimization } = require('./short-lived-programs.cjs');
 
+delayOptimization();
 delayWasmOptimization();
-const preload = `--require ${JSON.stringify(require.resolve('./short-lived-wasm.cjs'))}`;
+const preload = `--require ${JSON.stringify(require.resolve('./short-lived-programs.cjs'))}`;
 process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
 
 // With this variable, Node.js parses all its certificates at every start. Only tests that install packages need it.
