@@ -230,6 +230,38 @@ test("a hold of a transaction can be posted before the payee's partition has set
   expect([await held, await balances('a', 'c')]).toEqual([['ok'], ['9800/0/0', '10200/0/0']]);
 });
 
+describe('a hold that changes while another change waits for its decision', () => {
+  beforeEach(() => partitions.submit(pending({ id: 'hold', from: 'a', to: 'c', amount: '5' })));
+
+  test.each([
+    ['2', 200],
+    ['9', 900],
+  ])('is posted with its new amount of %s on both sides', async (amount, cents) => {
+    const firstDecision = partitions.holdBack(0, 'decide_crossing');
+    const adjusted = partitions.results(adjust({ id: 'adjust', to: 'hold', amount }));
+    await firstDecision.arrived;
+    const secondDecision = partitions.holdBack(0, 'decide_crossing');
+    const posted = partitions.results(post({ id: 'post', to: 'hold' }));
+    await secondDecision.arrived;
+    firstDecision.release();
+    expect(await adjusted).toEqual(['ok']);
+    secondDecision.release();
+    expect(await posted).toEqual(['ok']);
+    expect(await balances('a', 'c')).toEqual([`${10_000 - cents}/0/0`, `${10_000 + cents}/0/0`]);
+  });
+
+  test('keeps its new amount on both sides when its timeout changes', async () => {
+    const decision = partitions.holdBack(0, 'decide_crossing');
+    const extended = partitions.results({ ...adjust({ id: 'extend', to: 'hold' }), timeoutMs: 600_000 } as Command);
+    await decision.arrived;
+    const part = { ...post({ id: 'part', to: 'hold', amount: '2' }), keepRest: true } as Command;
+    expect(await partitions.results(part)).toEqual(['ok']);
+    decision.release();
+    expect(await extended).toEqual(['ok']);
+    expect(await balances('a', 'c')).toEqual(['9800/300/0', '10200/0/300']);
+  });
+});
+
 describe('a refusal', () => {
   test('is never caused by the hold of a transfer that fails, and the call keeps its order', async () => {
     await partitions.submit(update('b', { max: '100' }));

@@ -26,6 +26,7 @@ import {
   settlementOf,
   settlesAtOnce,
   type TransferReference,
+  withPostedAmount,
 } from './cross-transfer-steps';
 import { type CrossTransferClock, pause, withTimeout } from './cross-transfer-clock';
 import { type Proposal } from './multi-payer-preparation';
@@ -289,7 +290,9 @@ export class CrossTransferDriver implements SeenPartitions {
     // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
     const needsSettlement = posts || !crossTransfers.every(endsHold);
     const settled = needsSettlement
-      ? await Promise.all(crossTransfers.map((crossTransfer) => this.settle(crossTransfer, posts)))
+      ? await Promise.all(
+          crossTransfers.map((one, i) => this.settle(withPostedAmount(one, decided[i] as AppliedRecord), posts)),
+        )
       : [];
     if (settled.includes(undefined)) return false;
     reply(finalResultsOf(crossTransfers, decided, settled));

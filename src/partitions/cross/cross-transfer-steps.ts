@@ -2,7 +2,7 @@
  * Builds the follow-up records and the final outcome of a cross-partition transfer that has started; see
  * cross-transfer.ts.
  */
-import { u128ToBytes } from '../../ledger/commands/amounts';
+import { u128FromBytes, u128ToBytes } from '../../ledger/commands/amounts';
 import {
   type Encoded,
   type ReserveCrossTransferCommand,
@@ -70,9 +70,21 @@ export function settlementOf(
   const { kind, transfer, holdStart: hold, subject } = crossTransfer;
   if (!endsHold(crossTransfer))
     return { kind: 'settle_crossing', ...reference, posts, countsOnce, ...(kind === 'increase' && { hold }) };
-  const releasesAll = kind === 'expiry' || (kind === 'void' && transfer?.amount === undefined);
-  const amount = releasesAll ? 0n : crossTransfer.amount;
+  // The amount 0 stands for whatever is on hold when the step arrives.
+  const concernsWholeHold = kind !== 'post' && transfer?.amount === undefined;
+  const amount = concernsWholeHold ? 0n : crossTransfer.amount;
   return posts ? { kind: 'resolve_crossing', ...reference, hold, amount, transfer, subject } : undefined;
+}
+
+/**
+ * Gives a post the amount that its decision has posted. A post without an amount takes what is on hold at its decision,
+ * and another transfer may have changed the hold since the post started.
+ */
+export function withPostedAmount(
+  started: CrossTransferView,
+  { outcome }: { readonly outcome: Buffer },
+): CrossTransferView {
+  return started.kind === 'post' ? { ...started, amount: u128FromBytes(outcome, AMOUNT_AT) } : started;
 }
 
 /**
