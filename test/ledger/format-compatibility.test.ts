@@ -63,6 +63,9 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   'partition-replicas': ({ reader }) => {
     expect(reader.replication()).toEqual({ replicas: 3, isFromStart: true });
   },
+  'claimed-ids': ({ reader }) => {
+    expect([reader.replication(), reader.inFlight.hasOnlyClaimedIds]).toEqual([undefined, true]);
+  },
   catalog: ({ reader: { catalog } }) => {
     expect(catalog.streams()).toEqual([
       {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { LedgerClient, partitionOfKey, type TransferInput } from '../../src/client';
+import { LedgerClient, partitionOfKey, placementKeyOf, type TransferInput } from '../../src/client';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { repartition } from '../../src/offline/repartition/repartition';
 import { partitionOfHandle } from '../../src/partitions/account-placement';
@@ -61,7 +61,10 @@ async function expectPlacedByKeys(partitions: number): Promise<void> {
   expect(expected).not.toEqual(NAMES.map((name) => partitionOfKey(name, partitions)));
 }
 
-/** Makes payments, holds, adjustments, reversals and transactions among accounts with tight limits, so that their order matters. */
+/**
+ * Makes payments, holds, adjustments, reversals and transactions among accounts with tight limits, so that their order
+ * matters.
+ */
 async function write(random: SeededRandom, caller: number, sent: [TransferInput, string][]): Promise<void> {
   const draw = (id: string): TransferInput => {
     const payer = random.below(NAMES.length);
@@ -86,6 +89,29 @@ async function write(random: SeededRandom, caller: number, sent: [TransferInput,
   }
 }
 
+/**
+ * Empties the first source of a send by a transaction that is still in flight, so that the send uses its second source. The
+ * replay completes that transaction after the send.
+ */
+async function sendDuringTransaction(round: number): Promise<void> {
+  const [first, second, payee] = ['first', 'second', 'payee'].map((role) => `{shop-0}:${role}-${round}`);
+  const outside = NAMES.find((name) => partitionOfKey(placementKeyOf(name), 3) !== partitionOfKey('shop-0', 3))!;
+  await client.openAccounts([first, second, payee, `${outside}-${round}`].map((name) => ({ name, ledger: 'USD' })));
+  for (const creditAccount of [first, second])
+    await client.transfer({ debitAccount: 'bank', creditAccount, amount: '5' });
+  const [, sent] = await Promise.all([
+    client.transaction({
+      transfers: ['2', '3'].map((amount) => ({ debitAccount: first, creditAccount: `${outside}-${round}`, amount })),
+    }),
+    client.send({
+      from: [{ account: first }, { account: second }],
+      amount: '5',
+      to: [{ account: payee, share: '100%' }],
+    }),
+  ]);
+  expect(sent.result).toBe('ok');
+}
+
 test('a ledger with three partitions, placement keys, holds and reversals becomes one with two', async () => {
   const seed = testSeed('LEDGER_SEED');
   const limits = { ledger: 'USD', minBalance: '-10', maxBalance: '10' };
@@ -104,6 +130,7 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   expect((await client.transaction(SALE)).result).toBe('ok');
   for (const send of SENDS) expect((await client.send(send)).result).toBe('ok');
   expect((await client.transaction(CAPTURE)).result).toBe('ok');
+  for (let round = 0; round < 5; round++) await sendDuringTransaction(round);
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
   const balances = async (): Promise<string[][]> =>

@@ -11,7 +11,7 @@ import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { SingleNodePort } from '../support/single-node-port';
 
 const DEADLINE_MS = 20_000;
-const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
+const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined };
 
 /** A record that is kept from being committed. */
 export interface HeldRecord {
@@ -24,6 +24,8 @@ export interface HeldRecord {
 export class InMemoryPartitions {
   readonly groups: readonly SingleNodePort[];
   readonly ledger: PartitionedLedger;
+  /** What the drivers have logged as errors. A driver retries after an error, so the results alone would hide it. */
+  readonly errors: unknown[] = [];
   private readonly drivers: CrossTransferDriver[];
 
   constructor(partitionCount: number, rulesVersion?: number) {
@@ -99,7 +101,7 @@ export class InMemoryPartitions {
       partitionAt: (other) => partitionOf(groups[other]!),
       isLeader: () => true,
       time,
-      events: QUIET,
+      events: { ...QUIET, error: (fields) => this.errors.push(fields) },
     });
   }
 

@@ -39,7 +39,10 @@ beforeEach(async () => {
   await partitions.submit(...[...'abcdefgh'].map((to) => pay(`fund ${to}`, 'bank', to, '100')));
 });
 
-afterEach(() => partitions.stop());
+afterEach(() => {
+  partitions.stop();
+  expect(partitions.errors).toEqual([]);
+});
 
 function pay(id: string, from: string, to: string, amount = '1', ledger = ''): Command {
   return transfer({ id, from, to, amount, ledger });

@@ -6,7 +6,7 @@ import { encodePackedRows } from '../../support/record-bytes';
 import { type SeededRandom } from '../../support/seeded-random';
 import { type Tenant, TENANTS } from './tenant-cluster';
 
-const [PENDING, POST, VOID] = [1, 2, 3];
+const [PENDING, POST, VOID, ADJUST] = [1, 2, 3, 5];
 
 /** The policy occasionally gives the other tenant access to a tenant's shops, but never to its vaults. */
 export const shopsOf = (tenant: Tenant): string[] => [1, 2, 3].map((n) => `${tenant}:shop-${n}`);
@@ -114,6 +114,7 @@ export class TenantRequests {
       { id, reverses: to, amount: '0.01' },
       { id, kind: POST, pending_id: to },
       { id, kind: VOID, pending_id: to },
+      { id, kind: ADJUST, pending_id: to, amount: this.pick(['1', '9']) },
     ]);
   }
 }
