@@ -19,7 +19,9 @@ const BATCH = 8_000;
 /** Of each batch of transfers, this many are orders with their own ids and labels. */
 const ORDERS_PER_BATCH = 240;
 const BUYERS_PER_SELLER = 9;
-/** The share of the accounts that is active at one time, and the last share of the history, in which all of them are. */
+/**
+ * The share of the accounts that is active at one time, and the last share of the history, in which all of them are.
+ */
 const ACTIVE_SHARE = 0.02;
 const LAST_SHARE = 0.05;
 const DAY_MICROS = 86_400_000_000;

@@ -5,12 +5,17 @@ import { type ClusterShape, type Mix, type MixResult, type NodeCost, Partitioned
 
 export interface PartitionCostOptions extends Rounds {
   readonly partitions: number;
-  /** Size of the larger cluster, which has as many partitions as nodes, each on three of them. With 0, it is left out. */
+  /**
+   * Size of the larger cluster, which has as many partitions as nodes, each on three of them. With 0, it is left out.
+   */
   readonly wideNodes: number;
 }
 
 const ACCOUNTS = 1_000;
-/** V8 is still optimizing the code of a node until about this many transfers have been made for each node of its cluster. */
+/**
+ * V8 is still optimizing the code of a node until about this many transfers have been made for each node of its
+ * cluster.
+ */
 const WARM_UP_TRANSFERS_PER_NODE = 200_000;
 const MAX_WARM_UP_ROUNDS = 30;
 const IN_FLIGHT = 4_096;
@@ -136,8 +141,8 @@ async function warmUp(cluster: PartitionedCluster, mix: Mix, { seconds, signal }
 }
 
 /**
- * Returns each node's median over the rounds. The highest value of each round would favour small clusters, because among
- * more nodes, one is more likely to be collecting garbage or compiling.
+ * Returns each node's median over the rounds. The highest value of each round would favour small clusters, because
+ * among more nodes, one is more likely to be collecting garbage or compiling.
  */
 function costsOfNodes(results: Results, cost: keyof NodeCost): number[] {
   return results[0]?.nodes.map((_, node) => medianOf(results.map(({ nodes }) => nodes[node]![cost]))) ?? [Number.NaN];

@@ -172,8 +172,8 @@ export class Directory {
   }
 
   /**
-   * Returns the connection to the leader of the cluster or of a ledger partition, or undefined if the leader is unknown or
-   * has recently failed.
+   * Returns the connection to the leader of the cluster or of a ledger partition, or undefined if the leader is unknown
+   * or has recently failed.
    */
   leader(partition = 0): ServerConnection | undefined {
     const address = partition === 0 ? this.leaderAddress : this.partitionLeaders[partition];

@@ -285,7 +285,8 @@ export class LedgerClient {
   }
 
   /**
-   * Posts `amount` of a hold, or the whole hold if `amount` is omitted. Any remainder is released, unless `keepRest` is set.
+   * Posts `amount` of a hold, or the whole hold if `amount` is omitted. Any remainder is released, unless `keepRest` is
+   * set.
    *
    * @example
    * await client.post('order-7', { id: 'ship-7', amount: '3' });

@@ -1,6 +1,6 @@
 /**
- * The client's arguments and results. Amounts are decimal strings; offsets and times (microseconds since the Unix epoch)
- * are safe integers. The types for operators are in cluster-calls.ts.
+ * The client's arguments and results. Amounts are decimal strings; offsets and times (microseconds since the Unix
+ * epoch) are safe integers. The types for operators are in cluster-calls.ts.
  */
 
 /**

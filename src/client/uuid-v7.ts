@@ -1,6 +1,6 @@
 /**
- * UUIDs of version 7 (RFC 9562, 5.7): 48 bits of milliseconds, then 74 random bits. A transfer without an id gets one before
- * its first attempt, so that retries have the same id.
+ * UUIDs of version 7 (RFC 9562, 5.7): 48 bits of milliseconds, then 74 random bits. A transfer without an id gets one
+ * before its first attempt, so that retries have the same id.
  */
 import { randomFillSync } from 'node:crypto';
 import { formatUuid } from '../ledger/commands/identifiers';

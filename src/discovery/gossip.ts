@@ -71,7 +71,9 @@ export class Gossip extends EventEmitter<GossipEvents> {
   private readonly introducedPeers = new Set<string>();
   private departure: Promise<void> | undefined;
 
-  /** Binds, starts probing, and looks for the cluster in the background. Rejects if an option or the address is invalid. */
+  /**
+   * Binds, starts probing, and looks for the cluster in the background. Rejects if an option or the address is invalid.
+   */
   static async start(options: GossipOptions): Promise<Gossip> {
     const bindAddress = checkedBindAddress(options);
     const drops = new DropCounter(options.log, options.clock);

@@ -18,8 +18,8 @@ export class KeyringError extends Error {
  * every key is tried to decrypt. Replacing a key without interruption takes three steps, each done on all nodes with a
  * rolling restart: add the new key in second place, move the new key to first place, and remove the old key.
  *
- * The file has one key per line: 32 bytes in base64 (`openssl rand -base64 32`). Empty lines and lines that start with `#` are
- * ignored.
+ * The file has one key per line: 32 bytes in base64 (`openssl rand -base64 32`). Empty lines and lines that start with
+ * `#` are ignored.
  */
 export class Keyring {
   private readonly keys: readonly Buffer[];

@@ -256,7 +256,10 @@ export class LedgerMachine implements StateMachine {
     return this.state.periodMovements();
   }
 
-  /** Root of the tree over all applied entries, in hexadecimal. Nodes that have applied the same entries have the same root. */
+  /**
+   * Root of the tree over all applied entries, in hexadecimal. Nodes that have applied the same entries have the same
+   * root.
+   */
   get logTreeRoot(): string {
     return this.currentTree.tree.root().toString('hex');
   }

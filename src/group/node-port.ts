@@ -320,8 +320,8 @@ export interface GroupPort {
    */
   withReplica?<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T>;
   /**
-   * Whether the partition's accounts had the same settings at its latest report as when its next offset was `nextOffset`.
-   * Returns false if there is no recent report. Only partitions on other nodes support this.
+   * Whether the partition's accounts had the same settings at its latest report as when its next offset was
+   * `nextOffset`. Returns false if there is no recent report. Only partitions on other nodes support this.
    */
   hasSameAccountsAs?(nextOffset: number): boolean;
 

@@ -88,8 +88,8 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Stores the ids that pass the Bloom filter in `idsPassingBloom` and returns their count. The loop has no branches, so that
-   * the CPU can overlap the memory reads.
+   * Stores the ids that pass the Bloom filter in `idsPassingBloom` and returns their count. The loop has no branches,
+   * so that the CPU can overlap the memory reads.
    */
   private applyBloomFilter(hashes: IdHashes, from: number, count: number): number {
     const { bloomBits, shift } = this;
@@ -105,8 +105,8 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Looks up the buckets of the ids in `idsPassingBloom` and loads each bucket's first entries into the CPU cache. A filter
-   * does not fit in the cache, and short loops let the cache misses overlap.
+   * Looks up the buckets of the ids in `idsPassingBloom` and loads each bucket's first entries into the CPU cache. A
+   * filter does not fit in the cache, and short loops let the cache misses overlap.
    */
   private prefetch(hashes: IdHashes, passedCount: number): void {
     const { starts, remainders, shift } = this;

@@ -64,8 +64,8 @@ export interface LedgerBatch {
 }
 
 /**
- * Commands that can be undone and are therefore allowed in a dry run. Transfers, and the start, reserve and decide steps of
- * cross-partition transfers, are allowed too but are not listed here.
+ * Commands that can be undone and are therefore allowed in a dry run. Transfers, and the start, reserve and decide
+ * steps of cross-partition transfers, are allowed too but are not listed here.
  */
 const UNDOABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',

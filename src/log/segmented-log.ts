@@ -31,8 +31,8 @@ export interface SegmentedLogOptions {
    */
   readonly usedBeforeNext?: number;
   /**
-   * While most bytes are written in flushes of at least this size, the next segment is not filled with zeros in advance.
-   * See `SegmentFiles.prepareSpare`.
+   * While most bytes are written in flushes of at least this size, the next segment is not filled with zeros in
+   * advance. See `SegmentFiles.prepareSpare`.
    */
   readonly largeFlushBytes?: number;
   /** The newest batches are kept in memory up to this size. Batches that are not written yet are always kept. */

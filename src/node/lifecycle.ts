@@ -14,8 +14,8 @@ export class Lifecycle {
   constructor(private readonly events: EventLog) {}
 
   /**
-   * Registers a part that has just started. If everything was stopped meanwhile, this stops the part and throws, so that no other
-   * part is started.
+   * Registers a part that has just started. If everything was stopped meanwhile, this stops the part and throws, so
+   * that no other part is started.
    */
   started(name: string, stop: () => Promise<void> | void): void {
     const part = { name, stop };

@@ -203,7 +203,9 @@ export class NodeMetrics {
     this.add(name, help, [label], () => Array.from(read(), ([key, count]) => [{ [label]: key }, count]));
   }
 
-  /** Adds a metric whose samples are read at each scrape. By Prometheus convention, a counter's name ends in `_total`. */
+  /**
+   * Adds a metric whose samples are read at each scrape. By Prometheus convention, a counter's name ends in `_total`.
+   */
   private add(name: string, help: string, labelNames: readonly string[], read: () => readonly Sample[]): void {
     const collect = (): void => {
       // Drop the samples of the previous scrape. For a metric without labels, `reset` leaves a sample with the value

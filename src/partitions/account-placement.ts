@@ -25,8 +25,8 @@ export interface Placement {
 export const SINGLE_PARTITION: Placement = { partitions: 1, hasKeys: false };
 
 /**
- * Returns the part of an account's name that selects its partition in a cluster with `--placement-keys`: the text between
- * the first `{` and the next `}`. If there is no such text, it returns the whole name.
+ * Returns the part of an account's name that selects its partition in a cluster with `--placement-keys`: the text
+ * between the first `{` and the next `}`. If there is no such text, it returns the whole name.
  *
  * @example
  * const partition = partitionOfKey(placementKeyOf('{shop-7}:cash'), 4);

@@ -1,7 +1,7 @@
 /**
- * Keeps a refused transfer, transaction or send from opening accounts. The steps of a cross-partition transfer open a new
- * account before all other checks are done, and an account cannot be removed. So such a write is first tried in a dry
- * run. If that refuses it, only the refusal is written.
+ * Keeps a refused transfer, transaction or send from opening accounts. The steps of a cross-partition transfer open a
+ * new account before all other checks are done, and an account cannot be removed. So such a write is first tried in a
+ * dry run. If that refuses it, only the refusal is written.
  */
 import { NodeError } from '../errors/node-error';
 import { type AccountRef, type StartCrossTransferCommand } from '../ledger/commands/commands';
@@ -39,8 +39,8 @@ const NO_CAUSE_OF_REFUSAL: ReadonlySet<ResultCode> = new Set([
 /** Checks the rounds of one call. */
 export class ForeseenRefusals {
   /**
-   * The number of units in the next dry run. A dry run is only useful up to the first change between accepted and refused
-   * units, so this follows the number of units that the previous one could use.
+   * The number of units in the next dry run. A dry run is only useful up to the first change between accepted and
+   * refused units, so this follows the number of units that the previous one could use.
    */
   private maxUnits = MAX_TRANSFERS;
   /** Set once a dry run has failed. The later rounds of the call then don't wait for another one. */
@@ -51,7 +51,9 @@ export class ForeseenRefusals {
     private readonly ledger: Pick<Ledger, 'read' | 'dryRun'>,
   ) {}
 
-  /** Returns the first units of the round, at least one. Those that will be refused have the routes of their refusal. */
+  /**
+   * Returns the first units of the round, at least one. Those that will be refused have the routes of their refusal.
+   */
   async check(round: readonly RoutedUnit[], deadlineMs: number): Promise<readonly RoutedUnit[]> {
     const first = this.isUnavailable ? -1 : round.findIndex(opensEarly);
     if (first !== 0) return first < 0 ? round : round.slice(0, first);

@@ -16,7 +16,10 @@ export function isCopiedToPartitions(kind: Command['kind']): boolean {
   return kind === 'create_ledger' || kind === 'set_chart' || kind === 'close_period';
 }
 
-/** Whether partition 0 has a ledger, a chart or a closed period that the given partition lacks, as far as this node knows. */
+/**
+ * Whether partition 0 has a ledger, a chart or a closed period that the given partition lacks, as far as this node
+ * knows.
+ */
 export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReader): boolean {
   return (
     partition.ledgers().length < partitionZero.ledgers().length ||

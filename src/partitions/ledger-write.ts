@@ -1,4 +1,6 @@
-/** The write path of the ledger: routes the commands of a call, encodes them once, and commits them in their partitions. */
+/**
+ * The write path of the ledger: routes the commands of a call, encodes them once, and commits them in their partitions.
+ */
 import { NodeError } from '../errors/node-error';
 import { type Committed, type GroupPosition, type SubmitRequest } from '../group/node-port';
 import { decodeCommands, encodeCommands } from '../ledger/commands/command-codec';

@@ -1,4 +1,6 @@
-/** Chooses the protocol of a transaction that spans partitions (see cross/cross-transfer.ts), and builds its records. */
+/**
+ * Chooses the protocol of a transaction that spans partitions (see cross/cross-transfer.ts), and builds its records.
+ */
 import { encodeTransfer } from '../ledger/commands/command-codec';
 import {
   type CrossTransferRequest,

@@ -74,7 +74,9 @@ function nextMultiple(after: number, ms: number): number {
 /** The maintenance timers of this process. They do not keep the process alive. */
 export const maintenanceTimers = new MaintenanceTimers(() => performance.now(), systemScheduleOnce);
 
-/** Runs an asynchronous task periodically, but never twice at once. The task must not reject. Returns a stop function. */
+/**
+ * Runs an asynchronous task periodically, but never twice at once. The task must not reject. Returns a stop function.
+ */
 export function repeatWithoutOverlap(ms: number, task: () => Promise<unknown>): () => void {
   let running: Promise<unknown> | undefined;
   return maintenanceTimers.every(ms, () => {

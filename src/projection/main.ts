@@ -119,7 +119,9 @@ interface PartitionProjection {
   readonly run: (signal: AbortSignal) => Promise<void>;
 }
 
-/** @param onStarted called with each status that the projector reports after its start, whether that succeeded or not */
+/**
+ * @param onStarted called with each status that the projector reports after its start, whether that succeeded or not
+ */
 function partitionProjection(
   config: ProjectionConfig,
   link: NodeLink,

@@ -180,7 +180,10 @@ function recordOfExcerpt({ batch, record, outcomes, path, head }: TransferProof)
   return loggedRecord;
 }
 
-/** Returns the published key of the node that claims to have signed a head or a seal. Throws ProofError if there is none. */
+/**
+ * Returns the published key of the node that claims to have signed a head or a seal. Throws ProofError if there is
+ * none.
+ */
 export function publishedKeyOf(
   signed: Pick<SignedHead, 'clusterId' | 'nodeId'>,
   { clusterId, keys }: PublishedKeys,

@@ -10,7 +10,9 @@ export interface AccessState {
   isSecured(): boolean;
   /** The term in which this node leads the group, or 0 if this node is not the leader. */
   leaderTerm(): number;
-  /** Resolves once this node has applied everything that was committed before the call. Throws or rejects if it cannot. */
+  /**
+   * Resolves once this node has applied everything that was committed before the call. Throws or rejects if it cannot.
+   */
   catchUp(timeoutMs: number): Promise<void>;
 }
 
@@ -48,7 +50,10 @@ export class PolicyFreshness {
     return this.pendingCatchUp;
   }
 
-  /** See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their order. */
+  /**
+   * See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their
+   * order.
+   */
   confirm(timeoutMs: number): Promise<void> | undefined {
     const { lastConfirmation } = this;
     const ownCatchUp = this.isCurrent() ? undefined : this.catchUp(timeoutMs);

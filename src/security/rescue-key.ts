@@ -1,4 +1,6 @@
-/** The key in `--rescue-key-file`, with which an operator who is locked out can administer the cluster through one node. */
+/**
+ * The key in `--rescue-key-file`, with which an operator who is locked out can administer the cluster through one node.
+ */
 import { timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { StartupError } from '../platform/startup-error';

@@ -1,4 +1,7 @@
-/** Charts, totals, reports, journals, closes and reconciliation on real nodes. The tests of one cluster build on each other. */
+/**
+ * Charts, totals, reports, journals, closes and reconciliation on real nodes. The tests of one cluster build on each
+ * other.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

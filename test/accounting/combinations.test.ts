@@ -1,6 +1,6 @@
 /**
- * Sends, refunds, labels, accounting and reconciliation with two tenants and four partitions, through a follower that lags
- * or is starting. The tests build on each other.
+ * Sends, refunds, labels, accounting and reconciliation with two tenants and four partitions, through a follower that
+ * lags or is starting. The tests build on each other.
  */
 import { randomUUID } from 'node:crypto';
 import { type NodeProcess } from '../../src/bench/node-process';

@@ -87,8 +87,9 @@ export class PeriodDrawer {
   }
 
   /**
-   * Draws a payment or a hold that is likely to succeed, and changes that fit it. Most random changes are refused before
-   * their time is checked. The changes are drawn lazily, so that they can be dated around a close that comes between.
+   * Draws a payment or a hold that is likely to succeed, and changes that fit it. Most random changes are refused
+   * before their time is checked. The changes are drawn lazily, so that they can be dated around a close that comes
+   * between.
    */
   withChanges(): { readonly original: TransferCommand; readonly change: () => ReferringCommand } {
     const { flows, random } = this;

@@ -1,4 +1,6 @@
-/** The direct path for plain transfers must write the same records as the general one, and decline what that refuses. */
+/**
+ * The direct path for plain transfers must write the same records as the general one, and decline what that refuses.
+ */
 import fc from 'fast-check';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { encodeRecords, encodeValues, RecordType } from '../../src/log/chunk';

@@ -1,4 +1,6 @@
-/** Restores from archives that nodes in this process have written, with settings that the command line does not have. */
+/**
+ * Restores from archives that nodes in this process have written, with settings that the command line does not have.
+ */
 import {
   cpSync,
   existsSync,

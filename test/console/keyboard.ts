@@ -1,4 +1,6 @@
-/** Operates the page as a user without a mouse does. Unlike Playwright's `press` and `fill`, this never sets the focus. */
+/**
+ * Operates the page as a user without a mouse does. Unlike Playwright's `press` and `fill`, this never sets the focus.
+ */
 import { type Locator } from 'playwright-core';
 
 const MAX_TABS = 200;

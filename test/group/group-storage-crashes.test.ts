@@ -28,7 +28,9 @@ async function leaderSnapshot(reference: Reference, shared: number, more: number
   return snapshot;
 }
 
-/** A node that has three entries, two of them acknowledged, and is told to install the snapshot of a leader at entry 8. */
+/**
+ * A node that has three entries, two of them acknowledged, and is told to install the snapshot of a leader at entry 8.
+ */
 function installation(run: (kit: StorageKit, reference: Reference, snapshot: Snapshot) => Promise<void>): Scenario {
   let snapshot: Snapshot;
   return {

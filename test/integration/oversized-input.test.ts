@@ -1,6 +1,7 @@
 /**
- * Sends oversized input to every field of every call of a node with a heap of 512 MB. Each request is refused, and another caller
- * is served at the same time. The tables come from the .proto files and the OpenAPI document, so they cover new fields too.
+ * Sends oversized input to every field of every call of a node with a heap of 512 MB. Each request is refused, and
+ * another caller is served at the same time. The tables come from the .proto files and the OpenAPI document, so they
+ * cover new fields too.
  */
 import { randomUUID } from 'node:crypto';
 import { Agent, request as httpRequest } from 'node:http';

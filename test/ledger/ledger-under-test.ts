@@ -228,7 +228,9 @@ export class LedgerUnderTest {
     this.state.switchRules(rules);
   }
 
-  /** A ledger `USD` of scale 2, a funding account `bank` without a lower limit, and empty accounts of the given names. */
+  /**
+   * A ledger `USD` of scale 2, a funding account `bank` without a lower limit, and empty accounts of the given names.
+   */
   static withAccounts(...names: string[]): LedgerUnderTest {
     const ledger = new LedgerUnderTest();
     ledger.do(createLedger('USD'), openAccount('bank', { min: 'none' }), ...names.map((name) => openAccount(name)));

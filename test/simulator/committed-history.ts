@@ -16,7 +16,9 @@ import type { SimNode } from './sim-node';
 import { decidedAt } from './sim-rules';
 import { violated } from './violation';
 
-/** Checking all invariants of a state takes time in proportion to its transfers, so it is not done after every batch. */
+/**
+ * Checking all invariants of a state takes time in proportion to its transfers, so it is not done after every batch.
+ */
 const INVARIANT_INTERVAL = 16;
 /**
  * Hashing a state is also expensive. A state that has diverged stays diverged, so it is still detected a few batches

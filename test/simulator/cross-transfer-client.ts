@@ -25,7 +25,10 @@ export interface CrossTransferClientWorld {
   readonly history: CrossTransferHistory;
 }
 
-/** A client that makes transfers, holds, posts, voids, adjustments, reversals and transactions, most of them across partitions. */
+/**
+ * A client that makes transfers, holds, posts, voids, adjustments, reversals and transactions, most of them across
+ * partitions.
+ */
 export class CrossTransferClient {
   private ids = 0;
 

@@ -26,7 +26,9 @@ const RECENT = 30;
 const MAX_TIMEOUT_MS = 2_000;
 const OPENING_TRIES = 10;
 
-/** A client that makes, posts and voids holds, makes reversals, transactions and sends, and closes and reopens accounts. */
+/**
+ * A client that makes, posts and voids holds, makes reversals, transactions and sends, and closes and reopens accounts.
+ */
 export class KindsClient {
   readonly history = new KindsHistory();
   private ids = 0;

@@ -13,8 +13,8 @@ const USUAL_CHANCES = [0, 0.05, 0.3] as const;
 export type StepPort = Pick<GroupPort, 'submit' | 'reader'>;
 
 /**
- * Makes the steps of cross-partition transfers arrive late, twice and out of order. A slow link or a paused former leader does
- * the same, but too rarely to test the rule that such steps change nothing.
+ * Makes the steps of cross-partition transfers arrive late, twice and out of order. A slow link or a paused former
+ * leader does the same, but too rarely to test the rule that such steps change nothing.
  */
 export class LateSteps extends FaultInjector {
   private active = false;

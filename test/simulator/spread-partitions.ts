@@ -25,8 +25,8 @@ export async function setReplication({ nodes, requests }: Simulation, replicas: 
 }
 
 /**
- * Whether every partition other than 0 has three voters among the serving machines, is open on no others, and no machine
- * has two partitions more than another.
+ * Whether every partition other than 0 has three voters among the serving machines, is open on no others, and no
+ * machine has two partitions more than another.
  */
 export function isSpreadEvenly({ nodes, partitions }: Simulation): boolean {
   const serving = nodes.filter(({ duty }) => duty === 'serving');

@@ -10,8 +10,8 @@ type Posted = Pick<Totals, 'debitsPosted' | 'creditsPosted'>;
 
 /**
  * Checks concurrent linearizable reads of accounts that exchange money only with each other. Posted totals never
- * decrease, so a read must show at least what was acknowledged or read before it began. A read of all accounts must also
- * show every transfer on both of its accounts or on neither.
+ * decrease, so a read must show at least what was acknowledged or read before it began. A read of all accounts must
+ * also show every transfer on both of its accounts or on neither.
  */
 export class BalanceReads {
   private readonly acknowledged = new Map<string, Posted>();
@@ -26,7 +26,10 @@ export class BalanceReads {
     this.acknowledged.set(payee, { ...paid, creditsPosted: paid.creditsPosted + moved });
   }
 
-  /** Call this before a read is sent. The function that it returns takes the answer, and describes what is wrong with it. */
+  /**
+   * Call this before a read is sent. The function that it returns takes the answer, and describes what is wrong with
+   * it.
+   */
   begin(): (answer: ReadonlyMap<string, Totals>) => string | undefined {
     const floors = { 'was acknowledged': new Map(this.acknowledged), 'an earlier read showed': new Map(this.seen) };
     return (answer) => {

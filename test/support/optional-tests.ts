@@ -1,6 +1,7 @@
 /**
  * Tests that need something which a machine may lack, such as a program or root's permission to mount a disk. They are
- * reported as skipped there, and CI fails on any skipped test. The lint rule `house/no-skipped-tests` allows skips only here.
+ * reported as skipped there, and CI fails on any skipped test. The lint rule `house/no-skipped-tests` allows skips only
+ * here.
  */
 import { spawnSync } from 'node:child_process';
 

@@ -1,6 +1,7 @@
 /**
- * Freezes the public surface. Each file in released/ lists facts that programs rely on, one per line. A later version may add
- * to the surface, but every listed fact must still hold. For a release, run this file with RECORD_SURFACE=1 to add the new facts.
+ * Freezes the public surface. Each file in released/ lists facts that programs rely on, one per line. A later version
+ * may add to the surface, but every listed fact must still hold. For a release, run this file with RECORD_SURFACE=1 to
+ * add the new facts.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

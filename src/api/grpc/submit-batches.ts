@@ -1,6 +1,6 @@
 /**
- * `ledger.v1.Ledger.SubmitBatches`, the bulk path: several batches in flight, answered in order. Packed rows go into the log as
- * the bytes that were received. A failed batch gets an error response, and the stream goes on.
+ * `ledger.v1.Ledger.SubmitBatches`, the bulk path: several batches in flight, answered in order. Packed rows go into
+ * the log as the bytes that were received. A failed batch gets an error response, and the stream goes on.
  */
 import { type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
 import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';

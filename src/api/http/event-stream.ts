@@ -1,6 +1,6 @@
 /**
- * Server-sent events (HTML Living Standard, 9.2). Comments keep the connection alive through proxies; a reader that accepts
- * nothing for a minute is disconnected.
+ * Server-sent events (HTML Living Standard, 9.2). Comments keep the connection alive through proxies; a reader that
+ * accepts nothing for a minute is disconnected.
  */
 import { type ServerResponse } from 'node:http';
 import { waitForDrain } from './streamed-reply';

@@ -56,7 +56,10 @@ export class LimitedRequest implements LeaseHolder {
     return { access, lease: this.lease };
   }
 
-  /** Reads the body of an admitted request once there is space for it. Rejects like `readBody`, or with RESOURCE_EXHAUSTED. */
+  /**
+   * Reads the body of an admitted request once there is space for it. Rejects like `readBody`, or with
+   * RESOURCE_EXHAUSTED.
+   */
   async readBody(lease: Lease, maxBytes: number): Promise<Buffer> {
     const bytes = this.bodyBytes ?? maxBytes;
     if (bytes === 0) return NO_BODY;

@@ -36,8 +36,8 @@ export interface RequestBody<Body> {
   readonly schema: z.ZodType;
   readonly options: BodyOptions<string>;
   /**
-   * Validates an object. Unknown fields are refused, so that a misspelled field is not treated as absent. Null counts as
-   * absent unless the field is nullable.
+   * Validates an object. Unknown fields are refused, so that a misspelled field is not treated as absent. Null counts
+   * as absent unless the field is nullable.
    *
    * @param where location of the object for the error message, such as `in transfers[1]`
    */

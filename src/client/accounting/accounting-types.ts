@@ -1,4 +1,6 @@
-/** Arguments and results of `client.accounting`. Amounts are decimals, and times are microseconds since the Unix epoch. */
+/**
+ * Arguments and results of `client.accounting`. Amounts are decimals, and times are microseconds since the Unix epoch.
+ */
 import { type AccountType } from '../../ledger/accounting/chart';
 import { type SignedSeal } from '../../proof/balance-proof';
 import { type CallOptions, type PointInTime, type ReadOptions, type TimeBasis } from '../types';

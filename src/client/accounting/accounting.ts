@@ -41,7 +41,10 @@ interface AccountingHost {
   readonly timed: <T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions) => Timed<T>;
 }
 
-/** Charts of accounts, totals, reports, closed periods, reconciliation and journals. Get it as `client.accounting`. See docs/accounting.md. */
+/**
+ * Charts of accounts, totals, reports, closed periods, reconciliation and journals. Get it as `client.accounting`. See
+ * docs/accounting.md.
+ */
 export class Accounting {
   /** @internal */
   constructor(private readonly host: AccountingHost) {}

@@ -22,8 +22,8 @@ const PARTITION_BATCHES_IN_FLIGHT = 1;
 /** The number of recent transfers from which the share of cross-partition transfers is estimated. */
 const SHARE_WINDOW = 256;
 /**
- * Above this share of cross-partition transfers, the local ones join their batches. Batches of their own would be so small
- * that their commits would slow down all transfers.
+ * Above this share of cross-partition transfers, the local ones join their batches. Batches of their own would be so
+ * small that their commits would slow down all transfers.
  */
 const MAX_SHARE_FOR_SEPARATE_BATCHES = 0.5;
 
@@ -35,8 +35,8 @@ interface PartitionBatcher {
 /**
  * Batches transfers for the leader of the cluster. If the partitions of the ledger are on different nodes, transfers
  * are batched for the leader of the payer's partition instead, so that no node has to forward them. While most
- * transfers are local, cross-partition transfers then have batches of their own. They take three commits, and a batch is answered only when all of its
- * transfers are done.
+ * transfers are local, cross-partition transfers then have batches of their own. They take three commits, and a batch
+ * is answered only when all of its transfers are done.
  */
 export class PartitionBatchers {
   private readonly main: PartitionBatcher;

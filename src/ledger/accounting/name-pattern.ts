@@ -1,4 +1,6 @@
-/** Patterns of account names, such as `sellers:*:payable`. A `*` matches exactly one non-empty segment between colons. */
+/**
+ * Patterns of account names, such as `sellers:*:payable`. A `*` matches exactly one non-empty segment between colons.
+ */
 import { NAME_MAX_BYTES } from '../commands/identifiers';
 
 export const SEPARATOR = ':';

@@ -1,4 +1,6 @@
-/** Sums the stored transfers by closed period, so that `ledger-node verify` can recompute seals without the projection. */
+/**
+ * Sums the stored transfers by closed period, so that `ledger-node verify` can recompute seals without the projection.
+ */
 import { lastIndexWhere } from '../../log/binary-search';
 import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { type Tables } from '../tables/tables';

@@ -73,7 +73,9 @@ export class CanonicalReader {
     return 0;
   }
 
-  /** Reads the position of a bytes field into `range`. If another field is next, returns false and empties the range. */
+  /**
+   * Reads the position of a bytes field into `range`. If another field is next, returns false and empties the range.
+   */
   range(field: number, range: ByteRange): boolean {
     const before = this.at;
     const length = this.varint() === field * 8 + WireType.BYTES ? this.varint() : 0;

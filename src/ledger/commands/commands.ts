@@ -340,8 +340,8 @@ export interface StartCrossTransferCommand {
    */
   readonly isOrdered?: boolean | undefined;
   /**
-   * A tentative transfer starts only if it is accepted and opens no account. Otherwise nothing changes, and its result is
-   * RECORD_UNUSED.
+   * A tentative transfer starts only if it is accepted and opens no account. Otherwise nothing changes, and its result
+   * is RECORD_UNUSED.
    */
   readonly isTentative?: boolean | undefined;
   /**
@@ -376,8 +376,8 @@ export interface StartCrossTransferCommand {
    */
   readonly payeeLedger?: number | undefined;
   /**
-   * For an adjustment with `isLocal`: the amount that earlier transfers of the transaction take from the payee, in minor
-   * units. Any other transfer carries this amount in its `reserve_crossing` record.
+   * For an adjustment with `isLocal`: the amount that earlier transfers of the transaction take from the payee, in
+   * minor units. Any other transfer carries this amount in its `reserve_crossing` record.
    */
   readonly payeeAllowance?: bigint | undefined;
   /** If `payeeRefusal` is CONDITION_FAILED: the number of the condition. */
@@ -470,7 +470,10 @@ export interface ResolveCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'resolve_crossing';
   /** Offset in the payer's partition at which the pending transfer started. */
   readonly hold: number;
-  /** Amount to post, in minor units. The remainder is released, so 0 releases the whole hold. If the hold stays open, this is the amount of the post, void or adjustment. */
+  /**
+   * Amount to post, in minor units. The remainder is released, so 0 releases the whole hold. If the hold stays open,
+   * this is the amount of the post, void or adjustment.
+   */
   readonly amount: bigint;
   /** The post or void; undefined if the hold has expired. */
   readonly transfer: CrossTransferRequest | undefined;

@@ -11,8 +11,8 @@ import { type TransferId } from './identifiers';
 const LENGTH_BYTES = 4;
 const ID_WORDS = 4;
 /**
- * Maximum number of lookup keys per record: the transfer's own id, its transaction's id, the pending id, the id of the reversed transfer, and
- * the origin key of a reversed cross-partition transfer.
+ * Maximum number of lookup keys per record: the transfer's own id, its transaction's id, the pending id, the id of the
+ * reversed transfer, and the origin key of a reversed cross-partition transfer.
  */
 const MAX_IDS_PER_RECORD = 5;
 /** The commands, apart from transfers, that need an id lookup when they are applied. */

@@ -8,8 +8,8 @@ export const NAME_MAX_BYTES = 128;
 const PADDED_NAME_MAX_LENGTH = 4096;
 /**
  * Maximum length of a name before Unicode normalisation. NFC produces at least two UTF-8 bytes for every three UTF-16
- * code units of input, so text above this limit can never become a valid name. Such text is refused early, because normalising takes time quadratic in
- * the number of combining marks.
+ * code units of input, so text above this limit can never become a valid name. Such text is refused early, because
+ * normalising takes time quadratic in the number of combining marks.
  */
 const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
 
@@ -67,7 +67,9 @@ function parseHyphenatedUuid(text: string): Buffer | undefined {
   return bytes;
 }
 
-/** Parses the usual form of a UUID from ASCII bytes into `target`. Returns false for anything else, or a reserved UUID. */
+/**
+ * Parses the usual form of a UUID from ASCII bytes into `target`. Returns false for anything else, or a reserved UUID.
+ */
 export function readUuidBytes(source: Uint8Array, start: number, length: number, target: Uint8Array): boolean {
   if (length !== 36) return false;
   for (let i = 0, at = start; i < 16; i++, at += 2) {

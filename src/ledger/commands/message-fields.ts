@@ -132,7 +132,9 @@ export class MessageFields {
     this.used = used + ENTRIES_PER_FIELD;
   }
 
-  /** Returns the position of a field's last value, because in protobuf the last value wins. Negative if there is none. */
+  /**
+   * Returns the position of a field's last value, because in protobuf the last value wins. Negative if there is none.
+   */
   private find(field: number): number {
     if ((this.presentFields & (1 << field)) === 0) return -1;
     let at = this.used - ENTRIES_PER_FIELD;

@@ -1,6 +1,6 @@
 /**
- * Decodes the `start` and `reserve` steps of a standalone cross-partition transfer, which every replica applies for each
- * such transfer. A step with any other field or encoding is declined, and is left to the general decoder in
+ * Decodes the `start` and `reserve` steps of a standalone cross-partition transfer, which every replica applies for
+ * each such transfer. A step with any other field or encoding is declined, and is left to the general decoder in
  * command-codec.ts.
  */
 import { u128FromBytes } from './amounts';

@@ -122,9 +122,9 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * Only a change to a hold in a multi-payer transaction can start without an in-transit account. If the rules accept any
-   * other transfer here, the state has changed since the transfer was routed, so the sender has to route the transfer
-   * again.
+   * Only a change to a hold in a multi-payer transaction can start without an in-transit account. If the rules accept
+   * any other transfer here, the state has changed since the transfer was routed, so the sender has to route the
+   * transfer again.
    */
   private decideLocally(command: StartCommand, context: ApplyContext): ResultCode {
     const { fields, rules } = this;
@@ -448,7 +448,9 @@ export class CrossTransferPayerRules {
       tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(fields.transactionId));
   }
 
-  /** Lets a lookup of the current transfer's transaction find its row. Returns false if there is no such transaction. */
+  /**
+   * Lets a lookup of the current transfer's transaction find its row. Returns false if there is no such transaction.
+   */
   private addToTransaction(row: number): boolean {
     const { fields, tables } = this;
     const { group, groupIndex, groupSize } = fields;

@@ -23,8 +23,8 @@ export class HoldRules {
   ) {}
 
   /**
-   * Rule 4 for a transfer that posts, voids or adjusts a hold: finds the hold and puts its accounts and the amount into the
-   * plan.
+   * Rule 4 for a transfer that posts, voids or adjusts a hold: finds the hold and puts its accounts and the amount into
+   * the plan.
    */
   check(fields: TransferFields, plan: TransferPlan, time: number): ResultCode {
     const { accounts, holds, ledgers, transfers } = this.tables;

@@ -127,8 +127,8 @@ export class MultiPayerRules {
 
   /**
    * Writes the amount of a started transfer to the transfer's outcome. If a post or void specifies an amount, the
-   * outcome has the hold's amount instead, because the coordinator has to know how much is released. The same applies to
-   * an adjustment that is not an increase.
+   * outcome has the hold's amount instead, because the coordinator has to know how much is released. The same applies
+   * to an adjustment that is not an increase.
    */
   setStartedAmount({ kind, hold, moved }: OpenCrossTransfer, fields: TransferFields, context: ApplyContext): void {
     const reportsHold =

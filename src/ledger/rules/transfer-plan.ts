@@ -101,7 +101,9 @@ export class TransferPlan {
     return ResultCode.OK;
   }
 
-  /** Sets `moved` to the difference between `amount` and the amount on hold, and `detail` to whether the hold shrinks. */
+  /**
+   * Sets `moved` to the difference between `amount` and the amount on hold, and `detail` to whether the hold shrinks.
+   */
   adjustFrom(heldAmount: Uint32Array): void {
     const decreases = compare128(this.amount, 0, heldAmount, 0) < 0;
     copy128(this.moved, 0, decreases ? heldAmount : this.amount, 0);

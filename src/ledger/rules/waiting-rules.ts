@@ -130,8 +130,9 @@ export class WaitingRules {
   }
 
   /**
-   * Whether the transfer has a version condition that may or may not hold, depending on how the transfers in flight end.
-   * Each of them has added at most one to the version of its account, which is taken back if the transfer is refused.
+   * Whether the transfer has a version condition that may or may not hold, depending on how the transfers in flight
+   * end. Each of them has added at most one to the version of its account, which is taken back if the transfer is
+   * refused.
    */
   hasVersionInDoubt(fields: TransferFields): boolean {
     const { accounts } = this.tables;

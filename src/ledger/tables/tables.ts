@@ -97,8 +97,8 @@ export class Tables {
   /** Offset of the next record. */
   nextOffset = 0;
   /**
-   * No existing account's settings have changed since `nextOffset` had this value. It is not part of the state, so after
-   * a snapshot is restored, it may be higher than on other nodes.
+   * No existing account's settings have changed since `nextOffset` had this value. It is not part of the state, so
+   * after a snapshot is restored, it may be higher than on other nodes.
    */
   accountsChangedAt = 0;
   /** Time of the last batch, in microseconds since the Unix epoch; 0 before the first. */

@@ -153,8 +153,8 @@ export class LedGroups {
   }
 
   /**
-   * All nodes must choose the same leaders, or they would hand groups back and forth. Earlier releases cannot spread the
-   * ledger's partitions, so only the leaders of such partitions may be chosen differently from those releases.
+   * All nodes must choose the same leaders, or they would hand groups back and forth. Earlier releases cannot spread
+   * the ledger's partitions, so only the leaders of such partitions may be chosen differently from those releases.
    */
   private chooseLeaders(catalog: CatalogReader): ReadonlyMap<number, NodeId> {
     const mayLead = (group: number, id: NodeId): boolean => this.mayVote(group, id);

@@ -1,8 +1,8 @@
 import type { GossipMember } from '../../discovery/member';
 
 /**
- * Returns only the newest entry for each node id. Gossip identifies members by address, so a node that has moved is listed twice
- * until its old address fails.
+ * Returns only the newest entry for each node id. Gossip identifies members by address, so a node that has moved is
+ * listed twice until its old address fails.
  */
 export function newestMembers(members: readonly GossipMember[]): GossipMember[] {
   const newest = new Map<string, GossipMember>();

@@ -222,8 +222,9 @@ export class LedgerReplay {
   }
 
   /**
-   * Translates consumer positions to the new offsets. A consumer may receive some records again, but misses none. If the
-   * old ledger had several partitions, their records are now interleaved, so the consumer has to start from the beginning.
+   * Translates consumer positions to the new offsets. A consumer may receive some records again, but misses none. If
+   * the old ledger had several partitions, their records are now interleaved, so the consumer has to start from the
+   * beginning.
    */
   private translatePositions(command: CommitPositionsCommand): CommitPositionsCommand {
     if (command.stream !== '') return command;

@@ -20,7 +20,9 @@ export interface OldRecord {
   readonly send: readonly SplitCommand[] | undefined;
 }
 
-/** One partition of the ledger in the backup. It applies its log batch by batch, and hands out the records one by one. */
+/**
+ * One partition of the ledger in the backup. It applies its log batch by batch, and hands out the records one by one.
+ */
 export class OldPartition {
   /** The header of the batch that `next` belongs to; undefined at the end of the log. */
   header: BatchHeader | undefined;

@@ -58,7 +58,9 @@ interface CrossTransferDriverOptions {
 interface RunResults {
   /** The start offsets of the transfers. */
   readonly starts: readonly number[];
-  /** One outcome row for each transfer. Its result is TRANSFER_UNDER_WAY if another leader has finished the transfer. */
+  /**
+   * One outcome row for each transfer. Its result is TRANSFER_UNDER_WAY if another leader has finished the transfer.
+   */
   readonly outcomes: Buffer;
   /** The positions that include the transfers, in the payer's partition and in the others. */
   readonly index: number;
@@ -172,8 +174,8 @@ export class CrossTransferDriver implements SeenPartitions {
 
   /**
    * Starts driving the transfers that these outcomes report as in flight. Returns the positions of their outcome rows,
-   * grouped by the run (background task) that will complete the transfers. A transfer that has already finished has no run, so the
-   * caller has to resubmit that transfer to get the result.
+   * grouped by the run (background task) that will complete the transfers. A transfer that has already finished has no
+   * run, so the caller has to resubmit that transfer to get the result.
    */
   private runsOf(
     outcomes: Buffer,

@@ -77,8 +77,8 @@ export interface CommittedCrossTransfers extends Committed {
 /** The driver's interface to a ledger partition, which may be the payer's partition or any other. */
 export interface CrossTransferPartition {
   /**
-   * Commits a chunk of ledger records and resolves to their outcome rows. Rejects with a NodeError. Even after a rejection the
-   * records may have been committed, so the driver retries the records.
+   * Commits a chunk of ledger records and resolves to their outcome rows. Rejects with a NodeError. Even after a
+   * rejection the records may have been committed, so the driver retries the records.
    */
   submit(
     chunk: Buffer,

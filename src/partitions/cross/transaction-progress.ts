@@ -117,8 +117,8 @@ export function startedKindOf(transfer: CrossTransferRequest, outcome: Buffer): 
 
 /**
  * Returns the amount that a started transfer moves, holds or releases. If a post or void specifies an amount, this
- * amount cannot be read from the outcome, which has the hold's amount instead. For an adjustment that is not an increase,
- * returns the hold's new amount, or 0 if the amount stays the same.
+ * amount cannot be read from the outcome, which has the hold's amount instead. For an adjustment that is not an
+ * increase, returns the hold's new amount, or 0 if the amount stays the same.
  */
 export function startedAmountOf(transfer: CrossTransferRequest, outcome: Buffer): bigint {
   const kind = startedKindOf(transfer, outcome);

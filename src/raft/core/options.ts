@@ -67,7 +67,8 @@ export interface CoreOptions {
   /**
    * A new commit index normally reaches the followers together with the next entries. If there are no new entries, the
    * commit index is by default sent immediately. If this option is true, the commit index is instead sent only when the
-   * replica calls `announceCommit`. Small entries for a follower that the majority does not need wait for that call too.
+   * replica calls `announceCommit`. Small entries for a follower that the majority does not need wait for that call
+   * too.
    */
   readonly waitsToAnnounce?: boolean;
   /**

@@ -11,7 +11,9 @@ const MAX_ENTRIES_PER_MESSAGE = 1024;
  */
 const ELECTION_TIMEOUTS_PER_RETRY = 10;
 
-/** Larger entries are not deferred for a spare peer, because the fixed cost of an append is a small part of their cost. */
+/**
+ * Larger entries are not deferred for a spare peer, because the fixed cost of an append is a small part of their cost.
+ */
 const MAX_DEFERRED_ENTRY_BYTES = 4096;
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);

@@ -59,8 +59,8 @@ export interface Configuration {
   readonly learners: readonly NodeId[];
   readonly servers: readonly Server[];
   /**
-   * The servers that were most recently removed permanently, oldest first. The list has at most MAX_REMOVED_SERVERS items, and
-   * is omitted if it would be empty.
+   * The servers that were most recently removed permanently, oldest first. The list has at most MAX_REMOVED_SERVERS
+   * items, and is omitted if it would be empty.
    */
   readonly removed?: readonly RemovedServer[];
 }

@@ -23,11 +23,12 @@ interface AgeRetentionOptions {
 export const SEGMENTS_PER_AGE = 8;
 
 /**
- * Drops each segment that a snapshot covers and whose newest entry has exceeded the retention age, measured in log time.
+ * Drops each segment that a snapshot covers and whose newest entry has exceeded the retention age, measured in log
+ * time.
  *
- * If the log is idle, its last segment is closed after an eighth of the retention age, and a snapshot is taken if needed.
- * Normally two snapshots are kept. An idle log would keep the older one forever, so that one is removed once the newer
- * one has been verified.
+ * If the log is idle, its last segment is closed after an eighth of the retention age, and a snapshot is taken if
+ * needed. Normally two snapshots are kept. An idle log would keep the older one forever, so that one is removed once
+ * the newer one has been verified.
  */
 export class AgeRetention {
   constructor(private readonly options: AgeRetentionOptions) {}

@@ -9,8 +9,8 @@ import type { RaftCore } from '../core';
  */
 const ANNOUNCE_DELAY_MS = 5;
 /**
- * How many announcements in a row are skipped while commits keep coming. The entries then carry the commit index, and an
- * announcement only sends the small entries that have accumulated for a follower that the majority does not need.
+ * How many announcements in a row are skipped while commits keep coming. The entries then carry the commit index, and
+ * an announcement only sends the small entries that have accumulated for a follower that the majority does not need.
  */
 const MAX_SKIPPED_ANNOUNCEMENTS = 1;
 

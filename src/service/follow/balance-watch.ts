@@ -1,6 +1,6 @@
 /**
- * Reports the balances of some accounts now and after every change. Nothing is queued: each check reads the latest state, so a
- * slow reader may miss intermediate values but never the current one.
+ * Reports the balances of some accounts now and after every change. Nothing is queued: each check reads the latest
+ * state, so a slow reader may miss intermediate values but never the current one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type LedgerReader } from '../../ledger/reader';
@@ -14,7 +14,9 @@ import { type AccountState, type Read, readAt, type ReadPosition } from '../ledg
 import { waitForRecord } from './wait-for-record';
 import { type Ledger } from '../../partitions/ledger';
 
-/** Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change. */
+/**
+ * Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change.
+ */
 const CHECK_INTERVAL_MS = 10;
 /** Added to the check interval for each watched account, so that large watches use no more CPU than small ones. */
 const CHECK_MS_PER_ACCOUNT = 0.1;

@@ -1,4 +1,6 @@
-/** Reads at a given consistency: waits until the state is recent enough, then reads it in one turn of the event loop. */
+/**
+ * Reads at a given consistency: waits until the state is recent enough, then reads it in one turn of the event loop.
+ */
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
 import { type Budget, withTimeout } from '../deadline';
 import { invalid } from '../errors';

@@ -76,7 +76,9 @@ export class TransferWrites {
     return places <= this.minScale && reader.dedupAgeMs() === 0;
   }
 
-  /** Submits the valid transfers or sends of several requests as one chunk. `maySubmitPlain` must have returned true. */
+  /**
+   * Submits the valid transfers or sends of several requests as one chunk. `maySubmitPlain` must have returned true.
+   */
   async submitPlain(requests: readonly EncodedRequest[], context: CallContext): Promise<RecordResults> {
     const { access, budget } = context;
     // Ordinary transfers wait for a lookup and for authorization. Plain transfers must wait in the same way, or they

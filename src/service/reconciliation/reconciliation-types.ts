@@ -1,4 +1,6 @@
-/** The request and the result of a reconciliation. Amounts of the result are positive for money that the bank received. */
+/**
+ * The request and the result of a reconciliation. Amounts of the result are positive for money that the bank received.
+ */
 import { type Doubt, type MatchedBy } from './matching';
 
 /** The side of the account (debit or credit) on which incoming money is booked. */

@@ -1,4 +1,6 @@
-/** One oversized request for every parameter and body field of every HTTP operation, derived from the OpenAPI document. */
+/**
+ * One oversized request for every parameter and body field of every HTTP operation, derived from the OpenAPI document.
+ */
 import { LONG_TEXTS, TEXT_BYTES } from './long-texts';
 
 interface Schema {
