@@ -78,6 +78,22 @@ export function readFlushMark(buf: Buffer, at: number, segmentId: Buffer, positi
   };
 }
 
+/**
+ * Whether the bytes at `at` were written as the mark for this position, even if they have been corrupted since. Either
+ * the segment's id and the position are intact, or the CRC is valid once they are restored. A batch cannot imitate
+ * either, because users do not know the segment's id.
+ */
+export function wasFlushMark(buf: Buffer, at: number, segmentId: Buffer, position: number): boolean {
+  if (buf.length - at < FLUSH_MARK_BYTES) return false;
+  const hasSegmentId = segmentId.compare(buf, at + 8, at + 8 + SEGMENT_ID_BYTES) === 0;
+  if (hasSegmentId && buf.readBigUInt64LE(at + 24) === BigInt(position)) return true;
+  if (buf.readUInt32LE(at) !== FLUSH_MARK_MAGIC) return false;
+  const restored = Buffer.from(buf.subarray(at, at + FLUSH_MARK_BYTES));
+  segmentId.copy(restored, 8);
+  writeU64(restored, position, 24);
+  return readFlushMark(restored, 0, segmentId, position) !== undefined;
+}
+
 /** Where the next mark is written if the last flush ends at `position`. */
 export function nextMarkPosition(position: number): number {
   return Math.ceil(position / FLUSH_MARK_BYTES) * FLUSH_MARK_BYTES;

@@ -14,6 +14,7 @@ import {
   nextMarkPosition,
   readFlushMark,
   SECTOR_BYTES,
+  wasFlushMark,
 } from './flush-mark';
 import type { SegmentHeader } from './segment-header';
 import type { Scan } from './segment-scan';
@@ -86,11 +87,14 @@ class TailAnalyzer {
     const { endPosition, lastMark, problem } = this.scan;
     const dirtyEnd = await this.findEndOfNonZeroBytes(endPosition);
     if (dirtyEnd === endPosition && (problem === undefined || endPosition === this.size)) return { verdict: 'clean' };
-    const laterMark = await this.findMark(nextMarkPosition(endPosition), dirtyEnd);
+    const laterMark = await this.findMark(nextMarkPosition(endPosition), dirtyEnd, readFlushMark);
     if (laterMark) {
       const validBatch = await this.findBatch(endPosition, laterMark.position);
       return this.damagedVerdict(validBatch?.index ?? laterMark.firstIndex);
     }
+    // A crash cannot corrupt a mark, so even a corrupt mark proves that the flushes before it were durable.
+    if (await this.findMark(nextMarkPosition(endPosition) + FLUSH_MARK_BYTES, dirtyEnd, wasFlushMark))
+      return this.damagedVerdict((await this.findBatch(endPosition, dirtyEnd))?.index ?? this.expectedIndex);
     if (problem !== undefined && lastMark) return this.analyzeFlush(lastMark, dirtyEnd);
     return this.analyzeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
   }
@@ -154,12 +158,17 @@ class TailAnalyzer {
     return bytes === undefined || isAllZero(bytes, 0, bytes.length);
   }
 
-  private async findMark(from: number, to: number): Promise<FlushMark | undefined> {
+  /** Calls `read` for each position at which a mark can begin, and returns its first truthy result. */
+  private async findMark<T>(
+    from: number,
+    to: number,
+    read: (bytes: Buffer, at: number, segmentId: Buffer, position: number) => T,
+  ): Promise<T | undefined> {
     for (let start = from; start < to; start += STEP_BYTES) {
       const bytes = await this.window.view(start, Math.min(STEP_BYTES, this.size - start));
       if (!bytes) return undefined;
       for (let at = 0; at < bytes.length; at += FLUSH_MARK_BYTES) {
-        const mark = readFlushMark(bytes, at, this.segmentId, start + at);
+        const mark = read(bytes, at, this.segmentId, start + at);
         if (mark) return mark;
       }
     }

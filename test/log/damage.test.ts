@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { BatchKind, readHeader, sealBatch } from '../../src/log/batch';
+import { FLUSH_MARK_BYTES } from '../../src/log/flush-mark';
 import { LogDamageError, LogVersionError } from '../../src/log/log-errors';
 import type { SegmentedLog } from '../../src/log/segmented-log';
 import { segmentName } from '../../src/log/segment-header';
@@ -85,6 +86,17 @@ describe('corruption before valid entries is reported and never truncated (pitfa
     const { index } = readHeader(last);
     files.inode(FIRST).rot(position + 100, 1);
     expect((await damageFoundIn(files)).damage).toEqual({ file: FIRST, position, fromIndex: index, toIndex: index });
+  });
+
+  test('a flush that is missing, when any byte of the only later mark is corrupt', async () => {
+    const written = await write(3, {});
+    const [missing, mark] = [1, 2].map((i) => positionOf(written.files, written.batches[i]!) - FLUSH_MARK_BYTES);
+    for (let at = 0; at < FLUSH_MARK_BYTES; at++) {
+      const files = written.files.afterPowerLoss('nothing');
+      files.inode(FIRST).strike(missing!, Buffer.alloc(mark! - missing!));
+      files.inode(FIRST).rot(mark! + at, 0x80);
+      expect((await damageFoundIn(files)).damage).toMatchObject({ fromIndex: 2, toIndex: 2 });
+    }
   });
 
   test('in the header of a segment', async () => {
