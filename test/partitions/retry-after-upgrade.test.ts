@@ -1,5 +1,6 @@
 /** A cross-partition transaction that was decided under rules version 3 gets the same results under later rules. */
 import { uuidForPartition } from '../../src/client';
+import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from './in-memory-partitions';
@@ -52,4 +53,13 @@ describe.each([
     expect(await submit()).toEqual(beforeUpgrade);
     expect(await submit()).toEqual(beforeUpgrade);
   });
+});
+
+test('a refusal that only a payer has stored keeps one offset and time, once the deciding partition knows it', async () => {
+  const submit = () => partitions.submit(...linked('order', pay('one', 'a', 'd', '1'), pay('two', 'b', 'c', '101')));
+  await submit();
+  for (const group of partitions.groups) group.switchRules(RULES_VERSIONS.length);
+  const [first, second] = [await submit(), await submit()];
+  const { result, offset, timestamp } = first[1] as OutcomeRow;
+  expect(second[1]).toMatchObject({ result, offset, timestamp });
 });

@@ -93,7 +93,8 @@ export class MultiPayerTransaction {
       const result = results[i] as ResultCode;
       // If the transaction fails because one of its transfers was already refused outside this transaction, the
       // transaction's id stays unused. A ledger with one partition behaves in the same way.
-      const keepsIdFree = isOrdered && burnsId(result) && isRefusedBefore(begun[i]);
+      const wasRefusedOutside = isRefusedBefore(begun[i]) && !failedEarlierAttempt(begun[i], isOrdered);
+      const keepsIdFree = isOrdered && burnsId(result) && wasRefusedOutside;
       const failedCondition = begun[i] && decodeOutcomeRow(begun[i].outcome).condition;
       const record = () => ({ kind: 'decide_crossing', start, result, keepsIdFree, failedCondition }) as const;
       return { partition: this.coordinator.partition, record };
