@@ -144,7 +144,9 @@ export class MembershipOrders extends FaultInjector {
     const replica = this.leader()?.running?.replica;
     const server = replica?.status().configuration.servers.find(({ name }) => name === node.name);
     const removed =
-      replica && (!server || replica.changeConfiguration({ type: 'remove', id: server.id }) === undefined);
+      replica &&
+      !this.isOnlyVoterOfPartition(node) &&
+      (!server || replica.changeConfiguration({ type: 'remove', id: server.id }) === undefined);
     node.saysFarewell = removed === true;
     if (removed && !this.targets.isMember(node)) {
       node.duty = 'removed';
@@ -154,6 +156,14 @@ export class MembershipOrders extends FaultInjector {
       return;
     }
     time.after(PRESS_MICROS, () => this.press(node));
+  }
+
+  /** The command that removes a member waits while this is true. */
+  private isOnlyVoterOfPartition({ id }: SimNode): boolean {
+    const replicas = this.targets.nodes.flatMap(({ members }) =>
+      members.slice(1).flatMap(({ running }) => running ?? []),
+    );
+    return replicas.some(({ replica }) => replica.status().configuration.voters.join() === id);
   }
 
   /**

@@ -111,23 +111,33 @@ export class NodeCluster implements Cluster {
   }
 
   async removeMember(name: string, deadlineMs: number): Promise<void> {
-    const { first, others } = this.state.running();
+    const { first } = this.state.running();
     const deadline = performance.now() + deadlineMs;
-    const id = first.replica.status().configuration.servers.find((server) => server.name === name)?.id ?? '';
-    for (
-      let partitionAtRisk = await others?.findPartitionDependingOn(id);
-      partitionAtRisk;
-      partitionAtRisk = await others?.findPartitionDependingOn(id)
-    ) {
-      if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline) {
-        const message =
-          `Partition ${partitionAtRisk} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
-          'down or is still being replaced. Try again when `ledger partition list` shows three live nodes for it.';
-        throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
-      }
+    for (let obstacle: string | undefined; (obstacle = await this.obstacleToRemoving(name)) !== undefined;) {
+      if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline)
+        throw new NodeError('MEMBERSHIP_BUSY', obstacle, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
       await first.leaderSignal.next(REMOVAL_POLL_INTERVAL_MS);
     }
-    await first.memberChanges.make('remove', name, others?.isSpread ? deadline - performance.now() : deadlineMs);
+    await first.memberChanges.make('remove', name, deadline - performance.now());
+  }
+
+  /** Explains which partition still needs the member. Returns undefined if none does. */
+  private async obstacleToRemoving(name: string): Promise<string | undefined> {
+    const { first, others } = this.state.running();
+    const { servers } = first.replica.status().configuration;
+    const id = servers.find((server) => server.name === name || server.id === name)?.id ?? '';
+    const partition = await others?.findPartitionDependingOn(id);
+    if (partition !== undefined) {
+      return (
+        `Partition ${partition} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
+        'down or is still being replaced. Try again when `ledger partition list` shows three live nodes for it.'
+      );
+    }
+    const group = await others?.findGroupWithOnlyVoter(id);
+    if (group === undefined) return undefined;
+    const stream = first.machine.reader.catalog.group(group);
+    const what = stream?.stream ? `${stream.partition} of the stream "${stream.stream}"` : `${group} of the ledger`;
+    return `"${name}" is still the only voter of partition ${what}. Try again when another node has copied the partition.`;
   }
 
   async takeSnapshot(): Promise<number> {

@@ -25,6 +25,7 @@ export interface MemberParts {
         | 'wake'
         | 'partitions'
         | 'findPartitionDependingOn'
+        | 'findGroupWithOnlyVoter'
         | 'isSpread'
       >
     | undefined;

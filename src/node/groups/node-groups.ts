@@ -95,7 +95,7 @@ export class NodeGroups {
       nodes: () => servers().flatMap((server) => (canHostStreams(server) ? [server.id] : [])),
       alive,
       isSpread: () => this.isSpread,
-      membersOf: (group) => this.membersOf(group),
+      membersOf: async (group) => (await this.committedPosition(group))?.members,
       // Place the other partitions only after ACCESS_CONTROL_VERSION is active, because older programs would answer
       // calls for any group with the state of group 0.
       partitions: () => (first.machine.rulesVersion >= ACCESS_CONTROL_VERSION ? data.partitions : 1),
@@ -245,22 +245,40 @@ export class NodeGroups {
     const { servers } = first.replica.status().configuration;
     const isHealthy = (other: NodeId): boolean => alive().has(other) && servers.some((server) => server.id === other);
     for (let partition = 1; partition < data.partitions; partition++) {
-      const members = await this.membersOf(partition);
+      const members = (await this.committedPosition(partition))?.members;
       const memberIds = members ?? first.machine.reader.catalog.group(partition)?.members ?? [];
       if (memberIds.includes(id) && !members?.every(isHealthy)) return partition;
     }
     return undefined;
   }
 
-  /** Returns the group's committed members, or undefined if no member responds or there is no leader. */
-  private async membersOf(group: number): Promise<readonly NodeId[] | undefined> {
+  /**
+   * Returns a group whose only voter is the node `id`, although the cluster has other voters. A removed node no longer
+   * receives the catalog, so it could never hand such a group to another node.
+   */
+  async findGroupWithOnlyVoter(id: NodeId): Promise<number | undefined> {
+    const { first, alive } = this.options;
+    const hasOtherVoter = (group: GroupRuntime | undefined): boolean =>
+      group?.replica.status().configuration.voters.some((voter) => voter !== id) === true;
+    if (!alive().has(id) || !hasOtherVoter(first)) return undefined;
+    for (const { group, members } of first.machine.reader.catalog.groups()) {
+      if (!members.includes(id) || hasOtherVoter(this.get(group))) continue;
+      if (members.length === 1) return group;
+      const position = await this.committedPosition(group);
+      if (position?.members.every((member) => member === id || position.learners?.includes(member))) return group;
+    }
+    return undefined;
+  }
+
+  /** Returns the group's committed position and members, or undefined if no member responds or there is no leader. */
+  private async committedPosition(group: number): Promise<MemberPosition | undefined> {
     const local = this.get(group);
     const query = { consistency: { level: 'LINEARIZABLE' } } as const;
     try {
       const position = local?.replica.isLeader
         ? localPosition(local, query, QUERY_TIMEOUT_MS)
         : this.newestPosition(group);
-      return (await position).members;
+      return await position;
     } catch (error) {
       if (error instanceof NodeError) return undefined;
       throw error;

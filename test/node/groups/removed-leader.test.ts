@@ -1,6 +1,6 @@
 import { Rules } from '../../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node-in-process';
-import { eventually, portOf } from './streams';
+import { changeCatalog, eventually, portOf, produceOnce, valuesIn } from './streams';
 
 const NAMES = ['a', 'b', 'c'];
 const TIMEOUT_MS = 100_000;
@@ -26,6 +26,36 @@ test(
       const hasLeft = (): boolean => partitions().every(({ nodes: members }) => members.length === 2);
       await eventually('two members in every partition', hasLeft, TIMEOUT_MS);
       expect(partitions().flatMap(({ nodes: members }) => members)).not.toContain(removed);
+    } finally {
+      await nodes.close();
+    }
+  },
+  4 * TIMEOUT_MS,
+);
+
+test(
+  'the first node is removed only when a second one votes in the partitions of the ledger and of a stream',
+  async () => {
+    const nodes = new NodesInProcess({ partitions: '3' });
+    try {
+      await nodes.start('a', new Rules());
+      const first = portOf(nodes.node('a'));
+      await eventually('the partitions', () => first.ledger.barrier({ level: 'LINEARIZABLE' }, 1_000).then(() => true));
+      await changeCatalog(first, { kind: 'create_stream', name: 'orders', partitions: 16 });
+      const groups = first.ledger.reader.catalog.stream('orders')!.partitions.map(({ group }) => group);
+      for (const group of groups) await produceOnce(first.streams.group(group), 'before');
+      await nodes.start('b', new Rules());
+      const second = portOf(nodes.node('b'));
+      const isVoter = ({ suffrage }) => suffrage === 'voter';
+      await eventually('two voters', () => second.cluster.members().filter(isVoter).length === 2, TIMEOUT_MS);
+      await second.cluster.removeMember('a', TIMEOUT_MS);
+      const partitions = () => second.cluster.status({ placement: true }).placement?.partitions ?? [];
+      const hasMoved = (): boolean => partitions().every(({ nodes: members }) => members.join() === 'b');
+      await eventually('only b in every partition', hasMoved, TIMEOUT_MS);
+      for (const group of groups) {
+        await produceOnce(second.streams.group(group), 'after');
+        expect(await valuesIn(second.streams.group(group))).toEqual(['before', 'after']);
+      }
     } finally {
       await nodes.close();
     }
