@@ -1,4 +1,5 @@
 import type { Configuration } from '../../src/raft/core';
+import type { GroupMember } from './group-member';
 import type { SimNode } from './sim-node';
 
 /** A corrupted byte in a file. */
@@ -27,6 +28,7 @@ interface Harm {
 export class DamageTracker {
   private readonly hurt = new Map<SimNode, Harm>();
   private readonly everHurt = new Set<SimNode>();
+  private readonly abandoned = new Set<GroupMember>();
 
   constructor(
     private readonly world: {
@@ -49,6 +51,11 @@ export class DamageTracker {
 
   isHurt(node: SimNode): boolean {
     return this.hurt.has(node);
+  }
+
+  /** Whether the node still has a damaged replica of a group that had moved away before the replica was repaired. */
+  hasAbandoned(member: GroupMember): boolean {
+    return this.abandoned.has(member);
   }
 
   /** Returns true if `node` can lose data now without endangering a majority. */
@@ -77,7 +84,8 @@ export class DamageTracker {
   /**
    * Called when a process has opened a group. From then on it no longer depends on group files that have been removed.
    */
-  opened(node: SimNode, group: number): void {
+  opened(node: SimNode, group: number, mayHaveLost: boolean): void {
+    if (!mayHaveLost) this.abandoned.delete(node.members[group]!);
     const harm = this.hurt.get(node);
     if (!harm) return;
     const wrong = harm.wrong.filter(
@@ -88,16 +96,22 @@ export class DamageTracker {
 
   /** Removes the machines that have fully recovered. */
   private look(): void {
-    for (const [node, harm] of this.hurt) if (this.isBack(node, harm)) this.hurt.delete(node);
+    for (const [node, harm] of this.hurt) {
+      if (!this.isBack(node, harm)) continue;
+      this.hurt.delete(node);
+      for (const member of node.members) if (!this.holds(node, member.group)) this.abandoned.add(member);
+    }
+  }
+
+  private holds({ name }: SimNode, group: number): boolean {
+    const isListed = ({ servers }: Configuration): boolean => servers.some((server) => server.name === name);
+    return group === 0 || !this.world.spread || this.world.configurations()[group]!.some(isListed);
   }
 
   private isBack(node: SimNode, { upTo, wrong }: Harm): boolean {
     if (node.duty === 'spare') return true;
     const configurations = this.world.configurations();
-    const isListed = ({ servers }: Configuration): boolean => servers.some(({ name }) => name === node.name);
-    const held = node.members.filter(
-      ({ group }) => group === 0 || !this.world.spread || configurations[group]!.some(isListed),
-    );
+    const held = node.members.filter(({ group }) => this.holds(node, group));
     for (const { group, running } of held) {
       if (!running || running.replica.appliedIndex < upTo[group]! || running.replica.status().mayHaveLost) return false;
     }

@@ -1,6 +1,8 @@
+import { PEER_CALLS } from '../../src/group/peers/peer-calls';
 import { CallError, type AddressResponse, type AddressCallOptions, type CallHandler } from '../../src/raft/transport';
 import type { Message, NodeId } from '../../src/raft/core';
 import type { ProcessLife } from './process-life';
+import { RemoteReads } from './remote-reads';
 import type { SimNode } from './sim-node';
 import type { SimWorld } from './sim-world';
 
@@ -12,6 +14,7 @@ export class SimTransport {
   private readonly addresses = new Map<NodeId, string>();
   private readonly handlers = new Map<number, CallHandler>();
   private readonly groups = new Map<number, Map<number, CallHandler>>();
+  private readonly remoteReads = new RemoteReads();
 
   constructor(
     private readonly world: SimWorld,
@@ -69,7 +72,10 @@ export class SimTransport {
     if (address === undefined) {
       throw new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', `no address is known of ${to}`, { sent: false });
     }
-    return (await this.world.calls.call(this.caller(), { address, id: to, group }, method, body, deadlineMs)).body;
+    const sentAt = this.world.time.now;
+    const response = await this.world.calls.call(this.caller(), { address, id: to, group }, method, body, deadlineMs);
+    if (method === PEER_CALLS.replica) this.remoteReads.answered(group, sentAt, this.world.time.now, response.body);
+    return response.body;
   }
 
   callAddress(

@@ -256,12 +256,12 @@ export class Simulation implements SimWorld {
       member.name,
       `up: term ${hardState.term}, snapshot ${index}, log to ${log.lastIndex}.${log.lastTerm}`,
     );
-    this.damage.opened(node, member.group);
+    this.damage.opened(node, member.group, mayHaveLost !== undefined);
     const end = { index: log.lastIndex, term: log.lastTerm };
     raft.opened(member, { end, hardState, mayHaveLost }, this.damage.isHurt(node));
     if (index > 0) committed.expectState(member.name, index, machine.hash());
     // A crash alone must never make a node suspect that it lost acknowledged entries.
-    if (mayHaveLost && !this.damage.isHurt(node))
+    if (mayHaveLost && !this.damage.isHurt(node) && !this.damage.hasAbandoned(member))
       violated('durability', `${member.name} believes that it lost entry ${mayHaveLost.index}`);
   }
 
