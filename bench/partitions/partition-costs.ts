@@ -19,6 +19,8 @@ const ACCOUNTS = 1_000;
 const WARM_UP_TRANSFERS_PER_NODE = 200_000;
 const MAX_WARM_UP_ROUNDS = 30;
 const IN_FLIGHT = 4_096;
+/** The partitions divide the transfers in flight among them, so the ratios depend on this number. */
+const NARROW_IN_FLIGHT = [IN_FLIGHT, 2 * IN_FLIGHT];
 const FEW_CROSS: Mix = { crossShare: 0.1, inFlight: IN_FLIGHT };
 const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
 /**
@@ -70,28 +72,44 @@ async function compareOnThreeNodes(
 ): Promise<Rows> {
   const name = `${options.partitions} partitions on 3 nodes, replicas ${isSpread ? '3' : 'all'}`;
   onStep(name);
-  const mixes = [FEW_CROSS, MOST_CROSS, LOCAL_ALONE, CROSS_ALONE];
-  const [base = [], few = [], most = [], local = [], cross = []] = await PartitionedCluster.use(
-    shapeOf(3, options.partitions, isSpread),
-    (several) => alternate([[one, FEW_CROSS], ...mixes.map((mix) => [several, mix] as const)], options),
-  );
+  const results = await PartitionedCluster.use(shapeOf(3, options.partitions, isSpread), (several) => {
+    const rateLoads = NARROW_IN_FLIGHT.flatMap((inFlight) => [
+      [one, { ...FEW_CROSS, inFlight }] as const,
+      ...[FEW_CROSS, MOST_CROSS].map((mix) => [several, { ...mix, inFlight }] as const),
+    ]);
+    return alternate([...rateLoads, [several, LOCAL_ALONE], [several, CROSS_ALONE]], options);
+  });
+  const rates = NARROW_IN_FLIGHT.map((inFlight, i) => rateRows(name, inFlight, results.slice(3 * i)));
+  const [local = [], cross = []] = results.slice(-2);
   const latencyRatio = median(cross, 'p50Ms') / median(local, 'p50Ms');
   return {
     measured: [
-      measuredRow('1 partition on 3 nodes', base),
-      measuredRow(`${name}, 10 % cross-partition`, few),
-      measuredRow(`${name}, 75 % cross-partition`, most),
+      ...rates.flatMap(({ measured }) => measured),
       measuredRow('one local transfer alone', local),
       measuredRow('one cross-partition transfer alone', cross),
     ],
     ratios: [
-      ratioRow(`${name}, 10 % cross-partition: rate`, medianRatio(few, base), 'at least 0.7'),
-      ratioRow(`${name}, 75 % cross-partition: rate`, medianRatio(most, base), 'at least 0.35'),
+      ...rates.flatMap(({ ratios }) => ratios),
       ratioRow(
         `${name}, one cross-partition transfer alone: latency, against a local one`,
         latencyRatio,
         'at most 3.5',
       ),
+    ],
+  };
+}
+
+function rateRows(name: string, inFlight: number, [base = [], few = [], most = []]: readonly Results[]): Rows {
+  const load = `${inFlight.toLocaleString('en')} in flight`;
+  return {
+    measured: [
+      measuredRow(`1 partition on 3 nodes, ${load}`, base),
+      measuredRow(`${name}, ${load}, 10 % cross-partition`, few),
+      measuredRow(`${name}, ${load}, 75 % cross-partition`, most),
+    ],
+    ratios: [
+      ratioRow(`${name}, ${load}, 10 % cross-partition: rate`, medianRatio(few, base), 'at least 0.7'),
+      ratioRow(`${name}, ${load}, 75 % cross-partition: rate`, medianRatio(most, base), 'at least 0.35'),
     ],
   };
 }
