@@ -1,3 +1,4 @@
+import { NodeError } from '../errors/node-error';
 import { type Command, type CrossTransferCommand, type EncodedStep } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
@@ -6,7 +7,13 @@ import { type CrossTransferView } from '../ledger/cross-transfer-views';
 import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
-import { finalOutcomeOf, settlementOf, settlesAtOnce, type TransferReference } from './cross/cross-transfer-steps';
+import {
+  finalOutcomeOf,
+  SettlementError,
+  settlementOf,
+  settlesAtOnce,
+  type TransferReference,
+} from './cross/cross-transfer-steps';
 import { type Outcome } from './ledger';
 import { type PartitionedReader } from './ledger-reader';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
@@ -128,7 +135,14 @@ export class LedgerDryRun {
     const ledgerCode = (number: number): string => reader.ledgerByNumber(number)?.code ?? '';
     const transaction = new MultiPayerTransaction(proposals, { partition, oldest: () => 0, ledgerCode });
     const replies: (readonly FinalResult[])[] = [];
-    this.runSteps(transaction.run((results) => replies.push(results)));
+    try {
+      this.runSteps(transaction.run((results) => replies.push(results)));
+    } catch (error) {
+      if (!(error instanceof SettlementError)) throw error;
+      // Partitions on other nodes are read at different moments, so a hold may have changed on only one side.
+      const message = 'A hold changed while the dry run was reading the partitions; try again.';
+      throw new NodeError('NOT_READY', message, { retryAfterMs: 50, cause: error });
+    }
     if (replies[0] === undefined) throw new Error('A dry run of a multi-payer transaction ended without a result.');
     return Buffer.concat(replies[0].map(({ outcome }) => outcome));
   }

@@ -265,6 +265,18 @@ describe('a hold that changes while another change waits for its decision', () =
   });
 });
 
+test("a dry run can be retried if it sees a hold in the payer's partition that has ended in the payee's", async () => {
+  await partitions.submit(pending({ id: 'hold', from: 'a', to: 'c', amount: '5' }));
+  const hold = partitions.groups[0]!.reader.transferById(normaliseId('hold')!)!.crossTransfer!.start;
+  const expiry = { kind: 'resolve_crossing', from: 0, start: 1_000, oldest: 0, hold, amount: 0n, subject: '' } as const;
+  const chunk = encodeValues(1, [encodeCommand({ ...expiry, transfer: undefined })]);
+  await partitions.groups[2]!.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, 60_000);
+  const commands = linked('order', adjust({ id: 'more', to: 'hold', amount: '9' }), pay('fee', 'a', 'd'));
+  expect(() => partitions.ledger.dryRun(commands, (outcomes) => outcomes)).toThrow(
+    expect.objectContaining({ code: 'UNAVAILABLE', reason: 'NOT_READY' }),
+  );
+});
+
 describe('a refusal', () => {
   test('is never caused by the hold of a transfer that fails, and the call keeps its order', async () => {
     await partitions.submit(update('b', { max: '100' }));

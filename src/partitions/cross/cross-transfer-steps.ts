@@ -87,9 +87,11 @@ export function withPostedAmount(
   return started.kind === 'post' ? { ...started, amount: u128FromBytes(outcome, AMOUNT_AT) } : started;
 }
 
+export class SettlementError extends Error {}
+
 /**
  * Checks the response of the payee's partition to a settlement.
- * @throws Error if the payee's partition does not know the transfer that it was told to settle
+ * @throws SettlementError if the payee's partition does not know the transfer that it was told to settle
  */
 export function assertSettled(
   { outcome }: { readonly outcome: Buffer },
@@ -102,7 +104,7 @@ export function assertSettled(
 ): void {
   const { result } = decodeOutcomeRow(outcome);
   if (result === ResultCode.OK) return;
-  throw new Error(
+  throw new SettlementError(
     `Partition ${to} should ${posts ? 'post' : 'release'} transfer ${start} of partition ${from}, ` +
       `but answered ${resultName(result)}: one of the two has lost records.`,
   );
