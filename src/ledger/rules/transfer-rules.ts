@@ -471,6 +471,9 @@ export class TransferRules {
     if (isDecimal) this.decimal.readCoefficient(plan.amount, 0);
     // The amount is zero if the command inherits it from the referenced transfer.
     else if (isLedgerUnknown) copy128(plan.amount, 0, fields.amount, 0);
+    // The hold may change later, so its current amount could not be used to recognise a retry.
+    else if (result === ResultCode.CONDITION_FAILED && fields.pending.isGiven && fields.amountForm === AmountForm.NONE)
+      plan.amount.fill(0);
     const row = transfers.append(this.hash, fields);
     const page = transfers.rows.pageOf(row);
     const at = transfers.rows.startOf(row);

@@ -96,7 +96,10 @@ export interface StoredTransfer {
   credit: ModelAccount | undefined;
   /** Undefined if the ledger was not known. */
   ledger: ModelLedger | undefined;
-  /** The requested amount in minor units. Undefined if the transfer was refused before its ledger was known. */
+  /**
+   * The requested amount in minor units. Undefined if the transfer was refused before its ledger was known, or if it is
+   * a refused change to a hold that gave no amount.
+   */
   minor: bigint | undefined;
   /** The amount that the transfer moved. */
   moved: bigint;

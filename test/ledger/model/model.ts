@@ -238,7 +238,9 @@ export class Model {
   }
 
   private remember(content: Content, decision: Decision, outcome: ModelOutcome, moved: bigint): void {
-    const { debit, credit, ledger, minor } = decision;
+    const { debit, credit, ledger } = decision;
+    const hasNoAmount = outcome.result !== 'ok' && content.amount === undefined && content.kind !== 'reverse';
+    const minor = hasNoAmount ? undefined : decision.minor;
     const inherited = outcome.result === 'ok' ? this.facts.transfers.get(content.to)?.labels : undefined;
     const labels = { ...inherited, ...Object.fromEntries(content.labels) };
     this.facts.transfers.set(content.id, {
