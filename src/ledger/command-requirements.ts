@@ -47,6 +47,7 @@ const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
   settle_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
   resolve_crossing: regularRequirement(CROSS_TRANSFERS_VERSION),
   finish_crossings: regularRequirement(CROSS_TRANSFERS_VERSION),
+  check_crossing: regularRequirement(PARTITION_GUARANTEES_VERSION),
   // The accounting commands are regular records, because the projection needs their outcomes.
   set_chart: regularRequirement(ACCOUNTING_VERSION),
   close_period: regularRequirement(ACCOUNTING_VERSION),

@@ -1,5 +1,8 @@
 import { decodeWithParties } from './commands/command-codec';
 import { type CrossTransferRequest } from './commands/commands';
+import { hasDeferredCondition } from './commands/conditions';
+import { Field } from './commands/transfer-codec';
+import { WireReader } from './commands/wire';
 import { invariant } from './invariant';
 import {
   type IncomingCrossTransfer,
@@ -54,6 +57,8 @@ export interface CrossTransferState {
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
+  /** Whether the transfer has a condition that is checked in a step of its own. */
+  readonly hasDeferredCondition: boolean;
   /** Set only for a proposal. Contains the fields of the proposal's record that later steps need. */
   readonly proposal: ProposalFields | undefined;
 }
@@ -109,8 +114,20 @@ export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTrans
     earlierChanges: earlierChangesOf(tables, crossTransfer),
     decision,
     multiPayer,
+    hasDeferredCondition: hasDeferredCondition(conditionsOf(transfer)),
     proposal: kind === 'proposal' ? unpackProposal(crossTransfer) : undefined,
   };
+}
+
+const wire = new WireReader();
+const NO_CONDITIONS = Buffer.alloc(0);
+
+/** Finds the conditions in an encoded transfer. This is much faster than decoding the transfer. */
+function conditionsOf(transfer: Buffer): Buffer {
+  wire.reset(transfer, 0, transfer.length);
+  while (wire.next())
+    if (wire.field === Field.CONDITIONS) return transfer.subarray(wire.start, wire.start + wire.length);
+  return NO_CONDITIONS;
 }
 
 /**

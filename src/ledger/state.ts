@@ -69,6 +69,7 @@ export interface LedgerBatch {
  */
 const UNDOABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',
+  'check_crossing',
   'settle_crossing',
   'finish_crossings',
   'resolve_crossing',

@@ -8,6 +8,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
 import {
+  changesLocalHold,
   finalOutcomeOf,
   SettlementError,
   settlementOf,
@@ -19,7 +20,7 @@ import { type PartitionedReader } from './ledger-reader';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { type Proposal } from './cross/multi-payer-preparation';
 import { type FinalResult, MultiPayerTransaction } from './cross/multi-payer-transaction';
-import { resultsToDecide } from './cross/reservations';
+import { type Decision, decisionsOn } from './cross/reservations';
 import { dryRunSequence, type StepSequence } from './cross/step-sequence';
 import { nextRound, unitsOf } from './call-rounds';
 import { withGlobalHandles } from './global-outcomes';
@@ -89,21 +90,21 @@ export class LedgerDryRun {
     if (started[0]?.kind === 'proposal') return this.runMultiPayer(first.partition, started as readonly Proposal[]);
     const referenceTo = (start: number): TransferReference => ({ from: first.partition, start, oldest: 0 });
     const { supportsClaims } = this.partition(first.partition).reader.inFlight;
-    const results = this.runSteps(resultsToDecide(started, referenceTo, supportsClaims));
+    const results = this.runSteps(decisionsOn(started, referenceTo, supportsClaims));
     const decisions = started.map((crossTransfer, i): CrossTransferCommand => {
       const finishesAtOnce = settlesAtOnce(crossTransfer);
       const namesTransaction = supportsClaims && crossTransfer.group !== undefined;
       return {
         kind: 'decide_crossing',
         start: crossTransfer.start,
-        result: results[i] as ResultCode,
+        ...(results[i] as Decision),
         finishes: finishesAtOnce,
         namesTransaction,
         countsOnce: supportsClaims,
       };
     });
     const decided = decisions.length > 0 ? Buffer.from(this.applyInPartition(first.partition, decisions)) : rows;
-    const posts = results.every((result) => result === ResultCode.OK);
+    const posts = results.every(({ result }) => result === ResultCode.OK);
     for (const [i, crossTransfer] of started.entries()) {
       if (!settlesAtOnce(crossTransfer)) this.settle(first.partition, crossTransfer, posts);
       const row = rowOf(rows, run.length, crossTransfer.start);
@@ -159,7 +160,7 @@ export class LedgerDryRun {
       posts,
       this.partition(from).reader.inFlight.supportsClaims,
     );
-    if (record) this.applyInPartition(to, [record]);
+    if (record && !changesLocalHold(crossTransfer)) this.applyInPartition(to, [record]);
     this.applyInPartition(from, [{ kind: 'finish_crossings', starts: [start] }]);
   }
 

@@ -23,8 +23,16 @@ import { type PartitionedReader } from './ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
 import { PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
 import { nameOf } from './cross/reservations';
-import { conditionRefusal, routeSplit } from './split-routes';
-import { type AnyTransfer, localDigestOf, needsProposals, proposalsOf, withDigest } from './transaction-routes';
+import { needsDeferredConditions, withDeferredConditions } from './condition-routes';
+import { routeSplit } from './split-routes';
+import {
+  type AnyTransfer,
+  localDigestOf,
+  needsProposals,
+  proposalsOf,
+  withDigest,
+  withoutInheritedLabels,
+} from './transaction-routes';
 
 export interface Route {
   readonly partition: number;
@@ -261,8 +269,29 @@ export class LedgerRoutes {
     const commandRoutes = unit.map((command) => this.routeOf(command));
     const routes =
       unitSize(first) > 0 ? this.routeTransaction(unit as readonly AnyTransfer[], commandRoutes) : commandRoutes;
-    const refusal = routes.every(isRoute) ? conditionRefusal(routes, this.reader) : undefined;
-    return refusal === undefined ? routes : refuseTransaction(routes, 0, refusal);
+    if (!routes.every(isRoute) || !needsDeferredConditions(routes, this.reader)) return routes;
+    return this.routeWithDeferredConditions(unit as readonly AnyTransfer[]);
+  }
+
+  /** Even a transfer within one partition takes the steps of a cross-partition transfer if a condition is deferred. */
+  private routeWithDeferredConditions(commands: readonly AnyTransfer[]): readonly Routed[] {
+    for (const { id } of commands) this.routedPartitions.set(mapKeyOf(id), undefined);
+    const id = commands[0]?.group?.id;
+    const routes = id
+      ? this.routeAcrossPartitions(commands, id, commands.length > 1 && this.takesAlternative?.(id) === true, true)
+      : this.startsOf(commands).starts.map((start) => ({
+          partition: start.from,
+          command: withoutInheritedLabels(start),
+        }));
+    // The conditions are checked last, when all new accounts have been opened.
+    const opensEarly = commands.some(
+      (one) => one.kind === 'transfer' && [one.debit, one.credit].some((ref) => this.wouldOpen(ref, one.ledger)),
+    );
+    return routes.map((route, i) =>
+      isRoute(route) && route.command.kind === 'start_crossing'
+        ? { ...route, command: withDeferredConditions(route.command, this.reader), ...(i === 0 && { opensEarly }) }
+        : route,
+    );
   }
 
   private split(records: readonly SplitCommand[], original: SplitRequest): readonly Routed[] {
@@ -562,7 +591,13 @@ export class LedgerRoutes {
     const isRetry = commands.length > 1 && this.takesAlternative?.(id) === true;
     const staysInPartition = (partition: number) => (route: Routed) =>
       isRoute(route) && route.partition === partition && route.command.kind !== 'start_crossing';
-    if (isRetry || !first || !isRoute(first) || !routes.every(staysInPartition(first.partition)))
+    if (
+      isRetry ||
+      isComputed(commands) ||
+      !first ||
+      !isRoute(first) ||
+      !routes.every(staysInPartition(first.partition))
+    )
       return this.routeAcrossPartitions(commands, id, isRetry);
     if (this.otherOwner(id, true, first.partition) !== undefined) return refuseAsDifferent(commands);
     const mayHaveCrossed =
@@ -570,7 +605,12 @@ export class LedgerRoutes {
     return mayHaveCrossed ? routes.with(0, { hasAlternative: true, ...first }) : routes;
   }
 
-  private routeAcrossPartitions(commands: readonly AnyTransfer[], id: TransferId, isRetry: boolean): readonly Routed[] {
+  private routeAcrossPartitions(
+    commands: readonly AnyTransfer[],
+    id: TransferId,
+    isRetry: boolean,
+    defersConditions = false,
+  ): readonly Routed[] {
     const isOrdered = this.reader.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
     const { partitions_must_be_same: unsupported } = VALIDATION_ERRORS;
     if (commands.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION)
@@ -583,11 +623,14 @@ export class LedgerRoutes {
       : starts.findIndex(({ transfer, isLocal }) => isLocal === true || kindOf(transfer) !== 'plain');
     if (at >= 0) return isRetry ? refuseAsDifferent(commands) : refuseTransaction(commands, at, unsupported);
     const isMultiPayer = isOrdered
-      ? isRetry || needsProposals(starts, ({ credit, ledger }) => this.hasMaximum(credit, ledger))
+      ? isRetry ||
+        defersConditions ||
+        isComputed(commands) ||
+        needsProposals(starts, ({ credit, ledger }) => this.hasMaximum(credit, ledger))
       : payers.some((partition) => partition !== firstPayer);
     const retry = isRetry ? { isRetry, transactionDigest: localDigestOf(commands) } : {};
     const records = isMultiPayer
-      ? proposalsOf(starts, commands, { isOrdered, ...retry })
+      ? proposalsOf(starts, commands, { isOrdered, ...retry, ...(isComputed(commands) && { isComputed: true }) })
       : isOrdered
         ? withDigest(starts)
         : starts;
@@ -725,6 +768,11 @@ export function unitSize(command: Command | undefined): number {
   if (command?.kind === 'split') return command.index === 0 ? command.size : 0;
   if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;
   return command.group?.index === 0 ? command.group.size : 0;
+}
+
+/** Whether the commands are a transaction whose amounts a node has computed; see `TransactionPosition.isComputed`. */
+export function isComputed([first]: readonly Command[]): boolean {
+  return (first?.kind === 'transfer' || first?.kind === 'refer') && first.group?.isComputed === true;
 }
 
 function refuseTransaction(members: readonly unknown[], at: number, refusal: ResultInfo): readonly ResultInfo[] {

@@ -16,7 +16,7 @@ import { type ForeseenRefusals } from './foreseen-refusals';
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
-import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
+import { isComputed, isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
 import { asRow, copyRowsForPartition, placeOutcomes, rowId, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { touchRoutingData } from './reads/routed-data';
@@ -140,7 +140,9 @@ export class LedgerWrite {
       (command) => command.kind === 'transfer' && command.id.kind === 'uuid' && !command.group,
     );
     if (mayBeDirect) return this.writeEncoded(encodeCommands(commands), commands.length, () => commands);
-    return this.writeInRounds(commands, false, await this.prepare(commands.some((command) => 'id' in command)));
+    const usesClaims = await this.prepare(commands.some((command) => 'id' in command));
+    // An earlier attempt at a computed transaction may have claimed its ids for other partitions.
+    return this.writeInRounds(commands, isComputed(commands), usesClaims);
   }
 
   /**
@@ -207,7 +209,7 @@ export class LedgerWrite {
       await this.writeRoutes(claimedUnits, outcomes);
       for (const unit of claimedUnits) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
       for (const unit of claimedUnits) this.rerouteIfUnrecognized(unit, outcomes);
-      const unfinished = round.filter((unit) => outcomesOf(unit, outcomes).some(isUnfinished));
+      const unfinished = round.filter((unit) => needsAnotherRound(unit, outcomes));
       pending = [...unfinished, ...pending.slice(round.length)];
       if (pending.length === 0) break;
       delayMs = unfinished.length === 0 ? 0 : Math.min(Math.max(MIN_RETRY_DELAY_MS, 2 * delayMs), MAX_RETRY_DELAY_MS);
@@ -476,6 +478,14 @@ export class LedgerWrite {
 
 function outcomesOf({ first, commands }: Unit, outcomes: readonly Outcome[]): readonly Outcome[] {
   return outcomes.slice(first, first + commands.length);
+}
+
+/** A computed transaction that a partition has postponed is not repeated, because its amounts may be out of date. */
+function needsAnotherRound(unit: Unit, allOutcomes: readonly Outcome[]): boolean {
+  const outcomes = outcomesOf(unit, allOutcomes);
+  const isPostponed = (outcome: Outcome): boolean =>
+    'result' in outcome && outcome.result === ResultCode.PARTITION_UNAVAILABLE;
+  return outcomes.some(isUnfinished) && !(isComputed(unit.commands) && outcomes.some(isPostponed));
 }
 
 function isUnfinished(outcome: Outcome): boolean {

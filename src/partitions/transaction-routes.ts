@@ -53,7 +53,7 @@ export function needsProposals(
 export function proposalsOf(
   starts: readonly Start[],
   requests: readonly AnyTransfer[],
-  fields: Pick<Start, 'isOrdered' | 'isRetry' | 'transactionDigest'>,
+  fields: Pick<Start, 'isOrdered' | 'isRetry' | 'isComputed' | 'transactionDigest'>,
 ): readonly Start[] {
   // The digest omits the fields that a post, void or reversal inherits. Those fields may be unknown at the first
   // attempt but known at a retry.
@@ -68,11 +68,14 @@ export function proposalsOf(
  * payers' partition adds those labels itself.
  */
 export function withDigest(starts: readonly Start[]): readonly Start[] {
-  const transfers = starts.map(({ transfer }) =>
-    transfer.inheritedLabels ? { ...transfer, inheritedLabels: undefined } : transfer,
-  );
-  const digest = transactionDigest(transfers);
-  return starts.map((start, i) => ({ ...start, transfer: transfers[i] ?? start.transfer, transactionDigest: digest }));
+  const records = starts.map(withoutInheritedLabels);
+  const digest = transactionDigest(records.map(({ transfer }) => transfer));
+  return records.map((start) => ({ ...start, transactionDigest: digest }));
+}
+
+export function withoutInheritedLabels(start: Start): Start {
+  const { transfer } = start;
+  return transfer.inheritedLabels ? { ...start, transfer: { ...transfer, inheritedLabels: undefined } } : start;
 }
 
 /**
@@ -85,11 +88,17 @@ export function refusalRecords(
   at: number,
   { result, ledgerNumber, condition = 0 }: OutcomeRow,
 ): readonly Start[] {
+  // The digest of a retry does not depend on which conditions are deferred, so this digest must not either.
   const refusedStarts = starts.map((start, i) => ({
-    ...refusedStart(start, i, { leg: at, result, condition }),
+    ...refusedStart({ ...start, transfer: { ...start.transfer, conditions: requests[i]?.conditions } }, i, {
+      leg: at,
+      result,
+      condition,
+    }),
     ...(i === at && { payeeLedger: ledgerNumber }),
   }));
-  if (refusedStarts.length > 1) return proposalsOf(refusedStarts, requests, { isOrdered: true });
+  if (starts[0]?.multiPayer || refusedStarts.length > 1)
+    return proposalsOf(refusedStarts, requests, { isOrdered: true });
   return requests[0]?.group ? withDigest(refusedStarts) : refusedStarts;
 }
 

@@ -352,6 +352,24 @@ export interface ChartResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface CheckCrossing<N = string> {
+  condition: Conditions | null;
+  change_minor: Buffer;
+  transaction: string;
+  from: number;
+  start: N;
+  to: number;
+}
+
+export interface CheckCrossingOut {
+  condition?: ConditionsOut | null;
+  change_minor?: Buffer;
+  transaction?: string;
+  from?: number;
+  start?: Int64;
+  to?: number;
+}
+
 export interface ClaimId {
   id: Buffer;
   text_id: string;
@@ -1361,6 +1379,7 @@ export interface LogRecord<N = string> {
   finish_crossings?: FinishCrossings<N> | null;
   resolve_crossing?: ResolveCrossing<N> | null;
   claim_id?: ClaimId | null;
+  check_crossing?: CheckCrossing<N> | null;
   split?: Split<N> | null;
   label_transfer?: LabelTransfer<N> | null;
   set_chart?: SetChart<N> | null;
@@ -1399,6 +1418,7 @@ export interface LogRecordOut {
   finish_crossings?: FinishCrossingsOut | null;
   resolve_crossing?: ResolveCrossingOut | null;
   claim_id?: ClaimIdOut | null;
+  check_crossing?: CheckCrossingOut | null;
   split?: SplitOut | null;
   label_transfer?: LabelTransferOut | null;
   set_chart?: SetChartOut | null;
@@ -1413,6 +1433,7 @@ export interface LoggedCondition {
   test: number;
   value: string;
   number: number;
+  partition: number;
 }
 
 export interface LoggedConditionOut {
@@ -1420,6 +1441,7 @@ export interface LoggedConditionOut {
   test?: number;
   value?: string;
   number?: number;
+  partition?: number;
 }
 
 export interface MatchedLine {
@@ -2096,6 +2118,7 @@ export interface SplitRequest<N = string> {
   may_wait: boolean;
   lists_refusal: boolean;
   refusal: SplitRefusal | null;
+  result_without_legs: number;
 }
 
 export interface SplitRequestOut {
@@ -2120,6 +2143,7 @@ export interface SplitRequestOut {
   may_wait?: boolean;
   lists_refusal?: boolean;
   refusal?: SplitRefusalOut | null;
+  result_without_legs?: number;
 }
 
 export interface SplitSource {
@@ -2166,6 +2190,7 @@ export interface StartCrossing<N = string> {
   payee_ledger: number;
   payee_allowance_minor: Buffer;
   failed_condition: number;
+  is_computed: boolean;
 }
 
 export interface StartCrossingOut {
@@ -2188,6 +2213,7 @@ export interface StartCrossingOut {
   payee_ledger?: number;
   payee_allowance_minor?: Buffer;
   failed_condition?: number;
+  is_computed?: boolean;
 }
 
 export interface StatementEntry {
@@ -2628,6 +2654,7 @@ export interface Messages {
   'ledger.v1.ChartEntry': MessageTypeDefinition<ChartEntryOut, ChartEntry>;
   'ledger.v1.ChartEntrySpec': MessageTypeDefinition<ChartEntrySpecOut, ChartEntrySpec>;
   'ledger.v1.ChartResponse': MessageTypeDefinition<ChartResponseOut, ChartResponse>;
+  'ledger.v1.CheckCrossing': MessageTypeDefinition<CheckCrossingOut, CheckCrossing>;
   'ledger.v1.ClaimId': MessageTypeDefinition<ClaimIdOut, ClaimId>;
   'ledger.v1.ClosePeriod': MessageTypeDefinition<ClosePeriodOut, ClosePeriod>;
   'ledger.v1.ClosePeriodRequest': MessageTypeDefinition<ClosePeriodRequestOut, ClosePeriodRequest>;

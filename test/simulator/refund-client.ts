@@ -50,7 +50,7 @@ interface Sale {
   isCleared: boolean;
 }
 
-/** A client that makes sends to several partitions, and refunds each of them in concurrent parts. */
+/** A client that makes sends from and to several partitions, and refunds each of them in concurrent parts. */
 export class RefundClient {
   private readonly requests: FlowRequest[] = [];
   private readonly sales = new Map<string, Sale>();
@@ -87,12 +87,23 @@ export class RefundClient {
   private newSend(): FlowRequest {
     const { accounts } = this.world;
     const { bank, customers } = this.pick(accounts);
-    const sources = [this.pick(customers), bank];
+    const sources = [this.pick(this.random.chance(0.5) ? customers : this.pick(accounts).customers), bank];
     const payees = accounts.flatMap((partition) => partition.customers).filter((name) => !sources.includes(name));
     const [id, amount] = [`flow-${this.requests.length}`, BigInt(3 + this.random.below(100))];
     const from = sources.map((account) => ({ account, ...(account !== bank && { max: '0.20' }) }));
     const to = ['2/3', '1/7', 'remaining'].map((share) => ({ account: this.pick(payees), share }));
-    const fields = { ...DEFAULTS, id, amount: decimalOf(amount), from, to, pending: false, timeout_ms: '0' };
+    // No bank has that much, so this condition adds steps without changing the result.
+    const conditions = this.random.chance(0.3) ? [{ account: this.pick(accounts).bank, posted_lte: '1000000' }] : [];
+    const fields = {
+      ...DEFAULTS,
+      id,
+      amount: decimalOf(amount),
+      from,
+      to,
+      conditions,
+      pending: false,
+      timeout_ms: '0',
+    };
     return this.add({ id, amount, call: (services, context) => send(services, { ...fields, ledger: 'USD' }, context) });
   }
 

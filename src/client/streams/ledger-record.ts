@@ -41,6 +41,7 @@ const COMMANDS = [
   'decide_crossing',
   'settle_crossing',
   'finish_crossings',
+  'check_crossing',
   'resolve_crossing',
 ] as const;
 

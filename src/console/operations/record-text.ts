@@ -46,6 +46,7 @@ const COMMAND_TITLES: Readonly<Record<string, string>> = {
   decide_crossing: 'Cross-partition decision',
   settle_crossing: 'Cross-partition settlement',
   resolve_crossing: 'Cross-partition end of a hold',
+  check_crossing: 'Cross-partition condition check',
   finish_crossings: 'Cross-partition completion',
 };
 const BYTES_FIELD_PATTERN = /^(metadata|bytes)$|_base64$|hash$|root$|salt$|signature$|digest$/;

@@ -39,6 +39,7 @@ import {
   decodeOffsets,
   encodeOffsets,
   MALFORMED,
+  safeUint,
   text,
   uint,
 } from './message-codec';
@@ -93,6 +94,25 @@ const CODECS = [
   commandCodec('set_dedup_age', 7, { ageMs: validatedField(uint(1), (ms) => Number.isSafeInteger(ms * 1000)) }),
   commandCodec('finish_crossings', 34, {
     starts: convertedField(blob(1), encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
+  }),
+  commandCodec('check_crossing', 37, {
+    condition: convertedField(
+      blob(1),
+      (condition) => encodeConditions([condition]),
+      (bytes) => {
+        const [condition, ...others] = decodeConditions(bytes) ?? [];
+        return condition && others.length === 0 ? condition : MALFORMED;
+      },
+    ),
+    change: convertedField(
+      balanceLimit(2),
+      (change: bigint): bigint | undefined => change,
+      (change) => change ?? MALFORMED,
+    ),
+    transaction: text(3),
+    from: safeUint(4),
+    start: safeUint(5),
+    to: safeUint(6),
   }),
   commandCodec('use_placement_keys', 70, {}),
   SET_CHART_CODEC,
@@ -288,9 +308,10 @@ const StartField = {
   PAYEE_LEDGER: 108,
   PAYEE_ALLOWANCE: 109,
   FAILED_CONDITION: 110,
+  COMPUTED: 111,
 } as const;
 const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101, FAILED_CONDITION: 102 } as const;
-const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnbn`;
+const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnbnn`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
 const DIGEST_BYTES = 32;
 
@@ -351,6 +372,7 @@ function writeCrossTransferCommand(
     if (command.payeeAllowance !== undefined)
       out.bytes(StartField.PAYEE_ALLOWANCE, u128ToBytes(command.payeeAllowance));
     out.uint(StartField.FAILED_CONDITION, command.failedCondition ?? 0);
+    out.bool(StartField.COMPUTED, command.isComputed === true);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
@@ -752,6 +774,7 @@ function readOptionalStartFields(
   if (message.number(OrderField.ORDERED) !== 0) command.isOrdered = true;
   if (message.number(StartField.LOCAL) !== 0) command.isLocal = true;
   if (message.number(StartField.RETRY) !== 0) command.isRetry = true;
+  if (message.number(StartField.COMPUTED) !== 0) command.isComputed = true;
   const [available, payeeLedger] = [message.bytes(StartField.AVAILABLE), message.number(StartField.PAYEE_LEDGER)];
   if (available.length === 16) command.available = u128FromBytes(available);
   else if (available.length > 0) return false;

@@ -77,6 +77,11 @@ export interface TransactionPosition {
   /** From 0 to `size` - 1. */
   readonly index: number;
   readonly size: number;
+  /**
+   * Tells the router that a node has computed the transaction's amounts from an earlier read. The flag is not stored
+   * with the transfer; see `StartCrossTransferCommand.isComputed`.
+   */
+  readonly isComputed?: boolean | undefined;
 }
 
 /** Fields that every kind of transfer has. */
@@ -382,6 +387,11 @@ export interface StartCrossTransferCommand {
   readonly payeeAllowance?: bigint | undefined;
   /** If `payeeRefusal` is CONDITION_FAILED: the number of the condition. */
   readonly failedCondition?: number | undefined;
+  /**
+   * Set if a node has computed the amount from an earlier read. If that much is no longer available, the transfer fails
+   * with PARTITION_UNAVAILABLE, which leaves the ids free for another attempt.
+   */
+  readonly isComputed?: boolean | undefined;
 }
 
 /** A system record that moves the right to use an id; see partitions/id-claims.ts. Requires rules version 4. */
@@ -485,9 +495,28 @@ export interface FinishCrossTransfersCommand {
   readonly starts: readonly number[];
 }
 
+/**
+ * Checks a deferred condition in the partition of the condition's account, and changes nothing. The result is OK,
+ * CONDITION_FAILED, or PARTITION_UNAVAILABLE if it depends on other transfers in flight. Requires rules version 4.
+ */
+export interface CheckCrossTransferCommand {
+  readonly kind: 'check_crossing';
+  readonly condition: Condition;
+  /** The amount that the request has yet to add to the balance that is tested, in minor units. It may be negative. */
+  readonly change: bigint;
+  /** The canonical id of the request's transaction, or an empty string for a standalone transfer. */
+  readonly transaction: string;
+  /** For a standalone transfer: the payer's partition, and the offset of the `start_crossing` record there. */
+  readonly from: number;
+  readonly start: number;
+  /** The partition of the account. */
+  readonly to: number;
+}
+
 export type CrossTransferCommand =
   | StartCrossTransferCommand
   | ReserveCrossTransferCommand
+  | CheckCrossTransferCommand
   | DecideCrossTransferCommand
   | SettleCrossTransferCommand
   | ResolveCrossTransferCommand

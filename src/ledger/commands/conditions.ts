@@ -19,7 +19,15 @@ export interface Condition {
   readonly value: string;
   /** The condition's position in the request, counted from 1. An outcome uses it to say which condition failed. */
   readonly number: number;
+  /**
+   * Set if the condition is deferred: the partition of the account, which checks the condition once all amounts are on
+   * hold. The transfer's start then ignores the condition; see partitions/cross/condition-checks.ts.
+   */
+  readonly partition?: number | undefined;
 }
+
+/** Exclusive upper bound for the number of a ledger partition. */
+export const PARTITION_LIMIT = 0x1_0000;
 
 const SIGNED_DECIMAL = /^-?\d{1,38}(?:\.\d{1,38})?$/;
 
@@ -44,17 +52,27 @@ export function conditionsOfMember(conditions: readonly Condition[], index: numb
   return conditions.filter(({ test }) => index === (test === 'version' ? 0 : size - 1));
 }
 
+/** Returns the conditions of a transfer that its start has to check. */
+export function immediateConditions(bytes: Uint8Array): Condition[] {
+  return (decodeConditions(bytes) ?? []).filter(({ partition }) => partition === undefined);
+}
+
+export function hasDeferredCondition(bytes: Uint8Array): boolean {
+  return decodeConditions(bytes)?.some(({ partition }) => partition !== undefined) === true;
+}
+
 export function encodeConditions(conditions: readonly Condition[]): Buffer {
   const out = new WireWriter();
   for (const condition of conditions) out.nested(1, writeCondition, condition);
   return out.finish();
 }
 
-function writeCondition(out: WireWriter, { account, test, value, number }: Condition): void {
+function writeCondition(out: WireWriter, { account, test, value, number, partition }: Condition): void {
   out.string(1, account);
   out.uint(2, CONDITION_TESTS.indexOf(test));
   out.string(3, value);
   out.uint(4, number);
+  if (partition !== undefined) out.uint(5, partition + 1);
 }
 
 /** Returns undefined if the bytes are malformed. */
@@ -68,8 +86,10 @@ export function decodeConditions(bytes: Uint8Array): Condition[] | undefined {
 
 function readCondition(bytes: Buffer): Condition | undefined {
   const message = new MessageFields();
-  if (!message.read(bytes, 0, bytes.length, 'bnbn') || !message.isText(1, 3)) return undefined;
+  if (!message.read(bytes, 0, bytes.length, 'bnbnn') || !message.isText(1, 3)) return undefined;
   const [test, value, number] = [CONDITION_TESTS[message.number(2)], message.text(3), message.number(4)];
   if (test === undefined || !isConditionValue(value) || number < 1 || number > MAX_CONDITIONS) return undefined;
-  return { account: message.text(1), test, value, number };
+  const partition = message.number(5) - 1;
+  if (partition >= PARTITION_LIMIT) return undefined;
+  return { account: message.text(1), test, value, number, ...(partition >= 0 && { partition }) };
 }

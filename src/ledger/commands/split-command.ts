@@ -81,6 +81,12 @@ export interface SplitRequest {
   readonly listsRefusal?: boolean | undefined;
   /** Set if a dry run has refused a cross-partition leg. The refusal is then stored, and no leg starts. */
   readonly refusal?: SplitRefusal | undefined;
+  /**
+   * Set if no single partition can compute the legs, and a node has found that there are none. The state machine then
+   * stores this result, unless the id is already in use. The node has also checked the conditions. If one has failed,
+   * it is the first in `conditions`.
+   */
+  readonly resultWithoutLegs?: ResultCode | undefined;
 }
 
 export interface SplitRefusal {

@@ -1,7 +1,8 @@
-import { compareWithDecimal, type Condition, decodeConditions } from '../commands/conditions';
+import { compareWithDecimal, type Condition, immediateConditions } from '../commands/conditions';
 import { ResultCode } from '../commands/result-codes';
 import { type AccountFields, type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
+import { movesMoney } from '../tables/cross-transfer-table';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
@@ -35,7 +36,7 @@ export class ConditionRules {
   check(fields: TransferFields, plan: TransferPlan, result: ResultCode): ResultCode {
     const isAboutBalances = result === ResultCode.INSUFFICIENT_FUNDS || result === ResultCode.EXCEEDS_MAX_BALANCE;
     if (result !== ResultCode.OK && !isAboutBalances) return result;
-    const conditions = decodeConditions(fields.conditions) ?? [];
+    const conditions = immediateConditions(fields.conditions);
     const fails = (condition: Condition): boolean =>
       !this.isConditionMet(
         condition,
@@ -92,8 +93,8 @@ export class ConditionRules {
   private debitsInFlight(handle: number, onlyTransaction?: string): bigint {
     let sum = 0n;
     for (const [{ debit, kind, moved }, transaction] of this.tables.crossTransfers.outgoingHolds.of(handle)) {
-      const posts = kind === 'plain' || kind === 'reversal' || kind === 'post';
-      if (posts && debit === handle && (onlyTransaction === undefined || transaction === onlyTransaction)) sum += moved;
+      if (movesMoney(kind) && debit === handle && (onlyTransaction === undefined || transaction === onlyTransaction))
+        sum += moved;
     }
     return sum;
   }

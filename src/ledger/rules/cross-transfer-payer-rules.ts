@@ -7,6 +7,7 @@ import {
   type MultiPayerTransaction,
   type StartCrossTransferCommand,
 } from '../commands/commands';
+import { hasDeferredCondition } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, isResultCode, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
@@ -122,14 +123,15 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * Only a change to a hold in a multi-payer transaction can start without an in-transit account. If the rules accept
-   * any other transfer here, the state has changed since the transfer was routed, so the sender has to route the
-   * transfer again.
+   * Only a change to a hold can start without an in-transit account, and only if it is in a multi-payer transaction or
+   * has a deferred condition. If the rules accept any other transfer here, the state has changed since the transfer was
+   * routed, so the sender has to route the transfer again.
    */
   private decideLocally(command: StartCommand, context: ApplyContext): ResultCode {
     const { fields, rules } = this;
     const result = rules.decide(fields, context.time, undefined, senderKnowledgeOf(command), command);
-    const canStart = command.multiPayer !== undefined && fields.pending.isGiven;
+    const canStart =
+      fields.pending.isGiven && (command.multiPayer !== undefined || hasDeferredCondition(fields.conditions));
     return result !== ResultCode.OK || rules.originalRow >= 0 || canStart ? result : ResultCode.PARTITION_UNAVAILABLE;
   }
 
@@ -138,6 +140,8 @@ export class CrossTransferPayerRules {
     const result = this.decideStart(command, context);
     if (result === ResultCode.TRANSFER_UNDER_WAY && rules.inProgress?.multiPayer?.id === fields.transactionId)
       return ResultCode.EXISTS;
+    if (command.isComputed === true && rules.originalRow < 0 && isNoLongerAvailable(result, fields))
+      return ResultCode.PARTITION_UNAVAILABLE;
     if (result !== ResultCode.OK || rules.originalRow >= 0 || !fields.pending.isGiven) return result;
     // The decision is final, so the hold must not change before the decision is made. Earlier changes to the hold must
     // also have reached the payee's partition.
@@ -397,6 +401,8 @@ export class CrossTransferPayerRules {
     const transferWithReference = posts && started.multiPayer ? this.withOwnReference(started) : started;
     const crossTransfer = posts ? this.withCurrentAmount(transferWithReference) : started;
     this.plan(crossTransfer);
+    const failedCondition = result === ResultCode.CONDITION_FAILED ? (command.failedCondition ?? 0) : 0;
+    rules.plan.detail = failedCondition;
     const flags = posts ? this.post(crossTransfer, context) : 0;
     if (!posts && !usesExistingHold(started.kind))
       this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
@@ -414,6 +420,7 @@ export class CrossTransferPayerRules {
     const inheritsLabels =
       posts && fields.labels.length > 0 && ownLabelBytes(fields.labels).length < fields.labels.length;
     this.writeDecisionOutcome(decided, decision, flags | (inheritsLabels ? OutcomeFlag.INHERITS_LABELS : 0), context);
+    if (failedCondition !== 0) context.setCondition(failedCondition);
   }
 
   /** Remembers the refusal of a transaction that this partition decides. */
@@ -514,7 +521,7 @@ export class CrossTransferPayerRules {
     fromBigInt128(plan.moved, 0, crossTransfer.moved);
     plan.isInMinorUnits = true;
     plan.isBalancing = (fields.flags & TransferFlag.BALANCING) !== 0;
-    const isLocal = locksHold(crossTransfer) && !this.tables.accounts.isInTransit(crossTransfer.credit);
+    const isLocal = changesExistingHold(crossTransfer.kind) && !this.tables.accounts.isInTransit(crossTransfer.credit);
     if (!isLocal) plan.remote = { isDebit: false, partition: crossTransfer.to, start: crossTransfer.start };
     plan.hold = crossTransfer.hold;
   }
@@ -653,6 +660,22 @@ function senderKnowledgeOf({
   const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED && isLocal !== true ? undefined : payeeRefusal;
   if (available === undefined && (isLocal !== true || refusal === undefined)) return undefined;
   return { available, refusal: refusal ?? ResultCode.OK, ledger: payeeLedger, failedCondition };
+}
+
+const REFUSALS_OF_USED_REFERENCE: ReadonlySet<ResultCode> = new Set([
+  ResultCode.PENDING_TRANSFER_ALREADY_POSTED,
+  ResultCode.PENDING_TRANSFER_ALREADY_VOIDED,
+  ResultCode.PENDING_TRANSFER_EXPIRED,
+  ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED,
+  ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED,
+]);
+
+/**
+ * Whether a refusal means that less is available than when the amount was computed. The amount of a reversal does not
+ * depend on the payer's balance, so a lack of funds is final for a reversal.
+ */
+function isNoLongerAvailable(result: ResultCode, { hasReference }: TransferFields): boolean {
+  return hasReference ? REFUSALS_OF_USED_REFERENCE.has(result) : result === ResultCode.INSUFFICIENT_FUNDS;
 }
 
 function kindOfFields({ flags, reverses }: TransferFields): CrossTransferKind {

@@ -5,6 +5,7 @@ import { type ApplyContext } from './apply-context';
 import { CrossTransferPayeeRules } from './cross-transfer-payee-rules';
 import { CrossTransferPayerRules } from './cross-transfer-payer-rules';
 import { isValidOrigin } from './cross-transfer-validity';
+import { checkDeferredCondition } from './deferred-conditions';
 import { type Posting } from './posting';
 import { type TransferRules } from './transfer-rules';
 
@@ -17,7 +18,12 @@ export class CrossTransferRules {
   private readonly payer: CrossTransferPayerRules;
   private readonly payee: CrossTransferPayeeRules;
 
-  constructor(tables: Tables, accountRules: AccountRules, posting: Posting, transferRules: TransferRules) {
+  constructor(
+    private readonly tables: Tables,
+    accountRules: AccountRules,
+    posting: Posting,
+    transferRules: TransferRules,
+  ) {
     this.payer = new CrossTransferPayerRules(tables, posting, transferRules);
     this.payee = new CrossTransferPayeeRules(tables, accountRules, posting, transferRules);
   }
@@ -34,6 +40,9 @@ export class CrossTransferRules {
         return this.payer.finish(command, context);
       case 'reserve_crossing':
         return this.payee.reserve(command, context);
+      case 'check_crossing':
+        context.writeResult(checkDeferredCondition(this.tables, command));
+        return true;
       case 'settle_crossing':
         return this.payee.settle(command, context);
       case 'resolve_crossing':

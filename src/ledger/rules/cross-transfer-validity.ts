@@ -1,11 +1,10 @@
 /** Decides whether the steps of cross-partition transfers are well-formed. */
 import { MAX_MINOR } from '../commands/amounts';
 import { type EncodedStep } from '../commands/commands';
+import { hasDeferredCondition, PARTITION_LIMIT } from '../commands/conditions';
 import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { MONEY_FLOWS_VERSION } from '../tables/tables';
 
-/** Exclusive upper bound for the number of a ledger partition. */
-const PARTITION_LIMIT = 0x1_0000;
 /** Exclusive upper bound for offsets, which rows store as signed 48-bit integers. */
 const OFFSET_LIMIT = 2 ** 47;
 /** Maximum number of transfers in a transaction that spans several partitions. */
@@ -35,11 +34,11 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
 
 /**
  * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do the
- * transfers that refer to them. Only these transfers, and transfers with a foreseen refusal, may have `from` equal to
- * `to`.
+ * transfers that refer to them. Only these transfers, and transfers with a foreseen refusal or a deferred condition,
+ * may have `from` equal to `to`.
  */
 function isAllowedKind(step: EncodedStep, fields: TransferFields): boolean {
-  if (fields.groupSize > 0) return true;
+  if (fields.groupSize > 0 || hasDeferredCondition(fields.conditions)) return true;
   return step.from !== step.to || fields.hasReference || (step.kind === 'start_crossing' && step.isLocal === true);
 }
 
@@ -55,8 +54,13 @@ function usesOrderingFields(step: EncodedStep): boolean {
   if ((step.isTentative ?? step.allowance) !== undefined) return true;
   return (
     step.kind === 'start_crossing' &&
-    (step.follows ?? step.isCancelled ?? step.isOrdered ?? step.isRetry ?? step.available ?? step.payeeAllowance) !==
-      undefined
+    (step.follows ??
+      step.isCancelled ??
+      step.isOrdered ??
+      step.isRetry ??
+      step.available ??
+      step.payeeAllowance ??
+      step.isComputed) !== undefined
   );
 }
 

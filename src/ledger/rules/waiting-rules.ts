@@ -1,4 +1,4 @@
-import { decodeConditions } from '../commands/conditions';
+import { immediateConditions } from '../commands/conditions';
 import { ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
@@ -137,7 +137,7 @@ export class WaitingRules {
   hasVersionInDoubt(fields: TransferFields): boolean {
     const { accounts } = this.tables;
     if (!this.isActive) return false;
-    return (decodeConditions(fields.conditions) ?? []).some(({ account, test, value }) => {
+    return immediateConditions(fields.conditions).some(({ account, test, value }) => {
       const handle = test === 'version' ? accounts.findText(account) : 0;
       if (handle === 0 || !accounts.hasHolds(handle)) return false;
       const inFlight = [...this.amountsInFlight(handle, fields.transactionId)].length;

@@ -7,6 +7,8 @@ import { divide, smaller, sumOf, weightsOf } from './shares';
 import { type Destination, type Leg, type Send, sendLegSelector, type Source, type SplitRequest } from './split';
 import { StoredParty } from './stored-parties';
 
+type Precision = Pick<LedgerEntry, 'scale' | 'halfUp'>;
+
 const NO_SOURCES: Send['sources'] = [];
 
 /**
@@ -23,16 +25,32 @@ export function sendLegs(
   const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : NO_SOURCES;
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
-  const requestedAmount = optionalMinorUnits(ledger, request.amount);
+  return divideSend(ledger, request.amount, send, (source, i) => {
+    const handle = handles[i] ?? 0;
+    return availableFromSource(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
+  });
+}
+
+/**
+ * Like `sendLegs`, for sources that are known to be in the ledger.
+ * @param amount a decimal; undefined for everything that is available
+ * @param availableFrom returns the amount that a source can pay, or undefined if it has no minimum balance
+ */
+export function divideSend(
+  ledger: Precision,
+  amount: string | undefined,
+  send: Send,
+  availableFrom: (source: Source, index: number) => bigint | undefined,
+): readonly Leg[] | ResultCode {
+  const requestedAmount = optionalMinorUnits(ledger, amount);
   if (typeof requestedAmount === 'number') return requestedAmount;
   // The arrays in this file are created at their final size, because the first `push` would allocate 17 elements.
-  const capacities = new Array<bigint | undefined>(handles.length);
-  for (let i = 0; i < handles.length; i++) {
+  const capacities = new Array<bigint | undefined>(send.sources.length);
+  for (let i = 0; i < capacities.length; i++) {
     const source = send.sources[i] as Source;
     const max = optionalMinorUnits(ledger, source.max);
     if (typeof max === 'number') return max;
-    const handle = handles[i] ?? 0;
-    const available = availableFromSource(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
+    const available = availableFrom(source, i);
     capacities[i] = available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
   }
   if (requestedAmount === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
@@ -91,14 +109,14 @@ function availableFromSource(
 }
 
 /** Converts a decimal, which may be zero, to minor units. */
-export function toMinorUnits(ledger: Pick<LedgerEntry, 'scale' | 'halfUp'>, text: string): bigint | ResultCode {
+export function toMinorUnits(ledger: Precision, text: string): bigint | ResultCode {
   const converted = minorFromText(text, ledger.scale, ledger.halfUp ? 'half_up' : 'reject');
   if ('minor' in converted) return converted.minor;
   if (converted.error === 'amount_must_not_be_zero') return 0n;
   return converted.error === 'amount_precision' ? ResultCode.AMOUNT_PRECISION : ResultCode.AMOUNT_TOO_LARGE;
 }
 
-function optionalMinorUnits(ledger: LedgerEntry, text: string | undefined): bigint | undefined | ResultCode {
+function optionalMinorUnits(ledger: Precision, text: string | undefined): bigint | undefined | ResultCode {
   return text === undefined ? undefined : toMinorUnits(ledger, text);
 }
 
@@ -106,7 +124,7 @@ function optionalMinorUnits(ledger: LedgerEntry, text: string | undefined): bigi
 function amountsOf(
   destinations: readonly Destination[],
   total: bigint,
-  ledger: LedgerEntry,
+  ledger: Precision,
   sendsAll: boolean,
 ): bigint[] | ResultCode {
   const fixedAmounts = new Array<bigint | undefined>(destinations.length);

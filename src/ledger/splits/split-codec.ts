@@ -48,8 +48,9 @@ export const Field = {
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
   REFUSAL: 106,
+  RESULT_WITHOUT_LEGS: 107,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----nb`;
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----nbn`;
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -128,6 +129,7 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
   out.bool(Field.MAY_WAIT, request.mayWait === true);
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
   if (request.refusal) out.nested(Field.REFUSAL, writeRefusal, request.refusal);
+  if (request.resultWithoutLegs !== undefined) out.uint(Field.RESULT_WITHOUT_LEGS, request.resultWithoutLegs + 1);
 }
 
 function writeRefusal(out: WireWriter, { leg, result, condition }: SplitRefusal): void {
@@ -221,6 +223,8 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
   const partitions = readPartitions(message.bytes(Field.PARTITIONS), order);
   const refusal = message.has(Field.REFUSAL) ? message.decode(Field.REFUSAL, readRefusal) : undefined;
   if (partitions === 'malformed' || refusal === 'malformed') return undefined;
+  const result = message.number(Field.RESULT_WITHOUT_LEGS) - 1;
+  if (result >= 0 && (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY)) return undefined;
   return {
     id,
     order,
@@ -228,6 +232,7 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
     conditions,
     partitions,
     refusal,
+    resultWithoutLegs: result < 0 ? undefined : result,
     mayWait: message.number(Field.MAY_WAIT) !== 0 || undefined,
     listsRefusal: message.number(Field.LISTS_REFUSAL) !== 0 || undefined,
     ledger: message.text(Field.LEDGER),

@@ -1,5 +1,6 @@
 import { CommandRange, encodeCommands, LogRecordField } from '../commands/command-codec';
-import { conditionsOfMember } from '../commands/conditions';
+import { type Condition, conditionsOfMember } from '../commands/conditions';
+import { formatId } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
@@ -7,13 +8,21 @@ import { encodeLabels } from '../labels/labels';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransactionRules } from '../rules/transaction-rules';
 import { type TransferRules } from '../rules/transfer-rules';
+import { findClaim } from '../tables/claim-rows';
 import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import { type Leg, legCommand, refusedStart, type SplitRefusal, type SplitRequest } from './split';
+import {
+  conditionsWithoutLegs,
+  type Leg,
+  legCommand,
+  refusedStart,
+  type SplitRefusal,
+  type SplitRequest,
+} from './split';
 import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
 import { readUuidFields, setLegFields, storedDigest, StoredSend } from './stored-send';
@@ -144,7 +153,9 @@ export class SplitRules {
     const { request, key, digest, labels } = split;
     const { offset, time } = context;
     const legs = this.legsOf(request, time);
-    if (this.mustWait(request, legs)) return this.writeResult(split, this.rules.waiting.postponeAll(), context);
+    const hasNoLegs = typeof legs === 'number' || legs.length === 0;
+    if (this.mustWait(request, legs) || (hasNoLegs && this.isIdInDoubt(split)))
+      return this.writeResult(split, this.rules.waiting.postponeAll(), context);
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const transactionCountBefore = transactions.count;
@@ -157,6 +168,17 @@ export class SplitRules {
   }
 
   /**
+   * Whether another transaction may be about to use the split's id. If the split has legs, the rules for transactions
+   * make this check.
+   */
+  private isIdInDoubt({ request, key }: Split): boolean {
+    const { crossTransfers, transfers } = this.tables;
+    if (request.mayWait !== true || !this.rules.waiting.isActive) return false;
+    const isInFlight = crossTransfers.hasOpen && crossTransfers.hasUndecidedTransaction(formatId(request.id));
+    return isInFlight || findClaim(transfers, key.id, true)?.isElsewhere === true;
+  }
+
+  /**
    * Whether the split has to wait for cross-partition transfers in flight. Those transfers may change the amount that a
    * send can pay, or the amount that is left on hold.
    */
@@ -166,6 +188,7 @@ export class SplitRules {
     const { waiting } = this.rules;
     if (mayWait !== true || !waiting.isActive || !tables.crossTransfers.hasOpen || order.action === 'reverse')
       return false;
+    if (request.resultWithoutLegs !== undefined) return false;
     if (order.action !== 'send')
       return order.targets.some(({ id }) => waiting.isHoldChanging(tables.transfers.findId(id)));
     if (legs === ResultCode.INSUFFICIENT_FUNDS)
@@ -174,7 +197,8 @@ export class SplitRules {
   }
 
   private legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
-    const { order, amount } = request;
+    const { order, amount, resultWithoutLegs } = request;
+    if (resultWithoutLegs !== undefined) return resultWithoutLegs;
     if (order.action === 'send') return sendLegs(this.tables, request, order);
     const remainders = remaindersOf(this.tables, this.rules.holds, order, time);
     return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
@@ -227,11 +251,7 @@ export class SplitRules {
     const { notes, transactions } = this.tables;
     const { request, key, digest, labels } = split;
     const { offset, time } = context;
-    const versionConditions =
-      computed === ResultCode.INSUFFICIENT_FUNDS ? request.conditions.filter(({ test }) => test === 'version') : [];
-    const condition =
-      this.rules.conditions.firstUnmet(computed === ResultCode.OK ? request.conditions : versionConditions)?.number ??
-      0;
+    const condition = this.failedConditionOf(request, computed)?.number ?? 0;
     const result = condition === 0 ? computed : ResultCode.CONDITION_FAILED;
     writeOutcomeWithoutLegs(this.tables, request, result, context);
     context.setCondition(condition);
@@ -245,6 +265,15 @@ export class SplitRules {
       key.id.words,
       encodeSplitNote({ digest, labels, offset, time, legs: [], result, condition }),
     );
+  }
+
+  private failedConditionOf(
+    { conditions, resultWithoutLegs }: SplitRequest,
+    computed: ResultCode,
+  ): Condition | undefined {
+    if (resultWithoutLegs === undefined)
+      return this.rules.conditions.firstUnmet(conditionsWithoutLegs(conditions, computed));
+    return resultWithoutLegs === ResultCode.CONDITION_FAILED ? conditions[0] : undefined;
   }
 
   private writeResult({ request }: Split, result: ResultCode, context: ApplyContext): void {

@@ -48,6 +48,29 @@ export function maxLegsOf(order: Send | FollowUp): number {
   return order.action === 'send' ? order.sources.length + order.destinations.length - 1 : order.targets.length;
 }
 
+/** Returns the names of the accounts that may pay. */
+export function payersOf(order: Send | FollowUp): readonly string[] {
+  return order.action === 'send'
+    ? order.sources.map(({ account }) => account)
+    : order.targets.map(({ debit }) => debit);
+}
+
+/** Returns the names of the accounts that may be paid. */
+export function payeesOf(order: Send | FollowUp): readonly string[] {
+  return order.action === 'send'
+    ? order.destinations.map(({ account }) => account)
+    : order.targets.map(({ credit }) => credit);
+}
+
+/**
+ * Returns the conditions to check for a split that has no legs. A stale version explains a lack of funds, so it takes
+ * precedence over that refusal, but over no other.
+ */
+export function conditionsWithoutLegs(conditions: readonly Condition[], result: ResultCode): readonly Condition[] {
+  if (result === ResultCode.OK) return conditions;
+  return result === ResultCode.INSUFFICIENT_FUNDS ? conditions.filter(({ test }) => test === 'version') : [];
+}
+
 /** The record that a leg occupies, and the number of legs. */
 export interface LegPosition {
   readonly id: TransferId;

@@ -55,6 +55,11 @@ export function usesExistingHold(kind: CrossTransferKind): boolean {
   return kind === 'post' || kind === 'void' || kind === 'adjust' || kind === 'expiry';
 }
 
+/** Whether a transfer of this kind changes posted balances. */
+export function movesMoney(kind: CrossTransferKind): boolean {
+  return kind === 'plain' || kind === 'reversal' || kind === 'post';
+}
+
 /** Whether a transfer of this kind ends or changes a hold that another transfer has created. */
 export function changesExistingHold(kind: CrossTransferKind): boolean {
   return kind === 'increase' || usesExistingHold(kind);

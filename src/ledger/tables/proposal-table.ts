@@ -3,7 +3,7 @@ import { type ResultCode } from '../commands/result-codes';
 
 export type ProposalFields = Pick<
   StartCrossTransferCommand,
-  'payeeRefusal' | 'payeeLedger' | 'failedCondition' | 'isOrdered' | 'isLocal' | 'isRetry'
+  'payeeRefusal' | 'payeeLedger' | 'failedCondition' | 'isOrdered' | 'isLocal' | 'isRetry' | 'isComputed'
 >;
 
 /**
@@ -15,14 +15,17 @@ interface PackedProposal {
   readonly moved: bigint;
 }
 
-const ProposalFlag = { ORDERED: 1, LOCAL: 2, RETRY: 4 } as const;
+const ProposalFlag = { ORDERED: 1, LOCAL: 2, RETRY: 4, COMPUTED: 8 } as const;
 const FLAG_BITS = 8;
 const RESULT_VALUES = 256;
 
 export function packProposal(fields: ProposalFields): PackedProposal {
-  const { payeeRefusal = 0, payeeLedger = 0, failedCondition = 0, isOrdered, isLocal, isRetry } = fields;
-  const { ORDERED, LOCAL, RETRY } = ProposalFlag;
-  const flags = (isOrdered === true ? ORDERED : 0) | (isLocal === true ? LOCAL : 0) | (isRetry === true ? RETRY : 0);
+  const { payeeRefusal = 0, payeeLedger = 0, failedCondition = 0, isOrdered, isLocal, isRetry, isComputed } = fields;
+  const flags =
+    (isOrdered === true ? ProposalFlag.ORDERED : 0) |
+    (isLocal === true ? ProposalFlag.LOCAL : 0) |
+    (isRetry === true ? ProposalFlag.RETRY : 0) |
+    (isComputed === true ? ProposalFlag.COMPUTED : 0);
   return {
     amount: BigInt(payeeLedger * RESULT_VALUES + payeeRefusal),
     moved: BigInt((failedCondition << FLAG_BITS) | flags),
@@ -38,6 +41,7 @@ export function unpackProposal({ amount, moved }: PackedProposal): ProposalField
     isOrdered: (flags & ProposalFlag.ORDERED) !== 0,
     isLocal: (flags & ProposalFlag.LOCAL) !== 0,
     isRetry: (flags & ProposalFlag.RETRY) !== 0,
+    isComputed: (flags & ProposalFlag.COMPUTED) !== 0,
   };
 }
 

@@ -20,6 +20,7 @@ import {
   AMOUNT_AT,
   finalOutcomeOf,
   assertSettled,
+  changesLocalHold,
   endsHold,
   makeOutcomeFinal,
   reservationOf,
@@ -31,7 +32,7 @@ import {
 import { type CrossTransferClock, pause, withTimeout } from './cross-transfer-clock';
 import { type Proposal } from './multi-payer-preparation';
 import { type FinalResult, MultiPayerTransaction } from './multi-payer-transaction';
-import { resultsToDecide } from './reservations';
+import { type Decision, decisionsOn } from './reservations';
 import { runSequence, type StepSequence } from './step-sequence';
 
 interface CrossTransferDriverOptions {
@@ -290,7 +291,7 @@ export class CrossTransferDriver implements SeenPartitions {
     // payee's side is settled.
     if (!posts) reply(finalResultsOf(crossTransfers, decided));
     // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
-    const needsSettlement = posts || !crossTransfers.every(endsHold);
+    const needsSettlement = (posts || !crossTransfers.every(endsHold)) && !crossTransfers.every(changesLocalHold);
     const settled = needsSettlement
       ? await Promise.all(
           crossTransfers.map((one, i) => this.settle(withPostedAmount(one, decided[i] as AppliedRecord), posts)),
@@ -380,14 +381,14 @@ export class CrossTransferDriver implements SeenPartitions {
    */
   private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
     const { supportsClaims } = this.options.ledger().inFlight;
-    const results = await this.runSteps(
-      resultsToDecide(crossTransfers, (start) => this.referenceTo(start), supportsClaims),
+    const decisions = await this.runSteps(
+      decisionsOn(crossTransfers, (start) => this.referenceTo(start), supportsClaims),
     );
     const decided = await this.submitWithRetries(this.options.partition, () =>
       crossTransfers.map(({ start, group }, i) => ({
         kind: 'decide_crossing',
         start,
-        result: results[i] as ResultCode,
+        ...(decisions[i] as Decision),
         countsOnce: supportsClaims,
         namesTransaction: supportsClaims && group !== undefined,
       })),

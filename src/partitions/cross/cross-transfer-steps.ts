@@ -13,7 +13,7 @@ import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { invariant } from '../../ledger/invariant';
-import { usesExistingHold } from '../../ledger/tables/cross-transfer-table';
+import { changesExistingHold, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 
 /** Identifies the transfer in the payee's partition. */
 export type TransferReference = Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'>;
@@ -27,16 +27,22 @@ export function endsHold({ kind }: Pick<CrossTransferState, 'kind'>): boolean {
   return usesExistingHold(kind);
 }
 
+/** Whether the transfer changes a hold that did not cross partitions. It then needs no step for the payee. */
+export function changesLocalHold({ kind, holdStart }: Pick<CrossTransferState, 'kind' | 'holdStart'>): boolean {
+  return holdStart === 0 && changesExistingHold(kind);
+}
+
 /**
  * Whether the payee's partition settles its side as soon as it has checked the payee. This is false for a transfer in a
  * transaction, because the transaction must wait for all its transfers. It is also false for a change to a hold,
- * because the payer's partition decides such changes.
+ * because the payer's partition decides such changes, and for a transfer whose conditions are checked later.
  */
 export function settlesAtOnce(crossTransfer: CrossTransferState): boolean {
   return (
     crossTransfer.group === undefined &&
     crossTransfer.multiPayer === undefined &&
     crossTransfer.decision === undefined &&
+    !crossTransfer.hasDeferredCondition &&
     crossTransfer.kind !== 'increase' &&
     !endsHold(crossTransfer)
   );

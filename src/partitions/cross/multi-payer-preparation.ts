@@ -10,12 +10,13 @@ import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { kindOf, type MultiPayerInfo, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { type ProposalFields } from '../../ledger/tables/proposal-table';
+import { checkDeferredConditions } from './condition-checks';
 import { type AppliedRecord } from './cross-transfer-batcher';
 import { reservationOf, type TransferReference } from './cross-transfer-steps';
 import { hasResult, isOpen } from './multi-payer-results';
-import { type Failure, nameOf, type Reservation, Reservations } from './reservations';
+import { nameOf, type Reservation, Reservations } from './reservations';
 import { changesHold, startedKindOf, TransactionProgress } from './transaction-progress';
-import { type Step, type StepSequence, submitSteps } from './step-sequence';
+import { type Failure, type Step, type StepSequence, submitSteps } from './step-sequence';
 
 /** A transfer of a multi-payer transaction, as the deciding partition stores it. */
 export interface Proposal extends CrossTransferView {
@@ -73,7 +74,8 @@ export class MultiPayerPreparation {
   }
 
   /**
-   * Starts and reserves transfers until all are reserved or one has failed. Returns a payee's refusal, if there is one.
+   * Starts and reserves transfers until all are reserved or one has failed. Returns a payee's refusal or a failed
+   * deferred condition, if there is one.
    */
   *run(): StepSequence<Failure | undefined> {
     const { begun, proposals } = this;
@@ -94,7 +96,17 @@ export class MultiPayerPreparation {
       if (failure || (firstNotOpenAt < end && (firstNotOpenAt === first || begun[firstNotOpenAt]))) return failure;
       first = firstNotOpenAt;
     }
-    return yield* this.reservations.openPayees();
+    return (yield* this.reservations.openPayees()) ?? (yield* this.checkConditions());
+  }
+
+  private checkConditions(): StepSequence<Failure | undefined> {
+    return checkDeferredConditions({
+      transfers: this.proposals.map(({ transfer }) => transfer),
+      transaction: this.proposals[0]?.multiPayer.id ?? '',
+      from: 0,
+      start: 0,
+      changeFor: (condition) => this.progress.changeFor(condition),
+    });
   }
 
   /**
@@ -156,7 +168,7 @@ export class MultiPayerPreparation {
 
   private startOf(proposal: Proposal, fields: Partial<Start>): Step {
     const { multiPayer, start, subject, to, encoded, holdStart } = proposal;
-    const { payeeRefusal, payeeLedger, failedCondition, isLocal, isRetry } = proposal.proposal;
+    const { payeeRefusal, payeeLedger, failedCondition, isLocal, isRetry, isComputed } = proposal.proposal;
     const { oldest, partition } = this.coordinator;
     const { digest, from } = multiPayer;
     const record = (): Start => ({
@@ -170,6 +182,7 @@ export class MultiPayerPreparation {
       failedCondition,
       isLocal,
       isRetry,
+      isComputed,
       multiPayer: { digest, proposal: { partition, start, oldest: oldest(start), subject } },
       ...fields,
     });

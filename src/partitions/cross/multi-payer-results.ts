@@ -2,7 +2,8 @@
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type ProposalFields } from '../../ledger/tables/proposal-table';
-import { type Failure, resultsAfter } from './reservations';
+import { resultsAfter } from './reservations';
+import { type Failure } from './step-sequence';
 
 /** The outcome of a `start` record, whether or not it started the transfer. */
 interface StartOutcome {

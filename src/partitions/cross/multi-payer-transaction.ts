@@ -1,5 +1,5 @@
 import { type GroupPosition } from '../../group/node-port';
-import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { CONDITION_SHIFT, decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { type AppliedRecord } from './cross-transfer-batcher';
@@ -29,6 +29,8 @@ const { OK, PENDING_TRANSFER_NOT_FOUND } = ResultCode;
 export class MultiPayerTransaction {
   /** The index of each transfer, by its id. */
   private readonly indexByTransferId: ReadonlyMap<string, number>;
+  /** The number of the deferred condition that has failed, if any. */
+  private failedCondition: number | undefined;
 
   /**
    * Creates the driver of one transaction.
@@ -50,6 +52,7 @@ export class MultiPayerTransaction {
     const preparation = new MultiPayerPreparation(this.proposals, this.coordinator);
     const refusal = yield* preparation.run();
     const { begun } = preparation;
+    this.failedCondition = refusal?.condition;
     // If a transfer has already ended, collect a response for every other transfer too. Together, the responses show
     // whether the whole transaction was executed before.
     if (begun.some((record) => record && !isOpen(record))) yield* preparation.cancelOthers(true);
@@ -95,7 +98,7 @@ export class MultiPayerTransaction {
       // transaction's id stays unused. A ledger with one partition behaves in the same way.
       const wasRefusedOutside = isRefusedBefore(begun[i]) && !failedEarlierAttempt(begun[i], isOrdered);
       const keepsIdFree = isOrdered && burnsId(result) && wasRefusedOutside;
-      const failedCondition = begun[i] && decodeOutcomeRow(begun[i].outcome).condition;
+      const failedCondition = this.failedCondition ?? (begun[i] && decodeOutcomeRow(begun[i].outcome).condition);
       const record = () => ({ kind: 'decide_crossing', start, result, keepsIdFree, failedCondition }) as const;
       return { partition: this.coordinator.partition, record };
     });
@@ -133,6 +136,7 @@ export class MultiPayerTransaction {
             kind: 'decide_crossing',
             start: reference.start,
             result,
+            failedCondition: this.failedCondition,
             namesTransaction: usesOrderedRules,
             countsOnce: usesOrderedRules,
           }),
@@ -219,6 +223,8 @@ export class MultiPayerTransaction {
     const outcome = finalOutcomeOf(this.proposals[at] as Proposal, decided.outcome);
     outcome.writeUInt16LE(outcome.readUInt16LE(2) | flags, 2);
     if (begun) outcome.writeUInt16LE(begun.outcome.readUInt16LE(CONDITION_AT), CONDITION_AT);
+    if (this.failedCondition !== undefined && hasResult(decided, ResultCode.CONDITION_FAILED))
+      outcome.writeUInt16LE(this.failedCondition << CONDITION_SHIFT, CONDITION_AT);
     return { outcome, index: decided.index, others: [] };
   }
 }

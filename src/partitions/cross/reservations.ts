@@ -1,25 +1,25 @@
 import {
   type AccountRef,
   type CrossTransferRequest,
+  type DecideCrossTransferCommand,
   type Encoded,
   type ReserveCrossTransferCommand,
 } from '../../ledger/commands/commands';
+import { type Condition } from '../../ledger/commands/conditions';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
-import { endsHold, reservationOf, type TransferReference } from './cross-transfer-steps';
-import { type Step, type StepSequence, submitSteps } from './step-sequence';
+import { movesMoney } from '../../ledger/tables/cross-transfer-table';
+import { checkDeferredConditions } from './condition-checks';
+import { changesLocalHold, endsHold, reservationOf, type TransferReference } from './cross-transfer-steps';
+import { type Failure, type Step, type StepSequence, submitSteps } from './step-sequence';
+
+export type Decision = Pick<DecideCrossTransferCommand, 'result' | 'failedCondition'>;
 
 export interface Reservation {
   /** Index of the transfer in its transaction. */
   readonly at: number;
   readonly partition: number;
   readonly record: () => Encoded<ReserveCrossTransferCommand>;
-}
-
-/** The transfer that makes a transaction fail. */
-export interface Failure {
-  readonly at: number;
-  readonly result: ResultCode;
 }
 
 /**
@@ -74,23 +74,36 @@ export class Reservations {
 }
 
 /**
- * Returns the result to record as each transfer's decision, after asking the payees' partitions if necessary.
+ * Returns the decision on each transfer, after asking the payees' partitions if necessary.
  * @param started either a single transfer, or the started transfers of a transaction whose payers are all in one
  * partition
  */
-export function* resultsToDecide(
+export function* decisionsOn(
   started: readonly CrossTransferView[],
   referenceTo: (start: number) => TransferReference,
   mayDefer: boolean,
-): StepSequence<readonly ResultCode[]> {
+): StepSequence<readonly Decision[]> {
   const [first] = started;
   const linkedFailureResult = ResultCode.LINKED_TRANSFER_FAILED;
   if (first === undefined) return [];
-  if (first.decision !== undefined) return started.map(({ decision }) => decision?.result ?? linkedFailureResult);
+  if (first.decision !== undefined)
+    return started.map(({ decision }) => ({ result: decision?.result ?? linkedFailureResult }));
   // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
-  if (first.group !== undefined && first.group.size > started.length) return started.map(() => linkedFailureResult);
+  if (first.group !== undefined && first.group.size > started.length)
+    return started.map(() => ({ result: linkedFailureResult }));
   // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
-  if (endsHold(first)) return started.map(() => ResultCode.OK);
+  const needsReservations = !endsHold(first) && !changesLocalHold(first);
+  const failure =
+    (needsReservations ? yield* reserveAll(started, referenceTo, mayDefer) : undefined) ??
+    (yield* checkConditionsOfStandalone(first, referenceTo(first.start)));
+  return resultsAfter(failure, started.length).map((result) => ({ result, failedCondition: failure?.condition }));
+}
+
+function* reserveAll(
+  started: readonly CrossTransferView[],
+  referenceTo: (start: number) => TransferReference,
+  mayDefer: boolean,
+): StepSequence<Failure | undefined> {
   const reservations = new Reservations(
     started.map(({ transfer }) => transfer),
     mayDefer && started.length > 1,
@@ -100,7 +113,21 @@ export function* resultsToDecide(
     partition: one.to,
     record: () => reservationOf(one, referenceTo(one.start)),
   }));
-  return resultsAfter((yield* reservations.reserve(all)) ?? (yield* reservations.openPayees()), started.length);
+  return (yield* reservations.reserve(all)) ?? (yield* reservations.openPayees());
+}
+
+/**
+ * The start of a standalone transfer checks the conditions on the payer, so only a credit matters here. A transaction
+ * with deferred conditions takes the steps of a multi-payer transaction instead.
+ */
+function checkConditionsOfStandalone(
+  { transfer, kind, amount }: CrossTransferView,
+  { from, start }: TransferReference,
+): StepSequence<Failure | undefined> {
+  const isPaid = (account: string): boolean =>
+    transfer !== undefined && movesMoney(kind) && nameOf(transfer.credit) === account;
+  const changeFor = ({ account }: Condition): bigint => (isPaid(account) ? amount : 0n);
+  return checkDeferredConditions({ transfers: [transfer], transaction: '', from, start, changeFor });
 }
 
 /** The transfer that caused the failure keeps its result, and the others get LINKED_TRANSFER_FAILED. */

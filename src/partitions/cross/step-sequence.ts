@@ -5,6 +5,7 @@
  */
 import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { type ResultCode } from '../../ledger/commands/result-codes';
 import { type AppliedRecord } from './cross-transfer-batcher';
 
 /** Records that one partition applies atomically and in order. The records are rebuilt for every attempt. */
@@ -19,6 +20,14 @@ export interface Submission {
 export type Response = readonly AppliedRecord[] | undefined;
 
 export type StepSequence<T> = Generator<readonly Submission[], T, readonly Response[]>;
+
+/** The transfer that makes a transaction fail. */
+export interface Failure {
+  readonly at: number;
+  readonly result: ResultCode;
+  /** The number of the deferred condition that has failed, if that is the cause. */
+  readonly condition?: number;
+}
 
 export interface Step {
   readonly partition: number;

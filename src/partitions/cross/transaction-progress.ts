@@ -1,5 +1,6 @@
 import { minorFromText, u128FromBytes } from '../../ledger/commands/amounts';
 import { type CrossTransferRequest, type StartCrossTransferCommand } from '../../ledger/commands/commands';
+import { type Condition } from '../../ledger/commands/conditions';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -33,6 +34,8 @@ export class TransactionProgress {
   /** How much more each account can pay and can receive because of the transfers so far, keyed by account name. */
   private readonly payerAllowances = new Map<string, bigint>();
   private readonly payeeAllowances = new Map<string, bigint>();
+  /** How the transfers so far change the posted balance of each account, keyed by account name. */
+  private readonly postedChanges = new Map<string, bigint>();
   /** What is left of each referenced transfer, keyed by that transfer's id. */
   private readonly remainders = new Map<string, Remainder>();
 
@@ -58,6 +61,14 @@ export class TransactionProgress {
   }
 
   /**
+   * Returns the amount that the transfers added so far will add to the balance that a condition tests. Their holds have
+   * already reduced the available balance.
+   */
+  changeFor({ account, test }: Condition): bigint {
+    return (test === 'available_gte' ? this.payerAllowances : this.postedChanges).get(account) ?? 0n;
+  }
+
+  /**
    * Adds a transfer that has started. Call this once for each transfer, in order.
    * @param outcome the outcome row of its `start` record
    */
@@ -67,6 +78,8 @@ export class TransactionProgress {
     const { offset: start } = decodeOutcomeRow(outcome);
     const moved = kind === 'pending' || kind === 'void' ? 0n : amount;
     const [payer, payee] = [nameOf(transfer.debit), nameOf(transfer.credit)];
+    this.postedChanges.set(payer, (this.postedChanges.get(payer) ?? 0n) - moved);
+    increase(this.postedChanges, payee, moved);
     increase(this.payerAllowances, payee, moved);
     increase(this.payeeAllowances, payer, moved);
     this.remainders.set(mapKeyOf(transfer.id), { start, available: amount });

@@ -335,6 +335,7 @@ export class ChangeSet {
       case 'reserve_crossing':
       case 'decide_crossing':
       case 'settle_crossing':
+      case 'check_crossing':
       case 'finish_crossings':
       case 'resolve_crossing':
         this.crossTransferRows.add(command, outcome, context, subject);

@@ -48,6 +48,7 @@ export class CrossTransferRows {
         return this.settle(command, outcome, context, subject);
       case 'resolve_crossing':
         return this.resolve(command, outcome, context, subject);
+      case 'check_crossing':
       case 'finish_crossings':
         return;
     }

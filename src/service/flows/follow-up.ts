@@ -1,5 +1,4 @@
 /** Posts, voids or reverses a whole transaction (docs/money-flows.md). */
-import { setTimeout as pause } from 'node:timers/promises';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
@@ -11,7 +10,7 @@ import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { knownState } from '../ledger/submit-items';
-import { reverseAcrossPartitions, lostToConcurrentReversal } from './cross-partition-reversal';
+import { needsSeveralPartitions, runAcrossPartitions } from './cross-partition-split';
 import { type FlowResult, type FlowServices, refusedFlow, runSplit } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
@@ -24,29 +23,7 @@ interface TargetTransfer {
   readonly transfer: TransferView;
 }
 
-/**
- * Upper bounds of the delays before successive retries of a reversal. The actual delays are random, so that concurrent
- * reversals do not collide again.
- */
-const RETRY_PAUSE_LIMITS_MS = [10, 20, 50, 100, 200, 400, 800];
-
 export async function followUp(
-  services: FlowServices,
-  action: Action,
-  request: FollowUpRequest,
-  context: CallContext,
-): Promise<FlowResult> {
-  let result = await attemptFollowUp(services, action, request, context);
-  for (const pauseMs of RETRY_PAUSE_LIMITS_MS) {
-    if (action !== 'reverse' || !lostToConcurrentReversal(result)) break;
-    if (performance.now() + pauseMs > context.receivedAt + context.budget.workMs) break;
-    await pause(Math.random() * pauseMs);
-    result = await attemptFollowUp(services, action, request, context);
-  }
-  return result;
-}
-
-async function attemptFollowUp(
   services: FlowServices,
   action: Action,
   request: FollowUpRequest,
@@ -83,16 +60,10 @@ async function attemptFollowUp(
     targets: found.map((one) => targetOf(action, one)),
   };
   const split = { ...sharedFields, order, amount, ledger: '' };
-  if (action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer)) {
-    return reverseAcrossPartitions(
-      services,
-      split,
-      found.map(({ transfer }) => transfer),
-      request.dry_run,
-      context,
-    );
-  }
-  return runSplit(services, split, request.dry_run, context);
+  // Only the payee's partition knows how much of a cross-partition transfer can still be reversed.
+  const reversesAcross = action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer);
+  const run = reversesAcross || needsSeveralPartitions(ledger, split) ? runAcrossPartitions : runSplit;
+  return run(services, split, request.dry_run, context);
 }
 
 function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {

@@ -15,6 +15,7 @@ import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';
+import { needsSeveralPartitions, runAcrossPartitions } from './cross-partition-split';
 import { type FlowResult, type FlowServices, runSplit } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 
@@ -38,12 +39,9 @@ export async function send(services: FlowServices, request: SendRequest, context
   if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
   const ledger = foundLedger ?? (await findLedger());
   const finalOrder = ledger === foundLedger ? initialOrder : orderOf(request, ledger);
-  return runSplit(
-    services,
-    splitOf(sharedFields, finalOrder, ledger?.code ?? request.ledger),
-    request.dry_run,
-    context,
-  );
+  const split = splitOf(sharedFields, finalOrder, ledger?.code ?? request.ledger);
+  const run = needsSeveralPartitions(services.ledger, split) ? runAcrossPartitions : runSplit;
+  return run(services, split, request.dry_run, context);
 }
 
 /**

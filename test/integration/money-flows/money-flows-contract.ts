@@ -20,12 +20,14 @@ function nameIn(partition: number, role: string): string {
 }
 
 let shops = 0;
+/** The partition of the buyer's cash. The bonus is in partition 1. */
+let cashPartition = 1;
 
 /** Opens the accounts of a marketplace. The buyer has 30.00 of bonus and 200.00 of cash. */
 async function marketplace() {
   const name = (partition: number, role: string): string => nameIn(partition, `${role}-${shops}`);
   shops++;
-  const [bonus, cash, shipping] = [name(1, 'bonus'), name(1, 'cash'), name(1, 'shipping')];
+  const [bonus, cash, shipping] = [name(1, 'bonus'), name(cashPartition, 'cash'), name(1, 'shipping')];
   const [seller, fees, tax] = [name(2, 'seller'), name(3, 'fees'), name(0, 'tax')];
   const { client } = running;
   const names = [bonus, cash, shipping, seller, fees, tax];
@@ -44,7 +46,7 @@ async function marketplace() {
   } satisfies SendInput;
   const balances = async (field: 'posted' | 'available' = 'posted') =>
     (await client.balances(names)).balances.map((balance) => balance[field]);
-  return { id: `order-${shops}`, bonus, cash, seller, fees, order, balances };
+  return { id: `order-${shops}`, bonus, cash, shipping, seller, fees, tax, order, balances };
 }
 
 const BEFORE = ['30.00', '200.00', '0.00', '0.00', '0.00', '0.00'];
@@ -112,6 +114,16 @@ export function moneyFlowsContract(partitions: number): void {
   describe('labels', labels);
   describe('conditions', conditions);
   describe('the command line', commandLine);
+  if (partitions > 1) {
+    describe('with sources in two partitions', () => {
+      beforeAll(() => void (cashPartition = 2));
+      afterAll(() => void (cashPartition = 1));
+      describe('a send', sends);
+      describe('a transaction as a whole', wholeTransactions);
+      describe('concurrent and retried parts of a transaction', concurrentParts);
+      describe('conditions', conditions);
+    });
+  }
 
   test('the ledger can be divided into another number of partitions', async () => {
     const folder = running.cluster.node(0).dataDir;
@@ -481,6 +493,31 @@ function conditions(): void {
     });
     expect(refused).toMatchObject({ status: 422, body: { code: 'condition_failed' } });
     expect((await client.balance(cash)).available).toBe('115.00');
+  });
+
+  test.each(['shipping', 'tax'] as const)('can test the payee and any other account when %s is paid', async (payee) => {
+    const { client } = running;
+    const { id, bonus, fees, [payee]: to } = await marketplace();
+    const payment = { debitAccount: bonus, creditAccount: to, amount: '5' };
+    const upTo = (postedLte: string) => ({
+      if: [
+        { account: fees, version: 0 },
+        { account: to, postedLte },
+      ],
+    });
+    const refused = { ...payment, id: `${id} refused`, ...upTo('4.99') };
+    const refusal = { result: 'condition_failed', message: expect.stringContaining('posted_lte 4.99') };
+    expect(await client.transfer(refused)).toMatchObject({ ...refusal, replayed: false });
+    expect(await client.transfer(refused)).toMatchObject({ ...refusal, replayed: true });
+    expect((await client.transfer({ ...payment, id: `${id} paid`, ...upTo('5') })).result).toBe('ok');
+    await client.hold({ ...payment, id });
+    expect((await client.adjust(id, { amount: '8', ...upTo('4') })).result).toBe('condition_failed');
+    expect((await client.adjust(id, { amount: '7', ...upTo('5') })).result).toBe('ok');
+    expect((await client.post(id, upTo('11.99'))).result).toBe('condition_failed');
+    expect(await client.post(id, upTo('12'))).toMatchObject({ result: 'ok', amountMoved: '7.00' });
+    expect((await client.reverse(`${id} paid`, upTo('7'))).result).toBe('ok');
+    expect(await client.balance(to)).toMatchObject({ posted: '7.00', creditsPending: '0.00', version: 5 });
+    expect((await http('GET', `/transfers?account=${to}&result=ok`)).body['transfers']).toHaveLength(5);
   });
 }
 

@@ -268,9 +268,11 @@ const BUGS: readonly Mutation[] = [
     breaks: 'A retry of a refund across partitions is divided by what is left after the first attempt.',
     edits: [
       {
-        file: 'src/service/flows/cross-partition-reversal.ts',
-        original: `if (transaction === undefined) return undefined;`,
-        replacement: `if (transaction === undefined || hasTransfers) return undefined;`,
+        file: 'src/service/flows/cross-partition-split.ts',
+        original: `if (earlier.result !== ResultCode.OK)
+    return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };`,
+        replacement: `if (earlier.result === ResultCode.OK) return { legs: currentLegs(request, reader), isIdUsed: true };
+  if (earlier.size > 0) return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };`,
       },
     ],
   },

@@ -1,0 +1,145 @@
+/**
+ * Runs a split whose legs no single partition can compute, such as a send from accounts in several partitions. This
+ * node does a linearizable read, divides the amount by the same rules as the state machine, and submits an ordinary
+ * transaction. If less is available by then, the payer's partition postpones the transaction without using up an id,
+ * and this node starts again.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Condition, conditionsOfMember } from '../../ledger/commands/conditions';
+import { derivedId } from '../../ledger/commands/derived-id';
+import { formatId, type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type LedgerReader, type TransferView } from '../../ledger/reader';
+import {
+  conditionsWithoutLegs,
+  type Leg,
+  legTransfer,
+  payeesOf,
+  payersOf,
+  type SplitRequest,
+} from '../../ledger/splits/split';
+import { requestDigest } from '../../ledger/splits/split-codec';
+import { canCheckAtStart } from '../../partitions/condition-routes';
+import { type Ledger } from '../../partitions/ledger';
+import { authorizeDryRun, authorizeWrites, touchWrites } from '../../security/permissions/write-authorization';
+import { type CallContext } from '../call-context';
+import { infoOf } from '../ledger/item-error';
+import { readAt } from '../ledger/reads';
+import { requireMoneyFlows } from '../ledger/require-rules';
+import { knownState } from '../ledger/submit-items';
+import { type TransferItem } from '../ledger/transfer-item';
+import { currentLegs, firstUnmetCondition, legOfStoredTransfer } from './legs-from-reads';
+import { type FlowResult, type FlowServices, refusedFlow, runSplit, runTransaction, splitRecords } from './run-flow';
+
+/** Limits of the random delay before another attempt. The delay keeps concurrent requests from colliding again. */
+const MIN_PAUSE_LIMIT_MS = 10;
+const MAX_PAUSE_LIMIT_MS = 400;
+
+/** What a read has found out about a request. */
+interface Plan {
+  /** The legs, or the result of a request that has none. */
+  readonly legs: readonly Leg[] | ResultCode;
+  readonly isIdUsed: boolean;
+  /** For a request without legs: the first condition that is not met. */
+  readonly failedCondition?: Condition | undefined;
+  /** The transfer that made an earlier attempt at the same request fail. */
+  readonly refused?: TransferView;
+}
+
+/** Whether the payers are in several partitions, or their partition may be unable to check one of the conditions. */
+export function needsSeveralPartitions(ledger: Ledger, { order, conditions }: SplitRequest): boolean {
+  if (ledger.partitionCount === 1) return false;
+  const partitions = [...new Set(payersOf(order).map((name) => ledger.partitionOf(name)))];
+  return partitions.length > 1 || !conditions.every((one) => canCheckAtStart(one, partitions, payeesOf(order), ledger));
+}
+
+export async function runAcrossPartitions(
+  services: FlowServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult> {
+  const { ledger } = services;
+  const { access, budget, receivedAt } = context;
+  // Every account is authorized, including those that get no leg, because the legs depend on all balances.
+  const writes = { commands: splitRecords(request), lookedUp: [] };
+  await authorizeWrites(access, writes, knownState(ledger, budget));
+  for (let pauseLimitMs = MIN_PAUSE_LIMIT_MS; ; pauseLimitMs = Math.min(2 * pauseLimitMs, MAX_PAUSE_LIMIT_MS)) {
+    const { value: plan } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {
+      requireMoneyFlows(ledger);
+      ledger.prefetch(() => touchWrites(writes, reader, false));
+      if (isDryRun) authorizeDryRun(access, writes, reader);
+      return planOf(request, reader);
+    });
+    const result = await runPlan(services, request, plan, isDryRun, context);
+    const hasTime = performance.now() + 2 * pauseLimitMs < receivedAt + budget.workMs;
+    if (!hasTime || !(await wasOutOfDate(plan, result, () => isUsedNow(ledger, request.id, context)))) return result;
+    await pause(Math.random() * pauseLimitMs);
+  }
+}
+
+/** Whether the balances have changed since the read, or a concurrent attempt at the request has used the id. */
+async function wasOutOfDate(plan: Plan, { outcome }: FlowResult, isIdUsed: () => Promise<boolean>): Promise<boolean> {
+  const { name } = infoOf(outcome);
+  return name === 'partition_unavailable' || (name.startsWith('exists') && !plan.isIdUsed && (await isIdUsed()));
+}
+
+async function isUsedNow(ledger: Ledger, id: TransferId, { budget }: CallContext): Promise<boolean> {
+  const read = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => reader.transactionById(id));
+  return read.value !== undefined;
+}
+
+function planOf(request: SplitRequest, reader: LedgerReader): Plan {
+  const earlier = reader.transactionById(request.id);
+  if (earlier === undefined) {
+    const legs = currentLegs(request, reader);
+    const conditions = typeof legs === 'number' ? conditionsWithoutLegs(request.conditions, legs) : [];
+    return { legs, isIdUsed: false, failedCondition: firstUnmetCondition(conditions, reader) };
+  }
+  const [first] = earlier.members;
+  // The state machine answers a retry of a request that had no legs. Any other request is refused.
+  const different = { legs: ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, isIdUsed: true };
+  if (first === undefined || first.transfer.id !== formatId(legIdsOf(request)(first.index))) return different;
+  if (earlier.result !== ResultCode.OK)
+    return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };
+  const legs = earlier.members.map(({ transfer }) => legOfStoredTransfer(request.order, transfer));
+  return legs.every((leg) => leg !== undefined) ? { legs, isIdUsed: true } : different;
+}
+
+async function runPlan(
+  services: FlowServices,
+  request: SplitRequest,
+  { legs, refused, failedCondition }: Plan,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult> {
+  const refusal = refused && refusedFlow(services.ledger, request.id, refused.result, refused);
+  if (typeof legs === 'number') {
+    const fields = failedCondition
+      ? { resultWithoutLegs: ResultCode.CONDITION_FAILED, conditions: [failedCondition] }
+      : { resultWithoutLegs: legs };
+    return refusal ?? runSplit(services, { ...request, ...fields }, isDryRun, context);
+  }
+  const result = await runTransaction(services, request, transfersOf(request, legs), isDryRun, context);
+  // Of a failed attempt, only the failed transfer was stored. The whole response can be reproduced only as long as the
+  // amount is still divided in the same way. The stored failure guarantees that the transfers are refused again.
+  return refusal && infoOf(result.outcome).name !== infoOf(refusal.outcome).name ? refusal : result;
+}
+
+function transfersOf(request: SplitRequest, legs: readonly Leg[]): readonly TransferItem[] {
+  const [idOf, size] = [legIdsOf(request), legs.length];
+  return legs.map((leg, index) => {
+    const conditions = conditionsOfMember(request.conditions, index, size);
+    const position = { id: idOf(index), index, size };
+    return {
+      ...legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions),
+      group: { id: request.id, index, size, isComputed: true },
+    };
+  });
+}
+
+/** The ids of the legs depend on the whole request, so only an exact retry finds the transfers of the first attempt. */
+function legIdsOf(request: SplitRequest): (index: number) => TransferId {
+  const digest = requestDigest(request).toString('hex');
+  return (index) => derivedId(request.id, `${digest} ${index}`);
+}

@@ -1,0 +1,273 @@
+/** Sends and conditions may use accounts in any partitions, and get the same results as with one partition. */
+import { inspect } from 'node:util';
+import { DEFAULT_LIMITS } from '../../src/group/limits';
+import { formatMinor } from '../../src/ledger/commands/amounts';
+import { type Command } from '../../src/ledger/commands/commands';
+import { type Condition, conditionsOfMember } from '../../src/ledger/commands/conditions';
+import { formatId, type TransferId } from '../../src/ledger/commands/identifiers';
+import { type BalanceView } from '../../src/ledger/reader';
+import { type Outcome } from '../../src/partitions/ledger';
+import { fullAccess } from '../../src/security/access';
+import { ANONYMOUS } from '../../src/security/caller';
+import { followUp } from '../../src/service/flows/follow-up';
+import { type FlowResult, partiesOf } from '../../src/service/flows/run-flow';
+import { send } from '../../src/service/flows/send';
+import { infoOf, type ItemError } from '../../src/service/ledger/item-error';
+import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
+import { TransferWrites } from '../../src/service/ledger/transfer-writes';
+import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
+import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+import { InMemoryPartitions } from './in-memory-partitions';
+
+const SEED = testSeed('LEDGER_SEED');
+/** Set LEDGER_HISTORIES for a longer manual run. */
+const CALLS = 400 * Number(process.env['LEDGER_HISTORIES'] ?? 1);
+/** Of four partitions, a and e are in 0, d in 1, c in 2, and b in 3. */
+const NAMES = [...'abcde'];
+const FIELDS = { code: 0, user_data: '0', metadata: Buffer.alloc(0), effective_time: '0', labels: [], dry_run: false };
+
+type SendFields = Partial<Parameters<typeof send>[1]>;
+
+/** A ledger whose accounts start with 10.00, and the service on top of it. */
+class Flows extends InMemoryPartitions {
+  private readonly services = {
+    ledger: this.ledger,
+    transfers: new TransferWrites(this.ledger, DEFAULT_LIMITS, new RefusalQuota()),
+  };
+
+  static async with(partitions: number): Promise<Flows> {
+    const flows = new Flows(partitions);
+    opened.push(flows);
+    await flows.submit(createLedger('USD'));
+    await flows.submit(openAccount('bank', { min: 'none' }), ...NAMES.map((name) => openAccount(name)));
+    await flows.submit(...NAMES.map((to) => pay(`fund ${to}`, 'bank', to, '10')));
+    return flows;
+  }
+
+  send(fields: SendFields): Promise<FlowResult> {
+    const request = { ...FIELDS, conditions: [], ledger: '', pending: false, timeout_ms: '0', ...fields };
+    return send(this.services, request as Parameters<typeof send>[1], context());
+  }
+
+  followUp(action: 'post' | 'void' | 'reverse', fields: object): Promise<FlowResult> {
+    return followUp(this.services, action, { ...FIELDS, ...fields } as Parameters<typeof followUp>[2], context());
+  }
+
+  /** Reads the balances by name. Handles differ between ledgers, so they are left out. */
+  async balances(): Promise<Record<string, BalanceView>> {
+    const { value } = await this.ledger.read({ level: 'LINEARIZABLE' }, 20_000, (reader) =>
+      NAMES.map((name) => [name, { ...reader.balance(reader.account(name)!.handle)!, handle: 0 }] as const),
+    );
+    return Object.fromEntries(value);
+  }
+}
+
+const opened: Flows[] = [];
+
+afterEach(() => {
+  for (const flows of opened.splice(0)) {
+    flows.stop();
+    expect(flows.errors).toEqual([]);
+    for (const group of flows.groups) group['state'].assertInvariants();
+  }
+});
+
+function context() {
+  const budget = { workMs: 20_000, timeoutMs: 20_000 };
+  return { caller: ANONYMOUS, access: fullAccess(), quotaOwner: '', budget, receivedAt: performance.now() };
+}
+
+function pay(id: string, from: string, to: string, amount: string, ...tests: Omit<Condition, 'number'>[]): Command {
+  const conditions = tests.map((test, i) => ({ ...test, number: i + 1 }));
+  return { ...transfer({ id, from, to, amount }), ...(tests.length > 0 && { conditions }) } as Command;
+}
+
+function answerOf(outcome: Outcome | ItemError): string {
+  if ('name' in outcome && !('info' in outcome)) return outcome.name;
+  const { replayed, amountMoved, condition } = outcome as Exclude<Outcome, { name: string }>;
+  return `${infoOf(outcome as ItemError).name} ${replayed} ${amountMoved} ${condition}`;
+}
+
+/** The legs of a refused request are left out, because their amounts cannot always be reproduced for a retry. */
+function answersOf({ outcome, legs }: FlowResult): string[] {
+  const made = infoOf(outcome).name === 'ok' ? legs : [];
+  return [answerOf(outcome), ...made.map((leg) => `${partiesOf(leg).join()} ${answerOf(leg.outcome)}`)];
+}
+
+interface Request {
+  readonly text: string;
+  readonly run: (flows: Flows) => Promise<string[]>;
+  /** Called if the request has succeeded, so that later requests can refer to it. */
+  readonly made: () => void;
+  readonly checksInTwoSteps?: boolean;
+}
+
+/** Draws requests with conditions that are close to the real balances, so that about half of them are met. */
+class Requests {
+  private readonly random = new SeededRandom(SEED);
+  private readonly drawer = new FlowDrawer(this.random, NAMES);
+  readonly transfers: TransferId[] = [];
+  readonly sends: string[] = [];
+
+  next(balances: Record<string, BalanceView>): Request {
+    const { drawer, random } = this;
+    const conditions = Array.from({ length: random.below(3) }, (_, i) => this.condition(i + 1, balances));
+    const wire = conditions.map(({ account, test, value }) => ({ account, [test]: value }));
+    const dice = random.next();
+    if (dice < 0.55) {
+      const commands = this.commands(conditions);
+      const made = (): void => void this.transfers.push(...commands.flatMap((one) => ('id' in one ? one.id : [])));
+      const run = async (flows: Flows) => (await flows.submit(...commands)).map(answerOf);
+      const checksInTwoSteps = commands.length === 1 && conditions.length > 1;
+      return { text: inspect(commands, { depth: 4 }), run, made, checksInTwoSteps };
+    }
+    const { id, amount, order } = drawer.send();
+    const shared = { id: formatId(id), conditions: wire, dry_run: random.chance(0.1) };
+    if (dice < 0.8 || this.sends.length === 0) {
+      const parties = { from: [...order.sources], to: [...order.destinations] };
+      const fields = { ...shared, ...parties, amount: amount ?? 'all', pending: order.isPending } as SendFields;
+      const made = (): void => void (shared.dry_run || this.sends.push(shared.id));
+      return { text: inspect(fields), run: async (flows) => answersOf(await flows.send(fields)), made };
+    }
+    const action = drawer.pick(['post', 'void', 'reverse'] as const);
+    const keepsRest = action === 'post' && amount !== undefined && random.chance(0.7);
+    const fields = { ...shared, transaction: drawer.pick(this.sends.slice(-3)), amount, keep_rest: keepsRest };
+    const run = async (flows: Flows) => answersOf(await flows.followUp(action, fields));
+    return { text: `${action} ${inspect(fields)}`, run, made: () => undefined };
+  }
+
+  private commands(conditions: readonly Condition[]): Command[] {
+    const { drawer, random, transfers } = this;
+    const size = random.chance(0.6) ? 1 : 2 + random.below(2);
+    const members = Array.from({ length: size }, (_, index) => {
+      const changes = transfers.length > 0 && random.chance(0.4);
+      const command = changes ? drawer.change(drawer.pick(transfers.slice(-5))) : drawer.transfer();
+      // A hold that expires would make the two ledgers differ by chance.
+      const timeoutMs = command.timeoutMs && 1_000_000;
+      return { ...command, timeoutMs, conditions: conditionsOfMember(conditions, index, size) };
+    });
+    return size === 1 && random.chance(0.8) ? members : linked(`of ${formatId(members[0]!.id)}`, ...members);
+  }
+
+  private condition(number: number, balances: Record<string, BalanceView>): Condition {
+    const { drawer, random } = this;
+    const [account, test] = [
+      drawer.pick(NAMES),
+      drawer.pick(['version', 'available_gte', 'posted_gte', 'posted_lte'] as const),
+    ];
+    const { version, available = 0n, posted } = balances[account]!;
+    if (test === 'version') return { account, test, number, value: String(version + drawer.pick([0, 0, 0, 1, -1])) };
+    const margin = BigInt(drawer.pick([0, 0, 1, -1, random.below(600) - 300]));
+    return { account, test, number, value: formatMinor((test === 'available_gte' ? available : posted) + margin, 2) };
+  }
+}
+
+test(`random requests (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-across)`, async () => {
+  const [one, four] = [await Flows.with(1), await Flows.with(4)];
+  const requests = new Requests();
+  const results = new Set<string>();
+  for (let i = 0; i < CALLS; i++) {
+    const { text, run, made, checksInTwoSteps } = requests.next(await one.balances());
+    const [expected, answers] = [await run(one), await run(four)];
+    const isRefused = (all: string[]): boolean => !all[0]!.startsWith('ok');
+    const failures = [expected, answers].filter((all) => all.join().includes('condition_failed')).length;
+    // If a condition fails and there is another cause for the refusal too, either may be reported. The other cause can
+    // be a second condition, which the payer's partition checks first for a standalone transfer.
+    const hasTwoCauses = failures === 1 || (failures === 2 && checksInTwoSteps);
+    if (!(hasTwoCauses && isRefused(expected) && isRefused(answers))) {
+      expect([text, answers]).toEqual([text, expected]);
+      if (i % 3 === 0) expect([text, await run(four)]).toEqual([text, await run(one)]);
+    }
+    expect([text, await four.balances()]).toEqual([text, await one.balances()]);
+    if (!isRefused(expected)) made();
+    results.add(answers[0]!.split(' ')[0]!);
+    if (i % 10 === 9)
+      for (const flows of [one, four]) await flows.submit(pay(`more ${i}`, 'bank', NAMES[((i % 50) / 10) | 0]!, '20'));
+  }
+  expect([...results]).toEqual(expect.arrayContaining(['ok', 'condition_failed', 'insufficient_funds']));
+}, 120_000);
+
+describe('a send from accounts in two partitions', () => {
+  const order = { amount: '15', from: [{ account: 'a' }, { account: 'b' }], to: [{ account: 'c' }] } as SendFields;
+
+  test('is divided again if a source pays something else after it was read', async () => {
+    const flows = await Flows.with(4);
+    const proposal = flows.holdBack(0, 'start_crossing');
+    const sent = flows.send({ ...order, id: 'order' });
+    await proposal.arrived;
+    expect(await flows.results(pay('other', 'a', 'e', '4'))).toEqual(['ok']);
+    proposal.release();
+    expect(answersOf(await sent)).toEqual([
+      'ok false 900 undefined',
+      'a,c ok false 600 undefined',
+      'b,c ok false 900 undefined',
+    ]);
+  });
+
+  test('is paid once if it is retried while the balances change', async () => {
+    const flows = await Flows.with(4);
+    const proposal = flows.holdBack(0, 'start_crossing');
+    const first = flows.send({ ...order, id: 'order', amount: '8' });
+    await proposal.arrived;
+    // The retry finds the first source empty, so another partition coordinates it.
+    await flows.submit(pay('out', 'a', 'e', '10'));
+    const second = await flows.send({ ...order, id: 'order', amount: '8' });
+    await flows.submit(pay('in', 'e', 'a', '10'));
+    proposal.release();
+    expect(answersOf(second)).toEqual(['ok false 800 undefined', 'b,c ok false 800 undefined']);
+    expect(answersOf(await first)).toEqual(['ok true 800 undefined', 'b,c ok true 800 undefined']);
+    expect((await flows.balances())['c']!.posted).toBe(1_800n);
+  });
+
+  test('cannot be both refused and paid', async () => {
+    const flows = await Flows.with(4);
+    for (const id of ['first', 'second', 'third', 'fourth']) {
+      const refusal = flows.holdBack(0, 'split');
+      const amount = formatMinor((await flows.balances())['b']!.posted + 1_100n, 2);
+      await flows.submit(pay(`out ${id}`, 'a', 'bank', formatMinor((await flows.balances())['a']!.posted, 2)));
+      const first = flows.send({ ...order, id, amount });
+      await refusal.arrived;
+      await flows.submit(pay(`more ${id}`, 'bank', 'b', '11'));
+      expect(infoOf((await flows.send({ ...order, id, amount })).outcome).name).toBe('ok');
+      refusal.release();
+      expect(answersOf(await first)[0]).toMatch(/^ok true/);
+    }
+  });
+});
+
+describe('a condition on an account in another partition', () => {
+  test('lets only one of two transfers pass if each breaks the condition of the other', async () => {
+    const flows = await Flows.with(4);
+    const keepsAll = (account: string) => ({ account, test: 'posted_gte', value: '10' }) as const;
+    const [toA, toB] = [flows.holdBack(0, 'check_crossing'), flows.holdBack(3, 'check_crossing')];
+    const both = Promise.all([
+      flows.results(pay('from a', 'a', 'c', '1', keepsAll('b'))),
+      flows.results(pay('from b', 'b', 'd', '1', keepsAll('a'))),
+    ]);
+    await Promise.all([toA.arrived, toB.arrived]);
+    toA.release();
+    toB.release();
+    expect((await both).flat().sort()).toEqual(['condition_failed', 'ok']);
+  });
+
+  test('lets only one of several concurrent payments see the same version of their payee', async () => {
+    const flows = await Flows.with(4);
+    const unchanged = { account: 'c', test: 'version', value: String((await flows.balances())['c']!.version) } as const;
+    const results = await Promise.all([...'abd'].map((from) => flows.results(pay(from, from, 'c', '1', unchanged))));
+    expect(results.flat().sort()).toEqual(['condition_failed', 'condition_failed', 'ok']);
+  });
+
+  test('does not wait for transfers in flight that cannot change its result', async () => {
+    const flows = await Flows.with(4);
+    const reservation = flows.holdBack(1, 'reserve_crossing');
+    const other = flows.results(pay('other', 'b', 'd', '3'));
+    await reservation.arrived;
+    const atLeast = (value: string) => ({ account: 'b', test: 'posted_gte', value }) as const;
+    expect(await flows.results(pay('met', 'a', 'e', '1', atLeast('7')))).toEqual(['ok']);
+    expect(await flows.results(pay('not met', 'a', 'e', '1', atLeast('10.01')))).toEqual(['condition_failed']);
+    reservation.release();
+    expect(await other).toEqual(['ok']);
+  });
+});
