@@ -1,11 +1,6 @@
 import { encodePositions, encodeToken } from '../../src/group/consistency-token';
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import {
-  type Command,
-  type ReferringCrossTransfer,
-  type TransferCommand,
-} from '../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow, type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { type ReferringCrossTransfer } from '../../src/ledger/commands/command-codec';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import { type TextRow } from '../../src/projection/database';
@@ -13,103 +8,11 @@ import { PostgresDatabase } from '../../src/projection/postgres-database';
 import { ProjectionProcess } from '../../src/projection/process';
 import { start, type TestPostgres } from '../support/postgres';
 import { compiled } from './compiled';
-import { History } from './history';
 import { CLUSTER } from './running-projector';
+import { lastOutcome, NOTHING, transfer, TwoLogs } from './two-logs';
 import { until } from './until';
 
 const MINUTES = 600_000;
-const NOTHING = Buffer.alloc(0);
-
-function transfer(id: string, from: string, to: string, amount: string): TransferCommand {
-  return {
-    kind: 'transfer',
-    id: { kind: 'text', text: id },
-    debit: { name: from },
-    credit: { name: to },
-    amount: { text: amount },
-    ledger: 'USD',
-    code: 7,
-    userData: 0n,
-    metadata: NOTHING,
-    flags: 0,
-  };
-}
-
-/** The logs of two partitions. */
-class TwoLogs {
-  readonly logs = [new History(0), new History(1)] as const;
-
-  constructor() {
-    for (const [partition, log] of this.logs.entries()) {
-      log.switchRules();
-      log.appendCommands(
-        {
-          kind: 'create_ledger',
-          code: 'USD',
-          scale: 2,
-          autoOpen: true,
-          rounding: 0,
-          defaultMinBalance: undefined,
-          defaultMaxBalance: 10_000n,
-        },
-        ...[`filler-${partition}`, `filler-${partition}-2`].map((name) => opening(name)),
-      );
-    }
-  }
-
-  /**
-   * Starts a transfer from Alice in partition 0 to Bob in partition 1, and returns the offset that identifies it.
-   * @param settles false if the payee's side has to wait for other transfers, as in a transaction
-   */
-  begin(
-    id: string,
-    amount: string,
-    { flags = 0, settles = true } = {},
-  ): { readonly start: number; readonly reserved: OutcomeRow } {
-    const [payer, payee] = this.logs;
-    const command = { ...transfer(id, 'Alice', 'Bob', amount), flags };
-    payer.appendSigned(['key:shop', [{ kind: 'start_crossing', transfer: command, from: 0, to: 1 }]]);
-    const { offset: begun, amount: moved } = lastOutcome(payer);
-    payee.appendCommands({
-      kind: 'reserve_crossing',
-      from: 0,
-      start: begun,
-      oldest: 0,
-      to: 1,
-      transfer: command,
-      ledger: 'USD',
-      scale: 2,
-      amount: moved,
-      subject: 'key:shop',
-      settles,
-    });
-    return { start: begun, reserved: lastOutcome(payee) };
-  }
-
-  end(start: number, result: ResultCode, { settles = true } = {}): void {
-    const [payer, payee] = this.logs;
-    payer.appendCommands({ kind: 'decide_crossing', start, result, finishes: settles });
-    if (settles) return;
-    payee.appendCommands({ kind: 'settle_crossing', from: 0, start, oldest: 0, posts: result === ResultCode.OK });
-    payer.appendCommands({ kind: 'finish_crossings', starts: [start] });
-  }
-}
-
-function opening(name: string): Command {
-  return {
-    kind: 'open_account',
-    name,
-    ledger: 'USD',
-    min: { kind: 'none' },
-    max: { kind: 'none' },
-    userData: 0n,
-    metadata: NOTHING,
-  };
-}
-
-function lastOutcome(log: History): OutcomeRow {
-  return decodeOutcomeRow(log.batches.at(-1)?.outcomes ?? NOTHING);
-}
 
 describe('the rows of two partitions in one database', () => {
   const cluster = new TwoLogs();

@@ -6,7 +6,7 @@ import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { inTransitAccountName } from '../../ledger/rules/in-transit-accounts';
 import { temporaryHoldVersionSteps } from '../../ledger/rules/posting';
 import { type AccountRows } from './account-rows';
-import { type ChangedCrossTransfers } from './changed-cross-transfers';
+import { type ChangedCrossTransfers, type TemporaryHold } from './changed-cross-transfers';
 import { type AccountCache } from './account-cache';
 import { type CachedCrossTransfer, type CrossTransferCache } from './cross-transfer-cache';
 import { type LedgerCache } from './ledger-cache';
@@ -79,7 +79,7 @@ export class CrossTransferRows {
     // A transfer that ends a hold has no amount in this outcome, so use the requested amount.
     const amount = outcome.amount > 0n ? outcome.amount : requestedAmount(transfer, scale);
     const crossTransfer = { side: 'payer', from, start: context.offset, transfer, amount, subject } as const;
-    const details = { to, id: formatId(transfer.id), ledger: code, scale };
+    const details = { to, id: formatId(transfer.id), ledger: code, scale, temporaryHold: temporaryHoldOf(outcome) };
     cache.add(crossTransfer);
     changed.begin(
       { ...crossTransfer, ...details },
@@ -107,7 +107,7 @@ export class CrossTransferRows {
     const kind = settles ? 'arrival' : 'crossing';
     transferRows.transfer(transfer, outcome, context, { kind, remote: 'debit' });
     const state = { status: settles ? 'posted' : 'held', result, place: context } as const;
-    changed.begin(startedCrossTransfer, state);
+    changed.begin({ ...startedCrossTransfer, temporaryHold: settles ? undefined : temporaryHoldOf(outcome) }, state);
     if (!settles) return cache.add(crossTransfer);
     changed.end(crossTransfer, state);
     this.addCaller(crossTransfer, context, writer);
@@ -224,6 +224,11 @@ export class CrossTransferRows {
     callers.int8(offset);
     callers.text(subject);
   }
+}
+
+/** Returns the temporary hold that the first step of a side has made. A post, void or decrease puts nothing on hold. */
+function temporaryHoldOf({ effect, debitHandle, creditHandle }: OutcomeRow): TemporaryHold | undefined {
+  return effect === 'held' ? { debit: debitHandle, credit: creditHandle } : undefined;
 }
 
 /**

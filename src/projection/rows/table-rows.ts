@@ -162,6 +162,8 @@ export const COLUMNS = {
     'ended_offset',
     'command',
     'hidden_changes',
+    'held_debit',
+    'held_credit',
   ],
 } as const;
 
