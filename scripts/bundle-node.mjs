@@ -53,6 +53,7 @@ export async function bundleNode(root) {
       },
     ],
   });
-  await bundle.write({ file: join(output, 'run.js'), format: 'cjs', sourcemap: true, keepNames: true });
+  // The sources are modules, which are strict. Without the option, the bundle would run in sloppy mode.
+  await bundle.write({ file: join(output, 'run.js'), format: 'cjs', strict: true, sourcemap: true, keepNames: true });
   await bundle.close();
 }

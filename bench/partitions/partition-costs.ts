@@ -16,7 +16,7 @@ const ACCOUNTS = 1_000;
  * V8 is still optimizing the code of a node until about this many transfers have been made for each node of its
  * cluster.
  */
-const WARM_UP_TRANSFERS_PER_NODE = 200_000;
+const WARM_UP_TRANSFERS_PER_NODE = 400_000;
 const MAX_WARM_UP_ROUNDS = 30;
 const IN_FLIGHT = 4_096;
 /** The partitions divide the transfers in flight among them, so the ratios depend on this number. */

@@ -57,7 +57,7 @@ async function write(...commands: Command[]): Promise<{ results: string[]; index
   const completing = completingWrite(
     (request, deadlineMs) => at(0).submit(request, deadlineMs),
     driver,
-    () => performance.now(),
+    systemCrossTransferClock,
   );
   const request = { type: 1, kind: 'records', chunk, count: commands.length, subject: '' } as const;
   const { outcomes, index, others } = await completing(request, 60_000);

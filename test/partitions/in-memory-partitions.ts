@@ -33,11 +33,7 @@ export class InMemoryPartitions {
     this.groups = groups;
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
-      const submit = completingWrite(
-        (...write) => group.submit(...write),
-        this.drivers[partition]!,
-        () => time.now(),
-      );
+      const submit = completingWrite((...write) => group.submit(...write), this.drivers[partition]!, time);
       return new Proxy(group, {
         get: (target, name): unknown => {
           const value: unknown = name === 'submit' ? submit : Reflect.get(target, name);

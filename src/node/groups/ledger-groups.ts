@@ -61,7 +61,7 @@ export class LedgerGroups {
   wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
     const { time = systemCrossTransferClock } = this.options;
     const driver = this.drivers[group];
-    return driver ? completingWrite(write, driver, () => time.now()) : write;
+    return driver ? completingWrite(write, driver, time) : write;
   }
 
   start(): void {

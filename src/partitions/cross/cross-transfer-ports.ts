@@ -6,6 +6,8 @@ import { TransferFields } from '../../ledger/commands/transfer-fields';
 import { WireReader, WireType } from '../../ledger/commands/wire';
 import { iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
+import { type CrossTransferClock } from './cross-transfer-clock';
+import { LARGE_BATCH_RECORDS, StepPacer } from './step-pacer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
 import { isLegRow, OUTCOME_ROW_BYTES, readLegMark } from '../../ledger/commands/outcome-row';
@@ -28,19 +30,26 @@ const LENGTH_BYTES = 4;
 /**
  * Wraps a leader's write function. The wrapper waits for cross-partition transfers and returns their final outcomes.
  */
-export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver, now: () => number): LeaderWrite {
+export function completingWrite(
+  write: LeaderWrite,
+  driver: CrossTransferDriver,
+  time: CrossTransferClock,
+): LeaderWrite {
+  const pacer = new StepPacer(time);
   return async (request, deadlineMs) => {
-    const { count, linked } = findStartRecords(request.chunk);
-    if (count === 0) return write(request, deadlineMs);
-    const deadline = now() + deadlineMs;
-    driver.assertCapacity(count);
-    const committed = await write(request, deadlineMs);
+    const { count, steps, linked } = findStartRecords(request.chunk);
+    if (count > 0) driver.assertCapacity(count);
+    const deadline = time.now() + deadlineMs;
+    const committed = await (steps === request.count
+      ? pacer.writeSteps(() => write(request, Math.max(1, deadline - time.now())))
+      : pacer.writeNow(() => write(request, deadlineMs), count + steps === 0 && request.count >= LARGE_BATCH_RECORDS));
+    if (count === 0) return committed;
     const locallyDrivenRecords = linked.filter(({ isDrivenHere }) => isDrivenHere);
     return locallyDrivenRecords.length === 0 && linked.length === count
       ? committed
       : driver.complete(
           committed,
-          deadline - now(),
+          deadline - time.now(),
           transactionRanges(locallyDrivenRecords, committed.outcomes),
           request.trace,
         );
@@ -65,17 +74,26 @@ interface LinkedRecord {
   readonly size: number;
 }
 
-/** Counts the records that may start a cross-partition transfer, without allocating anything for other records. */
-function findStartRecords(chunk: Buffer): { readonly count: number; readonly linked: readonly LinkedRecord[] } {
+interface StartRecords {
+  /** The number of records that may start a cross-partition transfer. */
+  readonly count: number;
+  /** The number of steps of cross-partition transfers, of any kind. */
+  readonly steps: number;
+  readonly linked: readonly LinkedRecord[];
+}
+
+/** Finds the records that may start a cross-partition transfer, without allocating anything for other records. */
+function findStartRecords(chunk: Buffer): StartRecords {
   const { range, reader, fields } = scratch;
   const linked: LinkedRecord[] = [];
-  let [count, first] = [0, 0];
+  let [count, steps, first] = [0, 0, 0];
   for (const { type, width, body, count: records } of iterateChunks(chunk)) {
     for (let i = 0, end = 0; type === RecordType.Ledger && width === 0 && i < records; i++) {
       const start = end + LENGTH_BYTES;
       end = start + body.readUInt32LE(end);
       if (body[start] === TRANSFER_TAG) continue;
       range.find(body, start, end);
+      if (range.field >= LogRecordField.START_CROSSING && range.field <= LogRecordField.RESOLVE_CROSSING) steps++;
       if (range.field !== LogRecordField.START_CROSSING && range.field !== LogRecordField.SPLIT) continue;
       count++;
       if (range.field === LogRecordField.SPLIT) {
@@ -92,7 +110,7 @@ function findStartRecords(chunk: Buffer): { readonly count: number; readonly lin
     }
     first += records;
   }
-  return { count, linked };
+  return { count, steps, linked };
 }
 
 function transactionRanges(records: readonly LinkedRecord[], outcomes: Buffer): readonly TransactionRange[] {
