@@ -66,6 +66,13 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   'claimed-ids': ({ reader }) => {
     expect([reader.replication(), reader.inFlight.hasOnlyClaimedIds]).toEqual([undefined, true]);
   },
+  'deferred-conditions': ({ reader }) => {
+    const resultOf = (text: string) => reader.transferById({ kind: 'text', text })?.result;
+    const { OK, CONDITION_FAILED, INSUFFICIENT_FUNDS } = ResultCode;
+    expect(['unmet', 'met', 'post', 'too much'].map(resultOf)).toEqual([CONDITION_FAILED, OK, OK, undefined]);
+    expect(reader.transactionById({ kind: 'text', text: 'short' })?.result).toBe(INSUFFICIENT_FUNDS);
+    expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ posted: 600n, debitsPending: 0n });
+  },
   catalog: ({ reader: { catalog } }) => {
     expect(catalog.streams()).toEqual([
       {

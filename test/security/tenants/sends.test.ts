@@ -1,0 +1,66 @@
+/** A tenant's sends and conditions, through a node that holds none of the partitions with accounts. */
+import { partitionOfKey } from '../../../src/client';
+import { START_TIMEOUT_MS, TenantCluster } from './tenant-cluster';
+import { type Caller } from './caller';
+
+/** Returns the first name of this form in the partition, of partitions 1 to 3. */
+function nameIn(partition: number, kind: string): string {
+  for (let i = 0; ; i++) if (1 + partitionOfKey(`${kind}-${i}`, 3) === partition) return `${kind}-${i}`;
+}
+
+const [bonus, cash, foreign] = [nameIn(1, 'a:bonus'), nameIn(2, 'a:cash'), nameIn(3, 'b:shop')];
+const SEND = { amount: '15', from: [{ account: bonus }, { account: cash }], to: [{ account: foreign }] };
+
+let cluster: TenantCluster;
+let [a, b] = [] as unknown as [Caller, Caller];
+
+beforeAll(async () => {
+  cluster = new TenantCluster({ partitions: 4, isSpread: true });
+  await cluster.start();
+  const accounts = [bonus, cash, foreign].map((name) => ({ name, ledger: 'USD' }));
+  await cluster.root.must('OpenAccounts', {
+    accounts: [...accounts, { name: 'bank', ledger: 'USD', min_balance: '-99' }],
+  });
+  const transfers = [bonus, cash].map((to) => ({ id: to, debit_account: 'bank', credit_account: to, amount: '10' }));
+  await cluster.root.must('CreateTransfers', { transfers });
+  const node = await cluster.launch();
+  await node.untilReady(START_TIMEOUT_MS);
+  [a, b] = [cluster.as('a', node), cluster.as('b', node)];
+}, 2 * START_TIMEOUT_MS);
+
+afterAll(() => cluster?.close());
+
+test('a foreign source is refused, even if it would not have to pay', async () => {
+  for (const dry_run of [false, true]) {
+    const from = [...SEND.from, { account: foreign }];
+    const send = { id: 'probe', amount: '1', from, to: [{ account: 'a:other' }], dry_run };
+    expect(await a.call('Send', send)).toMatchObject({ error: 'PERMISSION_DENIED' });
+  }
+});
+
+test('a condition on a foreign account is refused, even if nothing would be moved', async () => {
+  const conditions = [{ account: foreign, version: '7' }];
+  for (const amount of ['1', '1000'])
+    expect(await a.call('Send', { ...SEND, id: 'probe', amount, conditions })).toMatchObject({
+      error: 'PERMISSION_DENIED',
+    });
+});
+
+test('a send with sources and conditions in several partitions is paid once, and its id is taken for others', async () => {
+  const send = (id: string, available_gte: string) =>
+    a.must('Send', { ...SEND, id, conditions: [{ account: cash, available_gte }] });
+  expect((await send('too careful', '5.01')).result).toMatchObject({ result: 'condition_failed', replayed: false });
+  expect((await send('too careful', '5.01')).result).toMatchObject({ result: 'condition_failed', replayed: true });
+  const [first, again] = [await send('order', '5'), await send('order', '5')];
+  expect([first.result, again.result]).toMatchObject([false, true].map((replayed) => ({ result: 'ok', replayed })));
+  expect(again.transfers.map(({ id }: { id: string }) => id)).toEqual(
+    first.transfers.map(({ id }: { id: string }) => id),
+  );
+  const stolen = { id: 'order', amount: '1', from: [{ account: foreign }], to: [{ account: cash }] };
+  expect(await b.must('Send', stolen)).toMatchObject({
+    result: { result: 'exists_with_different_transfers' },
+    transfers: [],
+  });
+  const { balances } = await cluster.root.must('GetBalances', { accounts: [bonus, cash, foreign] });
+  expect(balances.map(({ posted }: { posted: string }) => posted)).toEqual(['0.00', '5.00', '15.00']);
+});
