@@ -104,7 +104,7 @@ export class LedgerDryRun {
       };
     });
     const decided = decisions.length > 0 ? Buffer.from(this.applyInPartition(first.partition, decisions)) : rows;
-    const posts = results.every(({ result }) => result === ResultCode.OK);
+    const posts = results.every(({ result }) => result === (ResultCode.OK as number));
     for (const [i, crossTransfer] of started.entries()) {
       if (!settlesAtOnce(crossTransfer)) this.settle(first.partition, crossTransfer, posts);
       const row = rowOf(rows, run.length, crossTransfer.start);

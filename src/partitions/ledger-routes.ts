@@ -277,7 +277,7 @@ export class LedgerRoutes {
   private routeWithDeferredConditions(commands: readonly AnyTransfer[]): readonly Routed[] {
     for (const { id } of commands) this.routedPartitions.set(mapKeyOf(id), undefined);
     const id = commands[0]?.group?.id;
-    const routes = id
+    const routes: readonly Routed[] = id
       ? this.routeAcrossPartitions(commands, id, commands.length > 1 && this.takesAlternative?.(id) === true, true)
       : this.startsOf(commands).starts.map((start) => ({
           partition: start.from,

@@ -2,10 +2,11 @@
 import { inspect } from 'node:util';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import { type Command } from '../../src/ledger/commands/commands';
+import { type Command, type TransferCommand } from '../../src/ledger/commands/commands';
 import { type Condition, conditionsOfMember } from '../../src/ledger/commands/conditions';
 import { formatId, type TransferId } from '../../src/ledger/commands/identifiers';
 import { type BalanceView } from '../../src/ledger/reader';
+import { LedgerState } from '../../src/ledger/state';
 import { type Outcome } from '../../src/partitions/ledger';
 import { fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
@@ -15,7 +16,7 @@ import { send } from '../../src/service/flows/send';
 import { infoOf, type ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
-import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
+import { adjust, createLedger, linked, openAccount, pending, post, transfer } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
@@ -81,7 +82,7 @@ function context() {
 
 function pay(id: string, from: string, to: string, amount: string, ...tests: Omit<Condition, 'number'>[]): Command {
   const conditions = tests.map((test, i) => ({ ...test, number: i + 1 }));
-  return { ...transfer({ id, from, to, amount }), ...(tests.length > 0 && { conditions }) } as Command;
+  return { ...transfer({ id, from, to, amount }), ...(tests.length > 0 && { conditions }) };
 }
 
 function answerOf(outcome: Outcome | ItemError): string {
@@ -257,6 +258,36 @@ describe('a condition on an account in another partition', () => {
     const unchanged = { account: 'c', test: 'version', value: String((await flows.balances())['c']!.version) } as const;
     const results = await Promise.all([...'abd'].map((from) => flows.results(pay(from, from, 'c', '1', unchanged))));
     expect(results.flat().sort()).toEqual(['condition_failed', 'condition_failed', 'ok']);
+  });
+
+  test.each(['e', 'c'])('is checked again by a new leader, from a snapshot too, when %s is paid', async (payee) => {
+    const flows = await Flows.with(4);
+    const conditions = [{ account: 'b', test: 'posted_gte', value: '10', number: 1 }] as const;
+    await flows.submit(pending({ id: 'hold', from: 'a', to: payee, amount: '2' }));
+    const [before, payment] = [await flows.balances(), pay('payment', 'a', payee, '1')];
+    for (const command of [
+      payment,
+      adjust({ id: 'more', to: 'hold', amount: '3' }),
+      post({ id: 'post', to: 'hold' }),
+    ]) {
+      const check = flows.holdBack(3, 'check_crossing');
+      const result = flows.results({ ...command, conditions } as Command);
+      await check.arrived;
+      const state = flows.groups[0]!['state'];
+      expect(LedgerState.restore(state.snapshot()).hash()).toBe(state.hash());
+      if (command === payment) expect(await flows.balances()).toEqual(before);
+      flows.takeOver(0);
+      await flows.ledger.read({ level: 'LINEARIZABLE' }, 20_000, (reader) =>
+        reader.transferById((command as TransferCommand).id),
+      );
+      check.release();
+      expect((await result)[0]).toMatch(/^ok/);
+    }
+    const { a, [payee]: paid } = await flows.balances();
+    expect([a, paid]).toMatchObject([
+      { posted: 600n, debitsPending: 0n },
+      { posted: 1_400n, creditsPending: 0n },
+    ]);
   });
 
   test('does not wait for transfers in flight that cannot change its result', async () => {

@@ -87,9 +87,17 @@ export class CrossTransferClient {
 
   /** @returns true if the payments are known to have been applied */
   private async make(payments: readonly Payment[]): Promise<boolean> {
-    const request = this.world.history.add(payments);
+    const request = this.world.history.add(this.ids % 8 === 0 ? this.withCondition(payments) : payments);
     await this.submit(request, MAX_ATTEMPTS);
     return isDone(request.reply);
+  }
+
+  /** Adds a condition that is always met, usually on an account in another partition, so that it takes a step of its own. */
+  private withCondition(payments: readonly Payment[]): readonly Payment[] {
+    const { bank: account } = this.world.accounts[(this.ids / 8) % this.world.accounts.length]!;
+    const conditions = [{ account, test: 'posted_lte', value: '1000000', number: 1 }] as const;
+    const last = payments.at(-1)!;
+    return payments.with(-1, { ...last, command: { ...last.command, conditions } as Payment['command'] });
   }
 
   /** Makes a payment or a hold, followed by several concurrent requests that compete to change or reverse it. */
