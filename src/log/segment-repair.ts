@@ -11,10 +11,11 @@ import { BATCH_HEADER_BYTES, BATCH_MAGIC, readHeader, verifyBatch } from './batc
 import { continuityViolation, boundaryAfter, INITIAL_BOUNDARY } from './continuity';
 import {
   FLUSH_MARK_BYTES,
-  FLUSH_MARK_MAGIC,
+  isAllZero,
   nextMarkPosition,
   readFlushMark,
   SEGMENT_ID_BYTES,
+  wasFlushMark,
   writeFlushMark,
 } from './flush-mark';
 import { type LogDamage, LogDamageError } from './log-errors';
@@ -102,6 +103,11 @@ class SegmentRepair {
    * `possible` is the last index that may have been durable.
    */
   private flushMarkBounds = { durable: 0, possible: 0 };
+  /**
+   * An upper bound for the number of corrupt batches that follow a corrupt mark, if no valid mark follows them. No mark
+   * accounts for these batches, but they may have been acknowledged.
+   */
+  private uncountedBatches = 0;
 
   constructor(
     private readonly files: SegmentFiles,
@@ -128,7 +134,9 @@ class SegmentRepair {
     await keepCopy(this.files, this.source, damage.position, this.size);
     // The entries after `last` are lost, but the last flush mark shows that they may have been acknowledged. Record the
     // loss, so that this node takes it into account when it votes.
-    if (this.flushMarkBounds.possible > last) await recordLoss(this.files, this.flushMarkBounds.possible);
+    const isLastSegment = (await this.firstIndexOfNextSegment(before)) === undefined;
+    const possible = Math.max(last, this.flushMarkBounds.possible) + (isLastSegment ? this.uncountedBatches : 0);
+    if (possible > last) await recordLoss(this.files, possible);
     await this.files.replace({ ...plannedSegment, path: damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);
       let position = SEGMENT_HEADER_BYTES;
@@ -193,12 +201,24 @@ class SegmentRepair {
     const batches = [...this.intactPositions.values()].sort((a, b) => a - b);
     let next = 0;
     let batchEnd = 0;
+    const header = decodeSegmentHeader(await this.readWindow.upTo(0, SEGMENT_HEADER_BYTES));
+    let segmentId = typeof header === 'string' ? undefined : Buffer.from(header.id);
+    let followsCorruptMark = false;
     for (let at = SEGMENT_HEADER_BYTES; at + FLUSH_MARK_BYTES <= this.size; at += FLUSH_MARK_BYTES) {
       for (; next < batches.length && batches[next]! <= at; next++) batchEnd = await this.endOfBatch(batches[next]!);
       const bytes = await this.scanWindow.view(at, FLUSH_MARK_BYTES);
-      if (at < batchEnd || bytes?.readUInt32LE(0) !== FLUSH_MARK_MAGIC) continue;
-      const mark = readFlushMark(bytes, 0, bytes.subarray(8, 8 + SEGMENT_ID_BYTES), at);
-      if (!mark) continue;
+      if (at < batchEnd || !bytes || isAllZero(bytes, 0, FLUSH_MARK_BYTES)) continue;
+      const id = bytes.subarray(8, 8 + SEGMENT_ID_BYTES);
+      const mark = readFlushMark(bytes, 0, id, at);
+      if (!mark) {
+        if (segmentId && wasFlushMark(bytes, 0, segmentId, at)) followsCorruptMark = true;
+        // A batch is longer than a mark, so no two batches begin within these bytes.
+        else if (followsCorruptMark) this.uncountedBatches += 1;
+        continue;
+      }
+      segmentId ??= Buffer.from(id);
+      followsCorruptMark = false;
+      this.uncountedBatches = 0;
       this.flushMarkBounds.durable = Math.max(this.flushMarkBounds.durable, mark.firstIndex - 1);
       this.flushMarkBounds.possible = Math.max(this.flushMarkBounds.possible, mark.firstIndex + mark.batches - 1);
     }

@@ -120,7 +120,10 @@ class TailAnalyzer {
     const mark = await this.window.view(markAt, FLUSH_MARK_BYTES);
     const batch = await this.window.view(markAt + FLUSH_MARK_BYTES, BATCH_HEADER_BYTES);
     const wasFlush = mark?.readUInt32LE(0) === FLUSH_MARK_MAGIC || batch?.readUInt32LE(0) === BATCH_MAGIC;
-    return this.cutVerdict(dirtyEnd, wasFlush ? this.expectedIndex : undefined);
+    if (!wasFlush) return this.cutVerdict(dirtyEnd);
+    // Only the mark knew the number of batches, so assume as many as fit.
+    const batches = Math.ceil((dirtyEnd - markAt - FLUSH_MARK_BYTES) / BATCH_HEADER_BYTES);
+    return this.cutVerdict(dirtyEnd, this.expectedIndex + Math.max(0, batches - 1));
   }
 
   private cutVerdict(to: number, lostAcknowledged?: number): TailAnalysis {

@@ -185,7 +185,15 @@ describe('corruption at the very end is truncated, and the possible loss is repo
     files.inode(FIRST).rot(rotten + 10, 1);
     const log = await reopened(files);
     expect(log.lastIndex).toBe(2);
-    expect(log.recovery.lostAcknowledged).toBe(3);
+    expect(log.recovery.lostAcknowledged).toBeGreaterThanOrEqual(3);
+  });
+
+  test('in the mark of the last flush and in each of its batches', async () => {
+    const { files, batches } = await write(3, { together: true, payload: 0 });
+    const positions = batches.map((batch) => positionOf(files, batch));
+    for (const position of [positions[0]! - 30, ...positions]) files.inode(FIRST).rot(position + 10, 1);
+    const log = await reopened(files);
+    expect([log.lastIndex, log.recovery.lostAcknowledged]).toEqual([0, 3]);
   });
 
   test('garbage after the end is truncated without reporting a loss', async () => {

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { readHeader } from '../../src/log/batch';
+import { FLUSH_MARK_BYTES } from '../../src/log/flush-mark';
 import { type LogDamage, LogDamageError } from '../../src/log/log-errors';
 import { repairSegment } from '../../src/log/segment-repair';
 import { firstIndexOf, segmentName } from '../../src/log/segment-header';
@@ -148,6 +149,27 @@ describe('a damaged segment is repaired with entries from another node', () => {
     const log = await openLog(found.files);
     expect([log.lastIndex, log.recovery.lostAcknowledged]).toEqual([19, 20]);
     await log.close();
+  });
+
+  test('and if the last flush and its mark are corrupt as well, the loss of that flush is recorded', async () => {
+    for (const byteOfMark of [0, 4, 15, 24, 44]) {
+      const found = await damaged(
+        (files, batches) => {
+          const name = files.namesIn(DIRECTORY).findLast((n) => n.endsWith('.log'))!;
+          const inode = files.inode(join(DIRECTORY, name));
+          inode.rot(inode.bytes.indexOf(batches[19]!) - FLUSH_MARK_BYTES + byteOfMark, 2);
+          rotBatch(files, batches[18]!);
+          rotBatch(files, batches[19]!);
+        },
+        { killed: true },
+      );
+      expect(found.damage).toMatchObject({ fromIndex: 19, toIndex: 19 });
+      await repairSegment({ ...options(found), batches: fetched(found) });
+      const log = await openLog(found.files);
+      expect(log.lastIndex).toBe(19);
+      expect(log.recovery.lostAcknowledged).toBeGreaterThanOrEqual(20);
+      await log.close();
+    }
   });
 
   test('where its header is damaged', async () => {
