@@ -305,12 +305,15 @@ export class CrossTransferDriver implements SeenPartitions {
 
   /** Drives a multi-payer transaction, whose payers are in several partitions. */
   private runMultiPayer(proposals: readonly Proposal[], reply: Reply): Promise<boolean> {
-    const { ledger, partition } = this.options;
+    const { partition } = this.options;
+    // The partition may move to another node while a response is awaited. Ledger codes never change, so the state at
+    // the start remains valid.
+    const ledger = this.options.ledger();
     const transaction = new MultiPayerTransaction(proposals, {
       partition,
       oldest: (start) => this.referenceTo(start).oldest,
       ledgerCode: (number) => {
-        const foundLedger = ledger().ledgerByNumber(number);
+        const foundLedger = ledger.ledgerByNumber(number);
         if (foundLedger) return foundLedger.code;
         throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
       },
