@@ -121,7 +121,7 @@ async function runPlan(
     return refusal ?? runSplit(services, { ...request, ...fields }, isDryRun, context);
   }
   const result = await runTransaction(services, request, transfersOf(request, legs), isDryRun, context);
-  // Of a failed attempt, only the failed transfer was stored. The whole response can be reproduced only as long as the
+  // A failed attempt stores only the transfer that failed. The whole response can be reproduced only as long as the
   // amount is still divided in the same way. The stored failure guarantees that the transfers are refused again.
   return refusal && infoOf(result.outcome).name !== infoOf(refusal.outcome).name ? refusal : result;
 }
