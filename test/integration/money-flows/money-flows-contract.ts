@@ -136,7 +136,7 @@ export function moneyFlowsContract(partitions: number): void {
 
   test('the projection agrees with the log', async () => {
     const { cluster, client } = running;
-    await client.sql('SELECT 1');
+    await client.sql('SELECT 1', { consistency: 'linearizable' });
     await cluster.stop(0);
     expect(await nodeCommand('verify', '--projection', '--data-dir', cluster.node(0).dataDir)).toBe('ok');
   });
@@ -461,7 +461,9 @@ function labels(): void {
       city: 'Graz',
     });
     expect((await http('GET', `/accounts?label.owner=${id}`)).body['accounts']).toMatchObject([{ name: id }]);
-    const { rows } = await running.client.sql(`SELECT name FROM ledger.accounts WHERE labels @> '{"city": "Graz"}'`);
+    // The client has not seen the writes through HTTP, so its default consistency would not wait for them.
+    const inGraz = `SELECT name FROM ledger.accounts WHERE labels @> '{"city": "Graz"}'`;
+    const { rows } = await running.client.sql(inGraz, { consistency: 'linearizable' });
     expect(rows).toEqual([[id]]);
     expect(await http('PATCH', `/accounts/${id}`, { labels: { big: 'x'.repeat(2048) } })).toMatchObject({
       body: { code: 'labels_too_large' },
