@@ -15,6 +15,7 @@ import {
   retryStrategyOf,
   unknownOutcome,
 } from './errors';
+import { IN_PROGRESS_RESULT, isUndecided, UNAVAILABLE_RESULT } from './undecided';
 
 /** Backoff between attempts. It doubles with each attempt, and random jitter shortens it by up to half. */
 const MIN_BACKOFF_MS = 25;
@@ -86,13 +87,6 @@ interface WriteOutcome {
   readonly result: string;
 }
 
-const IN_PROGRESS_RESULT = 'transfer_under_way';
-const UNAVAILABLE_RESULT = 'partition_unavailable';
-
-function isUndecided({ result }: WriteOutcome): boolean {
-  return result === IN_PROGRESS_RESULT || result === UNAVAILABLE_RESULT;
-}
-
 export class Caller {
   private closed = false;
   private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
@@ -159,7 +153,7 @@ export class Caller {
   ): Promise<Outcome> {
     const deadline = this.options.now() + limits.timeoutMs;
     return write(limits).then((outcome) =>
-      isUndecided(outcome) ? this.repeatUndecided(deadline, limits, write, outcome) : outcome,
+      isUndecided(outcome.result) ? this.repeatUndecided(deadline, limits, write, outcome) : outcome,
     );
   }
 
@@ -171,7 +165,7 @@ export class Caller {
   ): Promise<Outcome> {
     const { attemptTimeoutMs, now, timers } = this.options;
     let outcome = first;
-    while (isUndecided(outcome) && deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs) {
+    while (isUndecided(outcome.result) && deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs) {
       // Once the write has started, a later attempt must not report that nothing was done.
       const hasStarted = outcome.result === IN_PROGRESS_RESULT;
       try {

@@ -2,6 +2,7 @@ import { type GroupPort } from '../../src/group/node-port';
 import { decodeCommand } from '../../src/ledger/commands/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { resultName } from '../../src/ledger/commands/result-codes';
+import { type LedgerReader } from '../../src/ledger/reader';
 import { iterateChunks } from '../../src/log/chunk';
 import { systemCrossTransferClock as time } from '../../src/partitions/cross/cross-transfer-clock';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
@@ -63,6 +64,11 @@ export class InMemoryPartitions {
   /** Submits the commands, and returns the names of their results. Replays are marked. */
   async results(...commands: Command[]): Promise<string[]> {
     return (await this.submit(...commands)).map(nameOf);
+  }
+
+  /** Reads all partitions at the linearizable level. */
+  async read<T>(look: (reader: LedgerReader) => T): Promise<T> {
+    return (await this.ledger.read({ level: 'LINEARIZABLE' }, DEADLINE_MS, look)).value;
   }
 
   /** Delays the next chunk of the partition that begins with a command of this kind. */

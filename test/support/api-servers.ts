@@ -37,7 +37,7 @@ export class GrpcTestServer {
   private readonly clients: Client[] = [];
   address = '';
 
-  constructor(node: SingleNodePort, options: Partial<GrpcServerOptions> = {}) {
+  constructor(node: Pick<SingleNodePort, 'backend'>, options: Partial<GrpcServerOptions> = {}) {
     this.grpc = createGrpcServer(node.backend, {
       admission: withoutAccessControl(),
       onUnexpectedError: this.unexpectedErrors.note,

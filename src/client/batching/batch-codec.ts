@@ -82,6 +82,21 @@ export function appendTransfer(writer: ProtobufWriter, id: string, transfer: Tra
   writer.endMessage(start);
 }
 
+/** Returns the encoded transfers of a batch, in order. `appendEncodedTransfer` adds them to another batch. */
+export function encodedTransfersOf(batch: Buffer): Buffer[] {
+  const transfers: Buffer[] = [];
+  const reader = new ProtobufReader(batch);
+  while (reader.next()) {
+    if (reader.field === 3) transfers.push(reader.blob());
+    else reader.skip();
+  }
+  return transfers;
+}
+
+export function appendEncodedTransfer(writer: ProtobufWriter, transfer: Buffer): void {
+  writer.bytesField(3, transfer);
+}
+
 /** Writes the fields of a transfer that belongs to a transaction. */
 export function writeMember(writer: ProtobufWriter, id: string, transfer: DryRunTransfer, transaction: string): void {
   writeTransfer(writer, id, transfer);

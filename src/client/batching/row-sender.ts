@@ -3,9 +3,12 @@ import { type BatchResponse, encodeRowsBatch } from './batch-codec';
 import { type BatchPipe } from './batch-pipe';
 import { type CallLimits } from '../caller';
 import { awaitSentWrite, type Timers } from '../environment';
-import { abortedError, closedError, invalidArgument, type LedgerError } from '../errors';
+import { abortedError, closedError, invalidArgument, LedgerError, unknownOutcome } from '../errors';
+import { mergedToken } from '../../partitions/merged-token';
+import { resultName } from '../../ledger/commands/result-codes';
+import { hasTimeForAnotherAttempt, IN_PROGRESS_RESULT, isUndecided } from '../undecided';
 import { WaitQueue } from './wait-queue';
-import { type RowsOutcome } from '../types';
+import { type RowNote, type RowsOutcome } from '../types';
 
 /** Interval between checks for calls that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
@@ -48,7 +51,20 @@ export class RowSender {
       this.admittedCount -= 1;
       if (this.closing) throw closedError();
     }
-    return awaitSentWrite(this.send(rows, deadline, timeoutMs), signal);
+    const sentAt = now();
+    const outcome = await awaitSentWrite(this.send(rows, deadline, timeoutMs), signal);
+    const undecided = outcome.refused.filter(({ result }) => isUndecided(resultName(result)));
+    if (undecided.length === 0 || this.closing || !hasTimeForAnotherAttempt(sentAt, now(), deadline)) return outcome;
+    const undecidedRows = undecided.map(({ row }) =>
+      rows.subarray(row * PACKED_ROW_BYTES, (row + 1) * PACKED_ROW_BYTES),
+    );
+    try {
+      const repeated = await this.submit(Buffer.concat(undecidedRows), { signal, timeoutMs: deadline - now() });
+      return withRepeatedRows(outcome, undecided, repeated);
+    } catch (error) {
+      // Some rows are decided already, so the error must not say that nothing was done.
+      throw error instanceof LedgerError ? unknownOutcome(error) : error;
+    }
   }
 
   /** Admits waiting calls. Call this when the pipe has free capacity again. */
@@ -91,6 +107,41 @@ export class RowSender {
     this.stopSweeping?.();
     this.stopSweeping = undefined;
   }
+}
+
+/**
+ * Combines the outcome of a batch with the outcome of the rows that were sent again.
+ * @param undecided the first results of those rows
+ */
+function withRepeatedRows(first: RowsOutcome, undecided: readonly RowNote[], repeated: RowsOutcome): RowsOutcome {
+  const hadStarted = ({ result }: RowNote): boolean => resultName(result) === IN_PROGRESS_RESULT;
+  const placed = (note: RowNote): RowNote => {
+    const earlier = undecided[note.row]!;
+    if (!hadStarted(earlier)) return { ...note, row: earlier.row };
+    // A row that this call has started is no duplicate, and must not be reported as if nothing was done.
+    if (isUndecided(resultName(note.result))) return earlier;
+    return { ...note, row: earlier.row, replayed: note.replayed && earlier.replayed };
+  };
+  const inOrder = <T extends { readonly row: number }>(kept: readonly T[], added: readonly T[]): T[] =>
+    [...kept, ...added].sort((a, b) => a.row - b.row);
+  return {
+    ...first,
+    baseOffset: -1,
+    timestamp: repeated.timestamp,
+    refused: inOrder(
+      first.refused.filter(({ result }) => !isUndecided(resultName(result))),
+      repeated.refused.map(placed),
+    ),
+    repeats: inOrder(
+      first.repeats,
+      repeated.repeats.map(placed).filter(({ replayed }) => replayed),
+    ),
+    amounts: inOrder(
+      first.amounts,
+      repeated.amounts.map((one) => ({ ...one, row: undecided[one.row]!.row })),
+    ),
+    token: mergedToken(first.token, repeated.token) ?? repeated.token,
+  };
 }
 
 function checkRows(rows: Uint8Array): void {

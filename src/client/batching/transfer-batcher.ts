@@ -4,7 +4,14 @@
  * delayed, while a busy program fills its batches.
  */
 import * as args from '../arguments';
-import { appendTraceparent, appendTransfer, beginTransferBatch, type BatchResponse } from './batch-codec';
+import {
+  appendEncodedTransfer,
+  appendTraceparent,
+  appendTransfer,
+  beginTransferBatch,
+  type BatchResponse,
+  encodedTransfersOf,
+} from './batch-codec';
 import { type Batch } from './batch-pipe';
 import { inSpan, startSpan } from '../call-spans';
 import { type CallLimits } from '../caller';
@@ -25,6 +32,7 @@ import { type RowSenderOptions } from './row-sender';
 import { WaitQueue } from './wait-queue';
 import { type TransferInput, type TransferOutcome } from '../types';
 import { newTransferId } from '../transfer-ids';
+import { hasTimeForAnotherAttempt, IN_PROGRESS_RESULT, isUndecided } from '../undecided';
 
 /**
  * Size limits of a batch. The server accepts 8,190 items and 1 MiB per batch. MAX_BYTES is lower because items take
@@ -58,6 +66,7 @@ interface TransferBatch extends Batch {
    * deadlines.
    */
   readonly earliestDeadline: number;
+  sentAt: number;
 }
 
 export class TransferBatcher {
@@ -178,11 +187,16 @@ export class TransferBatcher {
       this.ensureSweeping();
       appendTransfer(this.writer, id, transfer);
       if (traceparent !== undefined) this.appendTrace(traceparent);
-      this.items.push({ id, deadline, timeoutMs, resolve, reject });
-      this.queuedCount += 1;
-      if (this.items.length >= MAX_ITEMS || this.writer.length >= MAX_BYTES) this.seal();
-      if (!this.isFlushScheduled && this.options.pipe.capacity > 0) this.flushSoon();
+      this.addItem({ id, deadline, timeoutMs, resolve, reject });
     });
+  }
+
+  /** Registers the transfer that was just written to the open batch. */
+  private addItem(item: PendingTransfer): void {
+    this.items.push(item);
+    this.queuedCount += 1;
+    if (this.items.length >= MAX_ITEMS || this.writer.length >= MAX_BYTES) this.seal();
+    if (!this.isFlushScheduled && this.options.pipe.capacity > 0) this.flushSoon();
   }
 
   /**
@@ -222,6 +236,7 @@ export class TransferBatcher {
       const batch = this.sealedBatches.shift()!;
       this.queuedCount -= batch.items.length;
       this.sentBatches.add(batch);
+      batch.sentAt = this.options.now();
       pipe.send(batch);
     }
     this.waitQueue.admit(maxQueued - this.queuedCount);
@@ -242,6 +257,7 @@ export class TransferBatcher {
       timeoutMs,
       items,
       earliestDeadline,
+      sentAt: 0,
       settle: (response) => this.settle(batch, response),
       fail: (error) => this.fail(batch, error),
     };
@@ -259,11 +275,26 @@ export class TransferBatcher {
     const { token } = response;
     // There is no base offset if the batch was not logged, or was split across several partitions.
     this.options.onPosition(token, response.baseOffset >= 0 ? response.baseOffset + items.length - 1 : -1);
+    let encodedTransfers: readonly Buffer[] | undefined;
     for (let i = 0; i < items.length; i++) {
       const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = response.items[i]!;
-      const { id, resolve } = items[i]!;
-      resolve({ id, result, message, offset, timestamp, replayed, amountMoved, amountHeld, token });
+      const item = items[i]!;
+      const outcome = { id: item.id, result, message, offset, timestamp, replayed, amountMoved, amountHeld, token };
+      if (
+        isUndecided(result) &&
+        !this.closing &&
+        hasTimeForAnotherAttempt(batch.sentAt, this.options.now(), item.deadline)
+      )
+        this.repeat(item, (encodedTransfers ??= encodedTransfersOf(batch.bytes))[i]!, outcome);
+      else item.resolve(outcome);
     }
+  }
+
+  /** Adds a transfer with a temporary result to the next batch. */
+  private repeat(item: PendingTransfer, encoded: Buffer, earlier: TransferOutcome): void {
+    this.ensureSweeping();
+    appendEncodedTransfer(this.writer, encoded);
+    this.addItem(earlier.result === IN_PROGRESS_RESULT ? afterStart(item, earlier) : item);
   }
 
   private fail(batch: TransferBatch, error: LedgerError): void {
@@ -303,4 +334,20 @@ export class TransferBatcher {
       }
     }
   }
+}
+
+/**
+ * Adapts a transfer that has started. A later attempt must not report that nothing was done, and is no duplicate merely
+ * because it finds that transfer.
+ */
+function afterStart(item: PendingTransfer, started: TransferOutcome): PendingTransfer {
+  return {
+    ...item,
+    resolve: (outcome) =>
+      item.resolve(
+        isUndecided(outcome.result) ? started : { ...outcome, replayed: outcome.replayed && started.replayed },
+      ),
+    reject: (error) =>
+      item.reject(error.outcomeUnknown ? error : withRetryAdvice(unknownOutcome(error), retryWithId(item.id))),
+  };
 }

@@ -1,0 +1,23 @@
+/**
+ * A server that waits too long for another partition answers with a temporary result, long before the client's own
+ * timeout. The client then repeats the write, as it does when a ledger with one partition has no leader.
+ */
+export const IN_PROGRESS_RESULT = 'transfer_under_way';
+export const UNAVAILABLE_RESULT = 'partition_unavailable';
+
+/** Allows for the next attempt taking somewhat longer than the last one. */
+const ATTEMPT_MARGIN = 1.25;
+const MIN_REMAINING_MS = 100;
+
+export function isUndecided(result: string): boolean {
+  return result === IN_PROGRESS_RESULT || result === UNAVAILABLE_RESULT;
+}
+
+/**
+ * Whether a batch can get another response before its deadline. If it cannot, the temporary result is more useful to
+ * the caller than a timeout.
+ * @param sentAt when the last attempt began
+ */
+export function hasTimeForAnotherAttempt(sentAt: number, now: number, deadline: number): boolean {
+  return deadline - now >= MIN_REMAINING_MS + ATTEMPT_MARGIN * (now - sentAt);
+}

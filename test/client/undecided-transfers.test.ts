@@ -1,0 +1,61 @@
+/** A server answers with a temporary result when another partition is slow. The client waits for the final one. */
+import { LedgerClient, packTransfers } from '../../src/client';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import { createLedger, openAccount } from '../ledger/ledger-under-test';
+import { InMemoryPartitions } from '../partitions/in-memory-partitions';
+import { GrpcTestServer } from '../support/api-servers';
+import { eventually } from './in-memory-cluster';
+
+let partitions: InMemoryPartitions;
+let server: GrpcTestServer;
+let client: LedgerClient;
+
+/** Of four partitions, a and e are in 0, and b and f are in 3. */
+beforeEach(async () => {
+  partitions = new InMemoryPartitions(4);
+  await partitions.submit(createLedger('USD', { min: undefined }));
+  await partitions.submit(...[...'abe'].map((name) => openAccount(name)), openAccount('f', { max: '0' }));
+  const first = partitions.groups[0]!;
+  const backend = { ledger: partitions.ledger, streams: first, cluster: first };
+  server = await new GrpcTestServer({ backend }, { limits: { deadlineMs: 400 } }).listen();
+  first.servers = () => [{ id: 'node-1', rpcAddr: server.address, isLeader: true }];
+  client = await LedgerClient.connect({ addresses: [server.address], timeoutMs: 120_000 });
+});
+
+afterEach(async () => {
+  await client.close();
+  await server.close();
+  partitions.stop();
+  expect(partitions.errors).toEqual([]);
+});
+
+/** Keeps the payee's partition from answering until the client has sent the write a second time. */
+async function withSlowPayee<T>(write: () => Promise<T>): Promise<T> {
+  const held = partitions.holdBack(3, 'reserve_crossing');
+  const outcome = write();
+  await held.arrived;
+  const { submitted } = partitions.groups[0]!;
+  const before = submitted.length;
+  await eventually('a second attempt', () => submitted.length > before);
+  held.release();
+  return outcome;
+}
+
+const postedOf = (name: string): Promise<bigint | undefined> =>
+  partitions.read((reader) => reader.balance(reader.account(name)!.handle)?.posted);
+
+test('a transfer gets its final result, and is not reported as a duplicate of itself', async () => {
+  const outcome = await withSlowPayee(() => client.transfer({ debitAccount: 'a', creditAccount: 'b', amount: '1' }));
+  expect(outcome).toMatchObject({ result: 'ok', replayed: false });
+  expect(await postedOf('b')).toBe(100n);
+});
+
+test('packed rows get their final results at their own positions', async () => {
+  const [debitHandle, ...payees] = [...'aebf'].map((name) => BigInt(partitions.ledger.reader.account(name)!.handle));
+  const rows = packTransfers(
+    payees.map((creditHandle) => ({ debitHandle: debitHandle!, creditHandle, amountMinor: 5n })),
+  );
+  const { refused, repeats } = await withSlowPayee(() => client.submitRows(rows));
+  expect([refused, repeats]).toMatchObject([[{ row: 2, result: ResultCode.EXCEEDS_MAX_BALANCE, replayed: false }], []]);
+  expect([await postedOf('b'), await postedOf('e')]).toEqual([5n, 5n]);
+});
