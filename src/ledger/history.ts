@@ -38,6 +38,8 @@ export interface AsOf {
 export interface ListCursor {
   readonly time: number;
   readonly offset: number;
+  /** The last of the account's refusals from any partition so far; see service/history/account-refusals.ts. */
+  readonly refusal?: { readonly time: number; readonly partition: number; readonly offset: number } | undefined;
 }
 
 export interface PastTransfersQuery {
@@ -45,6 +47,11 @@ export interface PastTransfersQuery {
   /** If set, only transfers of the account with this handle are listed, each with the resulting balance. */
   readonly account?: number;
   readonly side?: 'debit' | 'credit';
+  /**
+   * If set, only refused payments to this account are listed, and only those that the account's own list lacks. The
+   * handle is local to the account's partition.
+   */
+  readonly refusedPayee?: { readonly name: string; readonly partition: number; readonly handle: number };
   /** If set, only the transfers with these canonical ids are listed. */
   readonly ids?: readonly string[];
   readonly ledger?: string;

@@ -27,15 +27,23 @@ export function decodePageToken(
   filters: string,
   isValid: (value: number) => boolean,
 ): number[] {
-  const size = 1 + 8 * count + DIGEST_BYTES;
-  const bytes = token.length === Math.ceil((size * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
-  const hasExpectedLayout = bytes.length === size && bytes[0] === VERSION;
+  const bytes = hasNumbers(token, count) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
+  const hasExpectedLayout = bytes.length === sizeOf(count) && bytes[0] === VERSION;
   const position = hasExpectedLayout
     ? Array.from({ length: count }, (_, i) => Number(bytes.readBigUInt64BE(1 + 8 * i)))
     : [];
   if (!hasExpectedLayout || !position.every(isValid)) throw tokenError('is invalid. Use one from an earlier response.');
   if (bytes.subarray(-DIGEST_BYTES).equals(digestOf(filters))) return position;
   throw tokenError('belongs to a list with other filters; ask for its first page.');
+}
+
+/** Whether the token is as long as one whose position has `count` numbers. */
+export function hasNumbers(token: string, count: number): boolean {
+  return token.length === Math.ceil((sizeOf(count) * 4) / 3);
+}
+
+function sizeOf(count: number): number {
+  return 1 + 8 * count + DIGEST_BYTES;
 }
 
 /** Returns the page size to use for a request. A `size` of 0 selects the default. */

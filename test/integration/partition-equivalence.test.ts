@@ -76,9 +76,15 @@ class Ledger {
     return `${answer.status} ${code}${answer.headers.has('idempotency-replayed') ? ' again' : ''}`;
   }
 
-  /** Lists transfers, without the fields that depend on their position in a log. */
+  /** Lists all pages of transfers, without the fields that depend on their position in a log. */
   async list(filter: Parameters<LedgerClient['listTransfers']>[0]): Promise<unknown[]> {
-    const { transfers } = await this.client.listTransfers(filter);
+    const transfers: ListedTransfer[] = [];
+    for (let pages = 0, pageToken = ''; pages === 0 || pageToken !== ''; pages++) {
+      expect(pages).toBeLessThan(100);
+      const page = await this.client.listTransfers({ ...filter, pageToken });
+      transfers.push(...page.transfers);
+      pageToken = page.nextPageToken;
+    }
     return transfers.map(({ changedHold, hold = changedHold, ...transfer }: ListedTransfer) => {
       const { amount, status, resolvedBy, expiresAt } = hold ?? {};
       const held = { amount, status, resolvedBy, expires: expiresAt !== undefined };
@@ -258,6 +264,42 @@ describe('a ledger of several partitions answers like one of a single partition'
       const held = some({ id: 'late', kind: 'pending', held: some({ status: 'expired' }) });
       expect(list).toEqual(expect.arrayContaining([back, held, some(expired)]));
     }
+  });
+
+  test('in the lists of a payee, with the refused payments from all partitions', async () => {
+    const fromTime = Date.now() * 1_000;
+    const lists = await alike(async (ledger) => {
+      const to = small;
+      await ledger.send(
+        { from: poor, to, amount: '1' },
+        { from: payer, to, amount: '2' },
+        { from: payer, to, amount: '9' },
+        { from: other, to, amount: '9' },
+        { from: small, to: shop, amount: '1' },
+        { from: 'nobody', to, amount: '1' },
+        { from: poor, to, amount: '1', kind: 'pending' },
+        { from: other, to, amount: '1' },
+      );
+      const members = [payer, poor].map((from) => ({ from, to, amount: '1', request_id: ledger.id() }));
+      await ledger.link('short', ...members);
+      const orders = [{}, { newestFirst: true }, { by: 'effective' }] as const;
+      const filters = [
+        ...orders.flatMap((order) => [1, 3, 100].map((pageSize) => ({ ...order, pageSize }))),
+        { side: 'credit' },
+        { side: 'debit' },
+        { results: ['insufficient_funds'] },
+        { minAmount: '9' },
+        { account: payer },
+        { account: poor },
+        { ids: [members[1]!.request_id] },
+      ];
+      const found: unknown[][] = [];
+      for (const filter of filters)
+        found.push(await ledger.list({ account: small, fromTime, results: ['any'], ...(filter as object) }));
+      return found;
+    });
+    expect(lists[0]).toHaveLength(9);
+    expect(lists[1]).toEqual(lists[0]);
   });
 
   test('in the SQL views, which also show how a cross-partition hold ended', async () => {

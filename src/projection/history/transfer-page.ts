@@ -92,7 +92,7 @@ class ScanCursor {
    */
   private switchToLabelIndex(): void {
     const { index } = this.scan;
-    if (index === 'ids') return;
+    if (index === 'ids' || index === 'refusedPayee') return;
     if (index === 'debit' || index === 'credit') this.query = { ...this.query, side: index };
     this.scan = { ...this.scan, index: 'labels' };
   }
@@ -175,13 +175,8 @@ class Page {
 function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexScan[] {
   const { account, by, ids, newestFirst = false, side } = query;
   const sides = (['debit', 'credit'] as const).filter((name) => side === undefined || side === name);
-  const indexes: IndexScan['index'][] = ids
-    ? ['ids']
-    : usesLabelIndex
-      ? ['labels']
-      : account === undefined
-        ? ['all']
-        : sides;
+  const onlyIndex = query.refusedPayee ? 'refusedPayee' : ids ? 'ids' : usesLabelIndex ? 'labels' : undefined;
+  const indexes: IndexScan['index'][] = onlyIndex ? [onlyIndex] : account === undefined ? ['all'] : sides;
   const effectiveTimeVariants = by === 'posting' ? [false] : [false, true];
   return indexes.flatMap((name) =>
     effectiveTimeVariants.map((hasEffectiveTime) => ({

@@ -16,7 +16,7 @@ import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
  * time, ordered by effective time. Otherwise the scan is in offset order.
  */
 export interface IndexScan {
-  readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'notPlain';
+  readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
   readonly hasEffectiveTime: boolean;
   readonly newestFirst: boolean;
 }
@@ -27,11 +27,15 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   credit: 't.credit_account = $2::text::bigint',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
   refused: `$2::text IS NULL AND t.${IS_REFUSED_SQL}`,
+  // With one partition, a row with one of the excluded results names no payee's account either.
+  refusedPayee: `t.unknown_credit = $2::text::jsonb ->> 'name' AND t.${IS_REFUSED_SQL}
+    AND t.credit_account IS DISTINCT FROM ($2::text::jsonb ->> 'handle')::bigint
+    AND t.result NOT IN ('linked_transfer_failed', 'exists_with_different_transfers', 'credit_account_not_found')`,
   notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN_SQL}`,
 };
 
 /**
- * The query's filters, which use parameters $9 to $18. Parameters $1 to $8 select the index range and the window size.
+ * The query's filters, which use parameters $9 to $19. Parameters $1 to $8 select the index range and the window size.
  * An incoming cross-partition transfer appears only in lists for its payee.
  */
 const FILTERS_SQL = `
@@ -45,7 +49,8 @@ const FILTERS_SQL = `
    AND ($15::text IS NULL OR ${amountSql()} >= $15::text::numeric)
    AND ($16::text IS NULL OR ${amountSql()} <= $16::text::numeric)
    AND ($17::text = 'all' OR t.effective_time IS NULL) AND
-  ($18::text IS NULL OR t.labels @> $18::text::jsonb)`;
+  ($18::text IS NULL OR t.labels @> $18::text::jsonb)
+   AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))`;
 
 /**
  * Returns SQL for a transfer's amount. This is the actual amount for a successful balancing transfer, and the requested
@@ -156,7 +161,9 @@ export async function readWindow(
   const jsonParameter = (values: object | undefined): string | null =>
     values === undefined ? null : JSON.stringify(values);
   const numberParameter = (value: number | undefined): string | null => (value === undefined ? null : String(value));
+  const { refusedPayee: payee } = query;
   const keys = {
+    refusedPayee: jsonParameter(payee && { name: payee.name, handle: payee.partition === group ? payee.handle : 0 }),
     all: null,
     refused: null,
     notPlain: null,
@@ -184,6 +191,7 @@ export async function readWindow(
     maxAmount ?? null,
     by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',
     keys.labels,
+    scan.index === 'ids' ? null : keys.ids,
   ]);
   const first = foundRows[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');

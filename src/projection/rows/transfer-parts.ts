@@ -20,10 +20,11 @@ CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NU
 ${LABEL_INDEX_SQL_TEMPLATE}
 `;
 /**
- * The conditions of two partial indexes. These indexes let a list query find rare transfers without reading all other
+ * The conditions of the partial indexes. These indexes let a list query find rare transfers without reading all other
  * transfers.
  */
 export const IS_REFUSED_SQL = `result <> 'ok'`;
+export const IS_REFUSED_BY_NAME_SQL = `unknown_credit IS NOT NULL AND ${IS_REFUSED_SQL}`;
 export const IS_NOT_PLAIN_SQL = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
 /**
  * The large indexes, keyed by name suffix. They are built after a bulk load, or later if a part lacks them. The account
@@ -35,6 +36,7 @@ const LARGE_INDEXES = {
   credit: '(credit_account, log_offset)',
   time: 'USING brin (time)',
   refused: `(partition, log_offset) WHERE ${IS_REFUSED_SQL}`,
+  refused_payee: `(unknown_credit, log_offset) WHERE ${IS_REFUSED_BY_NAME_SQL}`,
   not_plain: `(partition, log_offset) WHERE ${IS_NOT_PLAIN_SQL}`,
 } as const;
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);

@@ -1,10 +1,14 @@
 /**
  * Page tokens for history queries. The position in a token has four numbers. The first two identify the state that the
  * first page reflected: its Raft index and its offset + 1. The last two say where the previous page ended: a time and
- * an offset + 1.
+ * an offset + 1. If the list also has refusals from other partitions, the time, partition and offset of the last one
+ * follow.
  */
-import { decodePageToken, encodePageToken } from '../page-token';
+import { decodePageToken, encodePageToken, hasNumbers } from '../page-token';
 import { type AsOf, type ListCursor } from '../../ledger/history';
+
+const NUMBERS = 4;
+const NUMBERS_WITH_REFUSAL = 7;
 
 export interface HistoryPageToken {
   readonly asOf: AsOf;
@@ -12,16 +16,16 @@ export interface HistoryPageToken {
 }
 
 export function encodeHistoryPageToken({ asOf, place }: HistoryPageToken, queryKey: string): string {
-  return encodePageToken([asOf.index, asOf.offset + 1, place.time, place.offset + 1], queryKey);
+  const { refusal } = place;
+  const refusalNumbers = refusal ? [refusal.time, refusal.partition, refusal.offset] : [];
+  return encodePageToken([asOf.index, asOf.offset + 1, place.time, place.offset + 1, ...refusalNumbers], queryKey);
 }
 
 /** Decodes a page token. Throws INVALID_ARGUMENT if the token is invalid or belongs to another query. */
 export function decodeHistoryPageToken(token: string, queryKey: string): HistoryPageToken {
-  const [index = -1, asOf = -1, time = -1, offset = -1] = decodePageToken(
-    token,
-    4,
-    queryKey,
-    (value) => value <= 2 ** 53,
-  );
-  return { asOf: { index, offset: asOf - 1 }, place: { time, offset: offset - 1 } };
+  const count = hasNumbers(token, NUMBERS_WITH_REFUSAL) ? NUMBERS_WITH_REFUSAL : NUMBERS;
+  const numbers = decodePageToken(token, count, queryKey, (value) => value <= 2 ** 53);
+  const [index = -1, asOf = -1, time = -1, offset = -1, refusalTime, partition = 0, refusalOffset = 0] = numbers;
+  const refusal = refusalTime !== undefined && { refusal: { time: refusalTime, partition, offset: refusalOffset } };
+  return { asOf: { index, offset: asOf - 1 }, place: { time, offset: offset - 1, ...refusal } };
 }

@@ -1,6 +1,12 @@
 /** Validates requests for transfer lists and statements and turns them into history queries. */
 import { definedFields } from '../../platform/values';
-import { type HistoryPoint, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
+import {
+  type AsOf,
+  type HistoryPoint,
+  type ListCursor,
+  type TimeBasis,
+  type PastTransfersQuery,
+} from '../../ledger/history';
 import { normaliseAmount } from '../../ledger/commands/amounts';
 import { formatId, isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
@@ -56,7 +62,7 @@ export interface CheckedTransferQuery {
     access: Access,
   ): { readonly query: PastTransfersQuery; readonly account: AccountState | undefined };
   /** Returns the token for the next page, or an empty string after the last page. */
-  nextToken(asOf: { index: number; offset: number }, next: { time: number; offset: number } | undefined): string;
+  nextToken(asOf: AsOf, next: ListCursor | undefined): string;
 }
 
 export function checkTransferQuery(request: TransferListRequest, limits: Limits): CheckedTransferQuery {

@@ -9,7 +9,8 @@ import {
 import { type LedgerReader } from '../../ledger/reader';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
-import { ApiError } from '../errors';
+import { ApiError, notFound } from '../errors';
+import { mayListRefusedPayments, withRefusedPayments } from './account-refusals';
 import { type Consistency, type GroupPort } from '../../group/node-port';
 import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
 import { mergedTransfers } from './merged-transfers';
@@ -50,6 +51,19 @@ export async function readHistory<Q extends AccountHistoryQuery>(
   });
   await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
   const query = await ledger.lookUp(remainingBudget().workMs, buildQuery);
+  if (
+    query.kind === 'transfers' &&
+    query.account !== undefined &&
+    ledger.partitionCount > 1 &&
+    mayListRefusedPayments(query)
+  )
+    return (await readWithRefusedPayments(
+      ledger,
+      query,
+      query.account,
+      consistency,
+      remainingBudget,
+    )) as HistoryRead<Q>;
   if (query.kind !== 'transfers' || query.account !== undefined) {
     return readFromSource(partitionSource(ledger, query), consistency, remainingBudget());
   }
@@ -83,6 +97,27 @@ async function readFromSource<Q extends AccountHistoryQuery>(
   const minPosition = requiredPosition(source.query, consistency, source.log);
   const answer = await withTimeout(source.run(minPosition, workMs), timeoutMs, 'read');
   return { answer, positionAt: (index, offset) => ({ token: source.log.tokenFor(index), offset }) };
+}
+
+async function readWithRefusedPayments(
+  ledger: Ledger,
+  query: PastTransfersQuery,
+  handle: number,
+  consistency: Consistency,
+  remainingBudget: () => Budget,
+): Promise<HistoryRead<PastTransfersQuery>> {
+  const read = async <Q extends AccountHistoryQuery>(request: Q): Promise<HistoryResultOf<Q>> =>
+    (await readFromSource(partitionSource(ledger, request), consistency, remainingBudget())).answer;
+  const account = await ledger.lookUp(remainingBudget().workMs, (reader) => reader.accountByHandle(handle));
+  if (!account) throw notFound('ACCOUNT_NOT_FOUND', 'The account does not exist.');
+  const answer = await withRefusedPayments(query, {
+    account,
+    readOwnPartition: read,
+    readAllPartitions: (request) => readAllPartitions(ledger, request, remainingBudget().workMs),
+    balanceAt: (at) => read({ kind: 'balance', account: handle, at }),
+  });
+  const log = ledger.partition(partitionOfHandle(handle));
+  return { answer, positionAt: (index, offset) => ({ token: log.tokenFor(index), offset }) };
 }
 
 /** Lists transfers of all accounts in a ledger with one partition. */

@@ -95,6 +95,7 @@ function resumedQuery(partition: number, query: PastTransfersQuery): PastTransfe
   return { ...firstPageQuery, fromTime: Math.max(criteria.fromTime ?? 0, isAfterCursor ? time : time + 1) };
 }
 
-function timeOf({ effectiveTime, timestamp }: PastTransfer, { by }: PastTransfersQuery): number {
+/** Returns the time by which the query orders a transfer. */
+export function timeOf({ effectiveTime, timestamp }: PastTransfer, { by }: PastTransfersQuery): number {
   return by === 'effective' ? (effectiveTime ?? timestamp) : timestamp;
 }
