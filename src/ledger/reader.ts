@@ -72,6 +72,11 @@ export interface AccountView {
   readonly importedTime: number | undefined;
   /** Absent if the account has no labels. */
   readonly labels?: Labels | undefined;
+  /**
+   * Set if a cross-partition transfer in flight has opened the account. If that transfer is refused, the account ceases
+   * to exist, and its name may get another handle, ledger and limits.
+   */
+  readonly isProvisional?: true | undefined;
 }
 
 /** All amounts are in minor units. */
@@ -169,6 +174,7 @@ export interface HoldView {
 
 export interface LedgerCounts {
   readonly ledgers: number;
+  /** The highest handle. With several partitions, some handles may have no account; see `isProvisional`. */
   readonly accounts: number;
   /** Number of stored ids: successful transfers, and refused transfers whose ids are used up. */
   readonly transfers: number;
@@ -363,6 +369,7 @@ export class StateReader implements LedgerReader {
       offset: accounts.offset(handle),
       importedTime: accounts.importedAt(handle) === 0 ? undefined : accounts.importedAt(handle),
     };
+    if (accounts.isProvisional(handle)) return { isProvisional: true, ...view };
     return hasLabels(labels) ? { labels, ...view } : view;
   }
 
@@ -372,7 +379,7 @@ export class StateReader implements LedgerReader {
     const found: AccountView[] = [];
     if (ledgerCode !== undefined && ledger === undefined) return found;
     for (let next = Math.max(1, handle); next <= accounts.count && found.length < limit; next++) {
-      if (ledger !== undefined && accounts.ledgerOf(next) !== ledger.number) continue;
+      if ((ledger !== undefined && accounts.ledgerOf(next) !== ledger.number) || accounts.isAbandoned(next)) continue;
       found.push(this.accountByHandle(next) as AccountView);
     }
     return found;
@@ -504,7 +511,7 @@ export class StateReader implements LedgerReader {
   }
 
   private isHandle(handle: number): boolean {
-    return Number.isInteger(handle) && handle >= 1 && handle <= this.tables.accounts.count;
+    return Number.isInteger(handle) && handle >= 1 && this.tables.accounts.findHandle(handle, 0) !== 0;
   }
 
   private ledgerOf(handle: number): LedgerView {

@@ -195,11 +195,11 @@ async function compareWithLog(
 ): Promise<ProjectionReport | typeof LOG_GAP> {
   const differences = new Differences();
   const comparedFrom = replay.machine.nextOffset;
+  const log = await LogComparison.open(queries, group, comparedFrom, differences, replay.machine.reader);
   if (comparedFrom > 0) {
     const totalsOptions = { group, before: comparedFrom, onRows: () => undefined };
-    await compareRunningTotals(queries, replay.machine.reader, differences, totalsOptions);
+    await compareRunningTotals(queries, log.visibleState(replay.machine.reader), differences, totalsOptions);
   }
-  const log = await LogComparison.open(queries, group, comparedFrom, differences, replay.machine.reader);
   await replay.run(async (batch, header, apply) => {
     const pending = log.before(batch, header, replay.machine.reader);
     await log.after(pending, await apply(), replay.machine.reader);
@@ -211,7 +211,7 @@ async function compareWithLog(
       1,
     );
   }
-  const { reader } = replay.machine;
+  const reader = log.visibleState(replay.machine.reader);
   await compareCheckpoint(queries, group, await log.end(), differences);
   await compareState(queries, group, reader, differences, (handle) => log.lastChangeOf(handle), partitions);
   await compareDatedTotals(queries, reader, differences);

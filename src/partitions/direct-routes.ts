@@ -81,9 +81,9 @@ export class DirectRoutes {
     // Neither loop stops early, so that everything that is missing on this node is fetched together.
     for (const transfer of this.parts.flatMap(({ crossTransfers }) => crossTransfers)) {
       const lacksLedger = transfer.ledger === '' && !router.accountOf(transfer.debit);
-      if (lacksLedger || router.payeeRefusal(transfer) !== undefined || router.opensEarly([transfer]))
-        isConfirmed = false;
-      transfer.payeeHandle = router.accountOf(transfer.credit)?.handle;
+      if (lacksLedger || router.payeeRefusal(transfer) !== undefined) isConfirmed = false;
+      const payee = router.accountOf(transfer.credit);
+      transfer.payeeHandle = payee?.isProvisional ? undefined : payee?.handle;
     }
     for (const at of reliesOnClaims ? [] : this.idPositions) {
       const id: TransferId = { kind: 'uuid', bytes: this.records.subarray(at, at + UUID_BYTES) };

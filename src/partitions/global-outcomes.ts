@@ -68,8 +68,11 @@ function globalOutcomeOfCrossTransfer(
 ): OutcomeRow {
   if (TRANSACTION_LEVEL_RESULTS.has(row.result))
     return { ...row, debitHandle: 0, creditHandle: 0, ledgerNumber: 0, scale: 0 };
-  const accountOf = (ref: AccountRef): AccountView | undefined =>
-    'name' in ref ? reader.account(ref.name) : undefined;
+  const accountOf = (ref: AccountRef): AccountView | undefined => {
+    const account = 'name' in ref ? reader.account(ref.name) : undefined;
+    // After a success, an account is provisional only on a replica that lags.
+    return account?.isProvisional && row.result !== ResultCode.OK ? undefined : account;
+  };
   const payee = accountOf(transfer.credit);
   const creditHandle = payee?.handle ?? 0;
   // In a multi-payer transaction, the payer may be in a different partition than the one that responded.

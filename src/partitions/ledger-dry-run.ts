@@ -90,7 +90,7 @@ export class LedgerDryRun {
     if (started[0]?.kind === 'proposal') return this.runMultiPayer(first.partition, started as readonly Proposal[]);
     const referenceTo = (start: number): TransferReference => ({ from: first.partition, start, oldest: 0 });
     const { supportsClaims } = this.partition(first.partition).reader.inFlight;
-    const results = this.runSteps(decisionsOn(started, referenceTo, supportsClaims));
+    const results = this.runSteps(decisionsOn(started, referenceTo));
     const decisions = started.map((crossTransfer, i): CrossTransferCommand => {
       const finishesAtOnce = settlesAtOnce(crossTransfer);
       const namesTransaction = supportsClaims && crossTransfer.group !== undefined;

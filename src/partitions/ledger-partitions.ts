@@ -22,7 +22,6 @@ import {
 import { checkRemoteDryRun } from './reads/remote-dry-run';
 import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
 import { LedgerWrite } from './ledger-write';
-import { ForeseenRefusals } from './foreseen-refusals';
 import { IdClaims } from './id-claims';
 import { PartitionSet, type PartitionSource } from './partition-set';
 
@@ -114,7 +113,7 @@ export class PartitionedLedger implements Ledger {
   }
 
   private newWrite(options: WriteOptions): LedgerWrite {
-    return new LedgerWrite(this.partitions, this.claims, new ForeseenRefusals(this.partitions, this), options);
+    return new LedgerWrite(this.partitions, this.claims, options);
   }
 
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {

@@ -45,8 +45,6 @@ export interface Route {
    * may have taken another route, or spelled its transfers differently.
    */
   readonly hasAlternative?: boolean;
-  /** Set on the first record if a step may open an account before a later step refuses; see foreseen-refusals.ts. */
-  readonly opensEarly?: boolean;
 }
 
 type Start = StartCrossTransferCommand;
@@ -175,6 +173,8 @@ export class LedgerRoutes {
    */
   payeeRefusal({ debit, credit, ledger, group }: Parties): ResultCode | undefined {
     const payee = this.accountOf(credit);
+    // A provisional account may cease to exist, so only its own partition can tell the result.
+    if (payee?.isProvisional || (ledger === '' && this.accountOf(debit)?.isProvisional)) return undefined;
     const payeeLedger = this.ledgerOf(credit, group);
     if (payeeLedger === undefined) {
       const opener = 'name' in credit ? this.possibleOpeners.get(credit.name) : undefined;
@@ -198,30 +198,6 @@ export class LedgerRoutes {
     const opener = code === undefined && group && 'name' in ref ? this.possibleOpeners.get(ref.name) : undefined;
     if (opener?.kind !== 'transfer' || !opener.group || !isSameTransaction(opener.group, group)) return code;
     return opener.group.index < (group?.index ?? 0) ? opener.ledger : undefined;
-  }
-
-  /**
-   * Whether a step of these cross-partition transfers may open an account before another step can still be refused. A
-   * new payee is opened last, unless a later transfer needs the payee's account.
-   */
-  opensEarly(transfers: readonly Parties[]): boolean {
-    const laterNames = new Set<string>();
-    for (let at = transfers.length - 1; at >= 0; at--) {
-      const { debit, credit, ledger } = transfers[at] as Parties;
-      if (ledger !== '') {
-        const mayFailLater = laterNames.size > 0 || this.hasMaximum(credit, ledger);
-        const isOpened =
-          (mayFailLater && this.wouldOpen(debit, ledger)) ||
-          (laterNames.has(nameOf(credit)) && this.wouldOpen(credit, ledger));
-        if (isOpened) return this.reader.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
-      }
-      if (at > 0) laterNames.add(nameOf(debit)).add(nameOf(credit));
-    }
-    return false;
-  }
-
-  private wouldOpen(ref: AccountRef, ledger: string): boolean {
-    return this.opensByTransfer(ledger, ref) && !this.accountOf(ref);
   }
 
   /** Whether the account has a maximum balance, or would get one if a transfer opened it in this ledger. */
@@ -283,13 +259,9 @@ export class LedgerRoutes {
           partition: start.from,
           command: withoutInheritedLabels(start),
         }));
-    // The conditions are checked last, when all new accounts have been opened.
-    const opensEarly = commands.some(
-      (one) => one.kind === 'transfer' && [one.debit, one.credit].some((ref) => this.wouldOpen(ref, one.ledger)),
-    );
-    return routes.map((route, i) =>
+    return routes.map((route) =>
       isRoute(route) && route.command.kind === 'start_crossing'
-        ? { ...route, command: withDeferredConditions(route.command, this.reader), ...(i === 0 && { opensEarly }) }
+        ? { ...route, command: withDeferredConditions(route.command, this.reader) }
         : route,
     );
   }
@@ -307,18 +279,7 @@ export class LedgerRoutes {
       partition,
       command: i === 0 ? { ...record, request } : record,
       split: request,
-      ...(i === 0 && { opensEarly: this.sendOpensEarly(request) }),
     }));
-  }
-
-  /** Like `opensEarly`, but for a send. Its legs are not known yet, so any account may be in several of them. */
-  private sendOpensEarly({ order, ledger, partitions }: SplitRequest): boolean {
-    if (order.action !== 'send' || partitions === undefined) return false;
-    const { sources, destinations } = order;
-    const mayRepeatPayee =
-      sources.length > 1 || new Set(destinations.map(({ account }) => account)).size < destinations.length;
-    const parties: readonly { readonly account: string }[] = mayRepeatPayee ? [...sources, ...destinations] : sources;
-    return parties.some(({ account }) => this.wouldOpen({ name: account }, ledger));
   }
 
   /**
@@ -399,8 +360,7 @@ export class LedgerRoutes {
         }),
       };
     }
-    const start = this.toCrossTransfer(command, partition, payee);
-    return { partition, command: start, opensEarly: start.kind === 'start_crossing' && this.opensEarly([command]) };
+    return { partition, command: this.toCrossTransfer(command, partition, payee) };
   }
 
   /**
@@ -636,8 +596,7 @@ export class LedgerRoutes {
         : starts;
     const partition = isMultiPayer ? firstPayer : (payers[0] as number);
     const hasAlternative = isOrdered && commands.length > 1;
-    const opensEarly = !isRetry && this.opensEarly(starts.map(({ transfer }) => transfer));
-    return records.map((command, i) => ({ partition, command, ...(i === 0 && { hasAlternative, opensEarly }) }));
+    return records.map((command, i) => ({ partition, command, ...(i === 0 && { hasAlternative }) }));
   }
 
   /** Builds the first step of each transfer of a transaction. */

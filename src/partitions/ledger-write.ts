@@ -12,7 +12,6 @@ import { encodeRecords, encodeRows, RecordType } from '../log/chunk';
 import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
 import { pause } from './cross/cross-transfer-clock';
 import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
-import { type ForeseenRefusals } from './foreseen-refusals';
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
@@ -53,7 +52,6 @@ export class LedgerWrite {
   constructor(
     private readonly partitions: PartitionSet,
     private readonly claims: IdClaims,
-    private readonly refusals: ForeseenRefusals,
     private readonly options: WriteOptions,
   ) {
     this.deadline = partitions.time.now() + options.deadlineMs;
@@ -204,7 +202,7 @@ export class LedgerWrite {
     const { partitions } = this;
     let pending: readonly Unit[] = unitsOf(commands).filter(({ first }) => isUnfinished(outcomes[first] as Outcome));
     for (let delayMs = 0; pending.length > 0;) {
-      const round = await this.refusals.check(await this.nextRound(pending), this.remainingMs());
+      const round = await this.nextRound(pending);
       const claimedUnits = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
       await this.writeRoutes(claimedUnits, outcomes);
       for (const unit of claimedUnits) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);

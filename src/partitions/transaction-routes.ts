@@ -10,13 +10,11 @@ import {
 } from '../ledger/commands/commands';
 import { DecimalBytes } from '../ledger/commands/decimal-bytes';
 import { mapKeyOf } from '../ledger/commands/identifiers';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { transactionDigest } from '../ledger/commands/transaction-digest';
 import { decodeTransfer } from '../ledger/commands/transfer-codec';
 import { TransferFields } from '../ledger/commands/transfer-fields';
 import { WireReader } from '../ledger/commands/wire';
 import { TransactionContent } from '../ledger/rules/transaction-content';
-import { refusedStart } from '../ledger/splits/split';
 import { kindOf } from '../ledger/tables/cross-transfer-table';
 import { nameOf } from './cross/reservations';
 import { changesHold } from './cross/transaction-progress';
@@ -76,30 +74,6 @@ export function withDigest(starts: readonly Start[]): readonly Start[] {
 export function withoutInheritedLabels(start: Start): Start {
   const { transfer } = start;
   return transfer.inheritedLabels ? { ...start, transfer: { ...transfer, inheritedLabels: undefined } } : start;
-}
-
-/**
- * Returns records that only store the refusal of the transfer at index `at`, and start nothing.
- * @param starts the records that would start the transfers
- */
-export function refusalRecords(
-  starts: readonly Start[],
-  requests: readonly AnyTransfer[],
-  at: number,
-  { result, ledgerNumber, condition = 0 }: OutcomeRow,
-): readonly Start[] {
-  // The digest of a retry does not depend on which conditions are deferred, so this digest must not either.
-  const refusedStarts = starts.map((start, i) => ({
-    ...refusedStart({ ...start, transfer: { ...start.transfer, conditions: requests[i]?.conditions } }, i, {
-      leg: at,
-      result,
-      condition,
-    }),
-    ...(i === at && { payeeLedger: ledgerNumber }),
-  }));
-  if (starts[0]?.multiPayer || refusedStarts.length > 1)
-    return proposalsOf(refusedStarts, requests, { isOrdered: true });
-  return requests[0]?.group ? withDigest(refusedStarts) : refusedStarts;
 }
 
 /**

@@ -98,7 +98,7 @@ export class EmbeddedDatabase implements Database {
 
   /** Does the work that autovacuum and the checkpointer do on a server. */
   async maintain(schema = 'ledger'): Promise<void> {
-    await this.script(`VACUUM ${schema}.balances, ${schema}.group_totals, ${schema}.crossings, ${schema}.checkpoint`);
+    await this.script(`VACUUM ${schema}.balances, ${schema}.group_totals, ${schema}.checkpoint`);
     await this.script('ANALYZE');
     await this.script('CHECKPOINT');
   }

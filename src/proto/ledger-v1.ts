@@ -1743,7 +1743,6 @@ export interface ReserveCrossing<N = string> {
   amount_minor: Buffer;
   subject: string;
   settles: boolean;
-  is_tentative: boolean;
   allowance_minor: Buffer;
 }
 
@@ -1758,7 +1757,6 @@ export interface ReserveCrossingOut {
   amount_minor?: Buffer;
   subject?: string;
   settles?: boolean;
-  is_tentative?: boolean;
   allowance_minor?: Buffer;
 }
 
@@ -2084,18 +2082,6 @@ export interface SplitDestinationOut {
   share?: string;
 }
 
-export interface SplitRefusal {
-  leg: number;
-  result: number;
-  condition: number;
-}
-
-export interface SplitRefusalOut {
-  leg?: number;
-  result?: number;
-  condition?: number;
-}
-
 export interface SplitRequest<N = string> {
   id: string;
   action: number;
@@ -2117,7 +2103,6 @@ export interface SplitRequest<N = string> {
   partitions: number[];
   may_wait: boolean;
   lists_refusal: boolean;
-  refusal: SplitRefusal | null;
   result_without_legs: number;
 }
 
@@ -2142,7 +2127,6 @@ export interface SplitRequestOut {
   partitions?: number[];
   may_wait?: boolean;
   lists_refusal?: boolean;
-  refusal?: SplitRefusalOut | null;
   result_without_legs?: number;
 }
 
@@ -2189,7 +2173,6 @@ export interface StartCrossing<N = string> {
   available_minor: Buffer;
   payee_ledger: number;
   payee_allowance_minor: Buffer;
-  failed_condition: number;
   is_computed: boolean;
 }
 
@@ -2212,7 +2195,6 @@ export interface StartCrossingOut {
   available_minor?: Buffer;
   payee_ledger?: number;
   payee_allowance_minor?: Buffer;
-  failed_condition?: number;
   is_computed?: boolean;
 }
 
@@ -2770,7 +2752,6 @@ export interface Messages {
   'ledger.v1.SignedSeal': MessageTypeDefinition<SignedSealOut, SignedSeal>;
   'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
   'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
-  'ledger.v1.SplitRefusal': MessageTypeDefinition<SplitRefusalOut, SplitRefusal>;
   'ledger.v1.SplitRequest': MessageTypeDefinition<SplitRequestOut, SplitRequest>;
   'ledger.v1.SplitSource': MessageTypeDefinition<SplitSourceOut, SplitSource>;
   'ledger.v1.SplitTarget': MessageTypeDefinition<SplitTargetOut, SplitTarget>;

@@ -7,7 +7,8 @@ import { Tables } from '../../src/ledger/tables/tables';
 import { encodeProducedRecord, NO_KEY } from '../../src/log/produced-record';
 
 /**
- * A fixture written by an earlier version. Fixtures are never regenerated, because every later version must read them.
+ * A fixture written by an earlier version. Once its rules version is released, a fixture is never regenerated, because
+ * every later version must read it.
  */
 interface FormatFixture {
   /** The rules version under which the fixture was written. Defaults to 3. */
@@ -167,9 +168,11 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     expect(['local', 'out'].map((id) => find(id)?.hold?.amount)).toEqual([500n, 300n]);
     // An increase of 7.00 is still undecided.
     expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ debitsPending: 1_500n, creditsPending: 600n });
-    expect(reader.transactionById({ kind: 'text', text: 'send' })?.result).toBe(ResultCode.EXCEEDS_MAX_BALANCE);
-    expect(find('second')?.result).toBe(ResultCode.CONDITION_FAILED);
-    expect(reader.accountsFrom(1, 100).filter(({ ledger }) => ledger.code === 'PTS')).toEqual([]);
+  },
+  'provisional-accounts': ({ reader }) => {
+    const [confirmed, abandoned, undecided] = ['d', 'h', 'l'].map((name) => reader.account(name));
+    expect([confirmed?.isProvisional, abandoned, undecided?.isProvisional]).toEqual([undefined, undefined, true]);
+    expect(reader.balance(confirmed!.handle)).toMatchObject({ posted: -100n, debitsPending: 0n });
   },
   'ordered-transactions-payers': ({ reader }) => {
     expect(reader.balance(reader.account('d')!.handle)).toMatchObject({ posted: 500n, debitsPending: 5_500n });

@@ -134,9 +134,8 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
     { ...proposed, isTentative: true, follows: 0, allowance: 2n ** 70n },
     { ...proposed, isCancelled: true },
     { ...proposed, isLocal: true, isRetry: true, available: 2n ** 70n, payeeLedger: 2, payeeAllowance: 2n ** 65n },
-    { ...proposed, isLocal: true, failedCondition: 3 },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer },
-    { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, isTentative: true, allowance: 5n },
+    { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, allowance: 5n },
     {
       kind: 'decide_crossing',
       start: 2 ** 40,

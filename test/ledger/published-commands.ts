@@ -179,7 +179,6 @@ type OrderFields = Pick<
   | 'available'
   | 'payeeLedger'
   | 'payeeAllowance'
-  | 'failedCondition'
 >;
 
 function orderOf(fields: OrderFields): object {
@@ -194,7 +193,6 @@ function orderOf(fields: OrderFields): object {
     is_retry: fields.isRetry,
     available_minor: available === undefined ? undefined : u128ToBytes(available),
     payee_ledger: fields.payeeLedger,
-    failed_condition: fields.failedCondition,
     payee_allowance_minor: fields.payeeAllowance === undefined ? undefined : u128ToBytes(fields.payeeAllowance),
   };
 }

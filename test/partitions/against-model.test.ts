@@ -73,7 +73,8 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
         `${inspect(unit, { depth: 3, breakLength: Infinity, compact: true })}\ngot ${answers.join()}\nnot ${expected.join()}\nTo repeat: ${repeat}`,
       );
   }
-  const found = partitions.ledger.reader.accountsFrom(1, 1_000).filter(({ name }) => !name.startsWith('in-transit:'));
+  const listed = await partitions.read((reader) => reader.accountsFrom(1, 1_000));
+  const found = listed.filter(({ name }) => !name.startsWith('in-transit:'));
   const versions = (reader: LedgerReader, accounts: readonly AccountView[]): string[] =>
     accounts.map(({ name, handle }) => `${name}: ${reader.balance(handle)?.version}`).sort();
   expect(found.map(({ name }) => name).sort()).toEqual(model.facts.accounts.map(({ name }) => name).sort());

@@ -425,7 +425,7 @@ describe('a transaction', () => {
     await partitions.submit(openAccount('full', { ledger: 'EUR', max: '0' }));
     const opens = pay('opens', 'rich', 'newcomer', '1', 'EUR');
     expect(await resultsOf(opens, pay('fails', second, 'full', '1', 'EUR'))).toEqual([FAILED, 'exceeds_max_balance']);
-    expect(partitions.ledger.reader.account('newcomer')).toBeUndefined();
+    expect(await read(['newcomer'], (reader) => reader.account('newcomer'))).toBeUndefined();
     expect(await partitions.results(...linked('next', opens, pay('2', second, 'new', '1', 'EUR')))).toEqual([
       'ok',
       'ok',
@@ -436,7 +436,8 @@ describe('a transaction', () => {
     await partitions.submit(openAccount('rich', { ledger: 'EUR', min: 'none' }));
     const transfers = ['new', 'next'].map((to, i) => pay(`to ${to}`, i === 0 ? 'rich' : 'new', to, `${i + 1}`, 'EUR'));
     expect(await resultsOf(...transfers)).toEqual([FAILED, 'insufficient_funds']);
-    expect(['new', 'next'].map((name) => partitions.ledger.reader.account(name))).toEqual([undefined, undefined]);
+    const names = ['new', 'next'];
+    expect(await read(names, (reader) => names.filter((name) => reader.account(name)))).toEqual([]);
     await partitions.submit(pay('funds', 'rich', 'new', '5', 'EUR'));
     expect(await partitions.results(...linked('order', ...transfers))).toEqual([
       `${FAILED} again`,

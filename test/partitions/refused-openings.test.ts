@@ -60,14 +60,14 @@ test(`random writes (LEDGER_SEED=${SEED} npm test -- test/partitions/refused-ope
     const answers = (await partitions.submit(...commands)).map(answerOf);
     const text = inspect(commands, { depth: 5, breakLength: Infinity, compact: true });
     const expected = rows.map(answerOf);
-    expect([text, opened(partitions.ledger.reader)]).toEqual([text, opened(single.state.reader)]);
+    expect([text, await partitions.read(opened)]).toEqual([text, opened(single.state.reader)]);
     // If both a payee and a condition refuse the write, the condition is reported; see docs/money-flows.md.
     const hasTwoCauses = /exceeds_max|credit_account/.test(expected.join()) && /condition_failed/.test(answers.join());
     if (hasTwoCauses) return;
     expect([text, answers]).toEqual([text, expected]);
     const id = head?.kind === 'split' ? head.request?.id : head?.kind === 'transfer' ? head.group?.id : undefined;
     const storedResult = (reader: LedgerReader) => id && reader.transactionById(id)?.result;
-    expect([text, storedResult(partitions.ledger.reader)]).toEqual([text, storedResult(single.state.reader)]);
+    expect([text, await partitions.read(storedResult)]).toEqual([text, storedResult(single.state.reader)]);
     for (const { result } of rows) results.add(`${commands[0]!.kind} ${resultName(result)}`);
   };
   try {

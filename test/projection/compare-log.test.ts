@@ -1,15 +1,7 @@
-import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { type Command, type UpdateAccountCommand } from '../../src/ledger/commands/command-codec';
-import { compareCheckpoint } from '../../src/projection/compare/checkpoint';
-import { compareDatedTotals } from '../../src/projection/compare/dated-totals';
-import { LogComparison } from '../../src/projection/compare/log';
-import { compareNameGroups } from '../../src/projection/compare/name-groups';
-import { compareState } from '../../src/projection/compare/rows';
 import { COMPARISON_SETUP_SQL, OUTPUT_SETTINGS_SQL } from '../../src/projection/compare/text';
 import { type Database, type Transaction } from '../../src/projection/database';
-import { Differences } from '../../src/projection/compare/differences';
-import { decodeRulesVersion } from '../../src/ledger/rules-versions';
-import { type LedgerState } from '../../src/ledger/state';
+import { compared } from './compared';
 import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { eventsOf, isTransferRow } from './expected-transfers';
 import { DatedHistory } from './history/dated-history';
@@ -416,31 +408,4 @@ function addLabelsAndChart(history: DatedHistory): void {
 function isEnough(history: DatedHistory): boolean {
   const events = eventsOf(history, history.lastIndex);
   return events.filter(isTransferRow).length > 110 && events.some(({ kind }) => kind === 'malformed');
-}
-
-/** @param begin the index of the entry from whose state the comparison starts */
-async function compared(queries: Transaction, history: DatedHistory, begin = 0): Promise<readonly string[]> {
-  const differences = new Differences();
-  const state = history.stateAt(begin);
-  const log = await LogComparison.open(queries, 0, state.nextOffset, differences);
-  for (const { batch } of history.batches.slice(begin)) {
-    const header = readHeader(batch);
-    const pending = log.before(batch, header, state.reader);
-    await log.after(pending, applied(state, batch), state.reader);
-  }
-  await compareCheckpoint(queries, 0, await log.end(), differences);
-  await compareState(queries, 0, state.reader, differences, (handle) => log.lastChangeOf(handle));
-  await compareDatedTotals(queries, state.reader, differences);
-  await compareNameGroups(queries, 0, state.reader.counts().accounts, differences);
-  return differences.list();
-}
-
-function applied(state: LedgerState, batch: Buffer): Buffer {
-  const { baseOffset, count, kind, time } = readHeader(batch);
-  if (kind === BatchKind.Records) {
-    return state.apply({ kind: 'records', time, baseOffset, count }, payloadOf(batch));
-  }
-  if (kind === BatchKind.System) state.apply({ kind: 'system', time, baseOffset }, payloadOf(batch));
-  if (kind === BatchKind.Version) state.switchRules(decodeRulesVersion(payloadOf(batch)));
-  return Buffer.alloc(0);
 }

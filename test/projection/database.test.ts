@@ -157,7 +157,6 @@ describe.each(KINDS)('a database (%s)', (kind) => {
       CREATE TABLE ledger.balances AS SELECT n FROM generate_series(1, 1000) n;
       CREATE TABLE ledger.checkpoint AS SELECT 1 AS n;
       CREATE TABLE ledger.group_totals AS SELECT 1 AS n;
-      CREATE TABLE ledger.crossings AS SELECT 1 AS n;
       UPDATE ledger.balances SET n = n + 1;
     `);
     await database.maintain();

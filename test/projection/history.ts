@@ -130,7 +130,7 @@ export class History implements ProjectionSource {
   }
 }
 
-function applyTo(state: LedgerState, batch: Buffer): Buffer {
+export function applyTo(state: LedgerState, batch: Buffer): Buffer {
   const { kind, time, baseOffset, count } = readHeader(batch);
   if (kind === BatchKind.Records) {
     return state.apply({ kind: 'records', time, baseOffset, count }, payloadOf(batch));

@@ -130,30 +130,20 @@ describe.each(KINDS)('the balances of two partitions in SQL (%s)', (kind) => {
     expect(await balances()).toEqual(held);
   });
 
-  test("have the column types of a partition's own view", async () => {
-    const typesOf = async (schema: string): Promise<TextRow[]> => {
-      const { rows } = await database.query(
-        `SELECT attname::text, format_type(atttypid, atttypmod), attcollation::text FROM pg_attribute
-          WHERE attrelid = '${schema}.account_balances'::regclass AND attname NOT IN ('partition', 'in_transit')
-          ORDER BY attnum`,
-      );
-      return rows;
-    };
-    expect(await typesOf('ledger')).toEqual(await typesOf('ledger_0'));
-  });
-
-  test('are read without a scan of the ended transfers, even before Postgres has statistics', async () => {
+  test('in the past do not show the amounts that were in flight at the time', async () => {
     await caughtUp();
-    await database.script(`
-      ALTER TABLE ledger_0.crossings SET (autovacuum_enabled = false);
-      INSERT INTO ledger_0.crossings
-      SELECT 0, 'payer', 0, n, 1, n::text, 'Alice', 'Bob', 'USD', 1, '', 'posted', 'ok', now(), now(), n
-        FROM generate_series(1000, 11000) n`);
     const { rows } = await database.query(
-      `EXPLAIN VERBOSE SELECT * FROM ledger.account_balances WHERE account = 'Alice'`,
+      `SELECT id, change, pending_change FROM ledger.account_statement WHERE account = 'Alice' ORDER BY time`,
     );
-    const plan = rows.map((row) => row['QUERY PLAN']).join('\n');
-    expect(plan).toContain('crossings_open');
-    expect(plan).not.toContain('Seq Scan on ledger_0.crossings');
+    expect(rows).toEqual([
+      { id: 'first', change: '-1.00', pending_change: '0' },
+      { id: 'paid', change: '-2.00', pending_change: '0' },
+      { id: 'hold', change: '0.00', pending_change: '5.00' },
+    ]);
+    const past = await database.query(
+      `SELECT DISTINCT debits_pending = 0 AS is_zero FROM ledger_0.batches b, ledger.balance_at('Alice', b.time)
+        WHERE b.time < (SELECT time FROM ledger.transfer_history WHERE id = 'hold')`,
+    );
+    expect(past.rows).toEqual([{ is_zero: 't' }]);
   });
 });

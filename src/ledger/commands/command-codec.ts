@@ -307,12 +307,11 @@ const StartField = {
   AVAILABLE: 107,
   PAYEE_LEDGER: 108,
   PAYEE_ALLOWANCE: 109,
-  FAILED_CONDITION: 110,
   COMPUTED: 111,
 } as const;
 const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101, FAILED_CONDITION: 102 } as const;
-const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnbnn`;
-const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
+const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnnnnbnb-n`;
+const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(100, '-')}b`;
 const DIGEST_BYTES = 32;
 
 function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: MultiPayerTransaction): void {
@@ -331,20 +330,16 @@ function writeNestedTransfer(out: WireWriter, field: number, transfer: CrossTran
   else out.nested(field, writeTransfer, transfer);
 }
 
-type SharedOrderFields = Pick<ReserveCrossTransferCommand, 'isTentative' | 'allowance'>;
+/** Start steps and reserve steps both have an allowance. */
+type WithAllowance = Pick<ReserveCrossTransferCommand, 'allowance'>;
 
-function writeSharedOrderFields(out: WireWriter, { isTentative, allowance }: SharedOrderFields): void {
-  out.bool(OrderField.TENTATIVE, isTentative === true);
+function writeAllowance(out: WireWriter, { allowance }: WithAllowance): void {
   if (allowance !== undefined) out.bytes(OrderField.ALLOWANCE, u128ToBytes(allowance));
 }
 
-/**
- * Reads the ordering fields into `command`. Start steps and reserve steps both have these fields. Returns false if the
- * fields are malformed.
- */
-function readSharedOrderFields(message: MessageFields, command: Writable<SharedOrderFields>): boolean {
+/** Reads the allowance into `command`. Returns false if the field is malformed. */
+function readAllowance(message: MessageFields, command: Writable<WithAllowance>): boolean {
   const allowance = message.bytes(OrderField.ALLOWANCE);
-  if (message.number(OrderField.TENTATIVE) !== 0) command.isTentative = true;
   if (allowance.length === 16) command.allowance = u128FromBytes(allowance);
   return allowance.length === 0 || allowance.length === 16;
 }
@@ -361,7 +356,8 @@ function writeCrossTransferCommand(
     if (command.multiPayer) writeMultiPayerTransaction(out, command.multiPayer);
     if (command.transactionDigest) out.bytes(7, command.transactionDigest);
     out.uint(8, command.payeeRefusal ?? 0);
-    writeSharedOrderFields(out, command);
+    out.bool(OrderField.TENTATIVE, command.isTentative === true);
+    writeAllowance(out, command);
     if (command.follows !== undefined) out.uint(OrderField.FOLLOWS, command.follows + 1);
     out.bool(OrderField.CANCELLED, command.isCancelled === true);
     out.bool(OrderField.ORDERED, command.isOrdered === true);
@@ -371,7 +367,6 @@ function writeCrossTransferCommand(
     out.uint(StartField.PAYEE_LEDGER, command.payeeLedger ?? 0);
     if (command.payeeAllowance !== undefined)
       out.bytes(StartField.PAYEE_ALLOWANCE, u128ToBytes(command.payeeAllowance));
-    out.uint(StartField.FAILED_CONDITION, command.failedCondition ?? 0);
     out.bool(StartField.COMPUTED, command.isComputed === true);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
@@ -402,7 +397,7 @@ function writeCrossTransferCommand(
       writeMinor(out, 8, command.amount);
       out.string(9, command.subject);
       out.bool(10, command.settles === true);
-      writeSharedOrderFields(out, command);
+      writeAllowance(out, command);
     }
   }
 }
@@ -770,6 +765,7 @@ function readOptionalStartFields(
 ): boolean {
   const follows = message.number(OrderField.FOLLOWS) - 1;
   if (follows >= 0) command.follows = follows;
+  if (message.number(OrderField.TENTATIVE) !== 0) command.isTentative = true;
   if (message.number(OrderField.CANCELLED) !== 0) command.isCancelled = true;
   if (message.number(OrderField.ORDERED) !== 0) command.isOrdered = true;
   if (message.number(StartField.LOCAL) !== 0) command.isLocal = true;
@@ -782,10 +778,7 @@ function readOptionalStartFields(
   const payeeAllowance = message.bytes(StartField.PAYEE_ALLOWANCE);
   if (payeeAllowance.length === 16) command.payeeAllowance = u128FromBytes(payeeAllowance);
   else if (payeeAllowance.length > 0) return false;
-  const failedCondition = message.number(StartField.FAILED_CONDITION);
-  if (failedCondition > MAX_CONDITIONS) return false;
-  if (failedCondition !== 0) command.failedCondition = failedCondition;
-  return Number.isSafeInteger(follows) && payeeLedger < 2 ** 32 && readSharedOrderFields(message, command);
+  return Number.isSafeInteger(follows) && payeeLedger < 2 ** 32 && readAllowance(message, command);
 }
 
 function decodeMultiPayerTransaction(
@@ -824,7 +817,7 @@ function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCros
     subject: message.text(9),
   };
   if (settles) command.settles = settles;
-  return readSharedOrderFields(message, command) ? command : undefined;
+  return readAllowance(message, command) ? command : undefined;
 }
 
 /** Decodes a `decide_crossing` step. Returns undefined if it is malformed. */

@@ -344,10 +344,7 @@ export interface StartCrossTransferCommand {
    * for transfers that are checked in order. This field and the fields below require rules version 4.
    */
   readonly isOrdered?: boolean | undefined;
-  /**
-   * A tentative transfer starts only if it is accepted and opens no account. Otherwise nothing changes, and its result
-   * is RECORD_UNUSED.
-   */
+  /** A tentative transfer starts only if it is accepted. Otherwise nothing changes, and its result is RECORD_UNUSED. */
   readonly isTentative?: boolean | undefined;
   /**
    * For a tentative transfer: the offset of an earlier proposal. This transfer may start only if the transfer of that
@@ -385,8 +382,6 @@ export interface StartCrossTransferCommand {
    * minor units. Any other transfer carries this amount in its `reserve_crossing` record.
    */
   readonly payeeAllowance?: bigint | undefined;
-  /** If `payeeRefusal` is CONDITION_FAILED: the number of the condition. */
-  readonly failedCondition?: number | undefined;
   /**
    * Set if a node has computed the amount from an earlier read. If that much is no longer available, the transfer fails
    * with PARTITION_UNAVAILABLE, which leaves the ids free for another attempt.
@@ -436,12 +431,7 @@ export interface ReserveCrossTransferCommand extends CrossTransferOrigin {
    * follows.
    */
   readonly settles?: boolean;
-  /**
-   * A tentative reservation never opens the payee's account. If the account would have to be opened, nothing changes
-   * and the result is RECORD_UNUSED. This field and the next require rules version 4.
-   */
-  readonly isTentative?: boolean | undefined;
-  /** The amount that earlier transfers of the transaction take from the payee, in minor units. */
+  /** The amount that earlier transfers of the transaction take from the payee, in minor units. Requires rules version 4. */
   readonly allowance?: bigint | undefined;
 }
 

@@ -72,6 +72,11 @@ export const OutcomeFlag = {
    * version 4 and later set this flag.
    */
   REFUSED_IN_TRANSACTION: 0x2000,
+  /**
+   * Under rules version 4, the record has started one side of a cross-partition transfer that is not decided yet. Its
+   * hold is temporary and its accounts may be provisional, so the history shows only the record that ends the side.
+   */
+  HIDDEN_STEP: 0x4000,
   /** Set in every row that was written. */
   ROW_IS_SET: 0x8000,
 } as const;
@@ -107,6 +112,7 @@ export interface OutcomeRow {
   /** Set if the hold stays open. `amount` is then only the change to the hold. */
   readonly keepsHold?: true | undefined;
   readonly inheritsLabels?: true | undefined;
+  readonly isHiddenStep?: true | undefined;
   /** Number of the condition that failed, counted from 1. */
   readonly condition?: number | undefined;
   /** Set if the record is a leg of a split. */
@@ -178,6 +184,7 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     hold: rows.readUInt8(at + 1) * HOLD_HIGH_BYTE_FACTOR + rows.readUIntLE(at + 57, 3),
     keepsHold: (flags & OutcomeFlag.KEEPS_HOLD) !== 0 || undefined,
     inheritsLabels: (flags & OutcomeFlag.INHERITS_LABELS) !== 0 || undefined,
+    isHiddenStep: (flags & OutcomeFlag.HIDDEN_STEP) !== 0 || undefined,
     condition: rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) >>> CONDITION_SHIFT || undefined,
     leg: (flags & OutcomeFlag.LEG) === 0 ? undefined : readLegMark(rows, at),
   };

@@ -79,22 +79,12 @@ export interface SplitRequest {
   readonly mayWait?: boolean | undefined;
   /** Whether a send that is refused as a whole is shown in the history. See splits/refused-send.ts. */
   readonly listsRefusal?: boolean | undefined;
-  /** Set if a dry run has refused a cross-partition leg. The refusal is then stored, and no leg starts. */
-  readonly refusal?: SplitRefusal | undefined;
   /**
    * Set if no single partition can compute the legs, and a node has found that there are none. The state machine then
    * stores this result, unless the id is already in use. The node has also checked the conditions. If one has failed,
    * it is the first in `conditions`.
    */
   readonly resultWithoutLegs?: ResultCode | undefined;
-}
-
-export interface SplitRefusal {
-  /** The index of the refused leg. */
-  readonly leg: number;
-  readonly result: ResultCode;
-  /** The number of the condition that has failed, or 0. */
-  readonly condition: number;
 }
 
 /** One of the log records that a split reserves for its legs. */

@@ -13,6 +13,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
+import { ProvisionalAccounts } from './provisional-accounts';
 import { encodeLabels } from '../labels/labels';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
 import { NoteKind, noteKey } from '../tables/note-table';
@@ -30,7 +31,11 @@ interface Limits {
  * ledger's code or the account's name.
  */
 export class AccountRules {
-  constructor(private readonly tables: Tables) {}
+  private readonly provisional: ProvisionalAccounts;
+
+  constructor(private readonly tables: Tables) {
+    this.provisional = new ProvisionalAccounts(tables);
+  }
 
   createLedger(command: CreateLedgerCommand, context: ApplyContext): void {
     const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max } = command;
@@ -75,6 +80,7 @@ export class AccountRules {
     }
     const ledger = ledgers.find(command.ledger);
     const handle = accounts.findName(name, 0, name.length);
+    if (this.provisional.isInDoubt(handle)) return context.writeResult(ResultCode.PARTITION_UNAVAILABLE);
     if (handle !== 0) {
       this.writeExistingAccountOutcome(handle, ledger, command, context);
       return;
@@ -117,6 +123,7 @@ export class AccountRules {
       context.write(ResultCode.ACCOUNT_NOT_FOUND, 0, 0, 0, undefined);
       return;
     }
+    if (this.provisional.isInDoubt(handle)) return context.writeResult(ResultCode.PARTITION_UNAVAILABLE);
     const ledger = ledgers.byNumber(accounts.ledgerOf(handle)) as LedgerEntry;
     if (accounts.isInTransit(handle)) {
       context.write(ResultCode.CREDIT_ACCOUNT_CLOSED, 0, 0, handle, ledger);
@@ -150,7 +157,7 @@ export class AccountRules {
       const name = Buffer.from(account.name, 'utf8');
       return accounts.findName(name, 0, name.length);
     }
-    return account.handle <= accounts.count ? account.handle : 0;
+    return accounts.findHandle(account.handle, 0);
   }
 
   /** Whether the balance is within the limits, and would still be if all holds were posted. */

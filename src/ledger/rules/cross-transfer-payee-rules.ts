@@ -23,6 +23,7 @@ import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { type TransferRules } from './transfer-rules';
 import { isValidStep } from './cross-transfer-validity';
+import { hiddenStepFlag } from './provisional-accounts';
 
 type ReserveCommand = Encoded<ReserveCrossTransferCommand>;
 type Parties = Omit<IncomingCrossTransfer, 'status' | 'result' | 'transfer'>;
@@ -69,8 +70,6 @@ export class CrossTransferPayeeRules {
     const existing = crossTransfers.incomingAt(from, start);
     if (existing !== undefined) this.replayOutcome(existing, context);
     else if (crossTransfers.isFinished(from, start)) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
-    else if (command.isTentative === true && this.wouldOpenPayee(command))
-      this.refuse(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED, context);
     else {
       const subject = subjects.numberOf(command.subject);
       const parties = this.checkPayee(command, context);
@@ -102,15 +101,6 @@ export class CrossTransferPayeeRules {
     );
   }
 
-  private wouldOpenPayee(command: ReserveCommand): boolean {
-    const { fields, tables } = this;
-    if (tables.accounts.findName(fields.source, fields.credit.nameStart, fields.credit.nameLength) !== 0) return false;
-    const ledger = tables.ledgers.find(command.ledger);
-    if (this.checkAccount(0, ledger, command) !== ResultCode.OK) return false;
-    fromBigInt128(this.amount, 0, command.amount);
-    return this.checkLimits(0, 0, ledger as LedgerEntry, 0n) === ResultCode.OK;
-  }
-
   private get payeeName(): string {
     return this.fields.text(this.fields.credit.nameStart, this.fields.credit.nameLength);
   }
@@ -128,7 +118,10 @@ export class CrossTransferPayeeRules {
     const ledger = tables.ledgers.find(command.ledger);
     const { nameStart, nameLength } = fields.credit;
     const payee = tables.accounts.findName(fields.source, nameStart, nameLength);
-    const result = this.checkAccount(payee, ledger, command);
+    const { provisional } = this.rules;
+    const result = provisional.blocks(payee, fields, fields.credit, fields.ledgerLength > 0 ? ledger : undefined, true)
+      ? ResultCode.PARTITION_UNAVAILABLE
+      : this.checkAccount(payee, ledger, command);
     if (result !== ResultCode.OK) return this.refuseAndReturn(result, context);
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
@@ -143,11 +136,16 @@ export class CrossTransferPayeeRules {
       context.write(limitResult, 0, debit, 0, ledger);
       return limitResult;
     }
-    const opensAccount = payee === 0;
-    const credit = opensAccount
-      ? this.accountRules.openByTransfer(fields.source, nameStart, nameLength, ledger as LedgerEntry, context)
-      : payee;
-    return { debit, credit, opened: opensAccount ? OutcomeFlag.OPENED_CREDIT : 0 };
+    if (payee !== 0) return { debit, credit: payee, opened: 0 };
+    const credit = this.accountRules.openByTransfer(
+      fields.source,
+      nameStart,
+      nameLength,
+      ledger as LedgerEntry,
+      context,
+    );
+    const isProvisional = command.settles !== true && provisional.mark(credit);
+    return { debit, credit, opened: isProvisional ? 0 : OutcomeFlag.OPENED_CREDIT };
   }
 
   private acceptTransfer(
@@ -171,11 +169,12 @@ export class CrossTransferPayeeRules {
     } as const;
     const fields = this.planDecodedTransfer(incoming);
     const isPending = (fields.flags & TransferFlag.PENDING) !== 0;
+    const flags = opened | (settles ? this.rules.confirmAccounts(context) : hiddenStepFlag(this.tables));
     if (settles && !isPending) this.posting.post(debit, credit, this.rules.plan.moved);
     else this.posting.hold(debit, credit, this.rules.plan.moved);
     if (settles) this.storeTransfer(incoming, fields, isPending, context);
     else crossTransfers.putIncoming(incoming);
-    this.writeOkOutcome(opened | (settles && !isPending ? 0 : OutcomeFlag.HOLDS), debit, credit, amount, context);
+    this.writeOkOutcome(flags | (settles && !isPending ? 0 : OutcomeFlag.HOLDS), debit, credit, amount, context);
     if (settles) context.setHold(this.rules.plan.hold);
   }
 
@@ -288,13 +287,14 @@ export class CrossTransferPayeeRules {
     const { plan } = rules;
     const fields = this.plan(incoming, incoming.transfer);
     const staysOnHold = posts && (fields.flags & TransferFlag.PENDING) !== 0;
+    const opened = posts ? rules.confirmAccounts(context) : 0;
     if (!staysOnHold) posting.release(debit, credit, plan.moved, !posts);
     if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
     if (countsOnce && !staysOnHold) posting.hideTemporaryHold(debit, credit, posts);
     if (posts) this.storeTransfer(incoming, fields, staysOnHold, context);
     else tables.crossTransfers.putIncoming({ ...incoming, status: 'cancelled', transfer: NO_BYTES });
     const effect = staysOnHold ? 0 : posts ? OutcomeFlag.POSTS : OutcomeFlag.RELEASES;
-    this.writeOkOutcome(effect, debit, credit, staysOnHold ? 0n : amount, context);
+    this.writeOkOutcome(effect | opened, debit, credit, staysOnHold ? 0n : amount, context);
     context.setHold(plan.hold);
   }
 

@@ -40,6 +40,7 @@ import { encodeMember } from '../transaction-views';
 import { type Refusal, TransactionIdRules } from './transaction-id-rules';
 import { digestOfEncodedTransfers } from '../commands/transaction-digest';
 import { isValidStep } from './cross-transfer-validity';
+import { hiddenStepFlag } from './provisional-accounts';
 
 type StartCommand = Encoded<StartCrossTransferCommand>;
 
@@ -191,22 +192,27 @@ export class CrossTransferPayerRules {
   }
 
   private startUncoordinated(command: StartCommand, group: TransactionRange | undefined, context: ApplyContext): void {
-    const { fields, rules } = this;
-    const result = this.decideStart(command, context);
+    const { fields, rules, tables } = this;
+    const followsRefusal = this.followsRefusal(group, context.offset);
+    // From rules version 4 on, only the first failed transfer in a transaction may use up its id. A later transfer is
+    // only compared with an earlier use of its id. Older rules also stored the refusals of later transfers.
+    const isSkipped = followsRefusal && tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
+    const result = isSkipped ? rules.decide(fields, context.time) : this.decideStart(command, context);
     const unsettledTransfer = result === ResultCode.OK ? this.unsettledTransfer(rules.originalRow) : undefined;
     const conflict = this.transactionIds.conflictOf(fields, result, command.transactionDigest !== undefined);
     const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
-    // From rules version 4 on, only the first failed transfer in a transaction may use up its id. Older rules also
-    // stored the refusals of later transfers.
-    const defersToEarlierRefusal = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
-    // The transfers before a foreseen refusal do not start, but it is that refusal that makes the transaction fail.
-    const isForeseen = command.isLocal === true && command.payeeRefusal !== undefined;
     if (conflict !== undefined) rules.writeRefusal(conflict, context);
     else if (unsettledTransfer !== undefined) rules.writeInProgress(unsettledTransfer, context);
-    else if (isNew && defersToEarlierRefusal && !isForeseen && this.followsRefusal(group, context.offset))
+    else if (isNew && isSkipped) this.writeLinkedFailure(context);
+    else if (isNew && followsRefusal && result === ResultCode.OK)
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
     else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, group, context);
     else if (isNew && burnsId(result)) this.rememberPayerRefusal(result, command.transactionDigest, context);
+  }
+
+  private writeLinkedFailure(context: ApplyContext): void {
+    context.writeResult(ResultCode.LINKED_TRANSFER_FAILED);
+    this.tables.count(ResultCode.LINKED_TRANSFER_FAILED);
   }
 
   /** If the transfer whose refusal was just stored belongs to a transaction, remembers that transaction as refused. */
@@ -241,8 +247,7 @@ export class CrossTransferPayerRules {
     if (isSkipped && command.isCancelled !== true)
       return context.writeResult(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED);
     if (isSkipped) {
-      context.writeResult(ResultCode.LINKED_TRANSFER_FAILED);
-      this.tables.count(ResultCode.LINKED_TRANSFER_FAILED);
+      this.writeLinkedFailure(context);
       return multiPayer.storeResponse(proposal, ResultCode.LINKED_TRANSFER_FAILED, context);
     }
     const isBusy =
@@ -278,7 +283,7 @@ export class CrossTransferPayerRules {
   ): boolean {
     if (isTentative !== true) return isCancelled === true;
     const isNextInOrder = follows === undefined || this.multiPayer.hasStarted(partition, follows);
-    return !isNextInOrder || result !== ResultCode.OK || this.rules.plan.debit === 0;
+    return !isNextInOrder || result !== ResultCode.OK;
   }
 
   /**
@@ -315,7 +320,8 @@ export class CrossTransferPayerRules {
     const { plan } = rules;
     const kind = rules.increasesHold(fields) ? 'increase' : kindOfFields(fields);
     const inheritedLabels = plan.labels && decodeLabels(plan.labels)?.inherited;
-    const openedAccountFlags = rules.openMissingAccounts(fields, context);
+    const opened = rules.openMissingAccounts(fields, context);
+    const openedAccountFlags = opened !== 0 && rules.provisional.mark(plan.debit) ? 0 : opened;
     if (!usesExistingHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
     const { hold, holdStart } = this.holdOf(command);
     const { words } = fields.id;
@@ -345,7 +351,7 @@ export class CrossTransferPayerRules {
     tables.crossTransfers.putOpen(started);
     const holdFlags = multiPayer ? OutcomeFlag.AMOUNT_IS_REQUESTED : 0;
     const flags = usesExistingHold(kind) ? holdFlags : OutcomeFlag.HOLDS | openedAccountFlags;
-    context.write(ResultCode.TRANSFER_UNDER_WAY, flags, plan.debit, plan.credit, plan.ledger);
+    context.write(ResultCode.TRANSFER_UNDER_WAY, flags | hiddenStepFlag(tables), plan.debit, plan.credit, plan.ledger);
     if (!usesExistingHold(kind)) context.setAmount(plan.moved, 0);
     else if (multiPayer) this.multiPayer.setStartedAmount(started, fields, context);
   }
@@ -403,7 +409,7 @@ export class CrossTransferPayerRules {
     this.plan(crossTransfer);
     const failedCondition = result === ResultCode.CONDITION_FAILED ? (command.failedCondition ?? 0) : 0;
     rules.plan.detail = failedCondition;
-    const flags = posts ? this.post(crossTransfer, context) : 0;
+    const flags = posts ? rules.confirmAccounts(context) | this.post(crossTransfer, context) : 0;
     if (!posts && !usesExistingHold(started.kind))
       this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
     const { hold } = rules.plan;
@@ -581,7 +587,8 @@ export class CrossTransferPayerRules {
     // nothing.
     const hasNoEffect = posts ? kind === 'pending' || kind === 'increase' : usesExistingHold(kind);
     const effect = hasNoEffect ? 0 : posts ? this.effectOf(crossTransfer, flags) : OutcomeFlag.RELEASES;
-    context.write(decision.result, effect | flags, debit, credit, this.ledgerOf(crossTransfer));
+    const payer = this.tables.accounts.isProvisional(debit) ? 0 : debit;
+    context.write(decision.result, effect | flags, payer, credit, this.ledgerOf(crossTransfer));
     fromBigInt128(this.amount, 0, hasNoEffect ? 0n : moved);
     // The amount released by decreasing a hold is known only while that decrease is being decided.
     const isNewAdjustment = posts && kind === 'adjust' && (flags & OutcomeFlag.REPLAYED) === 0;
@@ -654,12 +661,11 @@ function senderKnowledgeOf({
   isLocal,
   payeeRefusal,
   payeeLedger,
-  failedCondition,
 }: StartCommand): SenderKnowledge | undefined {
   // A closed payee in another partition is checked later, together with the payer.
   const refusal = payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED && isLocal !== true ? undefined : payeeRefusal;
   if (available === undefined && (isLocal !== true || refusal === undefined)) return undefined;
-  return { available, refusal: refusal ?? ResultCode.OK, ledger: payeeLedger, failedCondition };
+  return { available, refusal: refusal ?? ResultCode.OK, ledger: payeeLedger };
 }
 
 const REFUSALS_OF_USED_REFERENCE: ReadonlySet<ResultCode> = new Set([

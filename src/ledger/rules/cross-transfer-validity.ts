@@ -51,10 +51,11 @@ function isAllowedKindInVersion3({ from, to }: EncodedStep, fields: TransferFiel
 
 /** Whether the step uses any of the fields that make the transfers of a transaction start in order. */
 function usesOrderingFields(step: EncodedStep): boolean {
-  if ((step.isTentative ?? step.allowance) !== undefined) return true;
+  if (step.allowance !== undefined) return true;
   return (
     step.kind === 'start_crossing' &&
-    (step.follows ??
+    (step.isTentative ??
+      step.follows ??
       step.isCancelled ??
       step.isOrdered ??
       step.isRetry ??

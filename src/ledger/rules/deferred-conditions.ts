@@ -25,8 +25,10 @@ interface InFlight {
 export function checkDeferredCondition(tables: Tables, command: CheckCrossTransferCommand): ResultCode {
   const handle = tables.accounts.findText(command.condition.account);
   if (handle === 0) return ResultCode.CONDITION_FAILED;
-  const { isMetNow, isInDoubt } = evaluate(tables, handle, command, inFlightOn(tables, handle, command));
-  if (isInDoubt && !tables.isDryRun) return ResultCode.PARTITION_UNAVAILABLE;
+  const inFlight = inFlightOn(tables, handle, command);
+  const { isMetNow, isInDoubt } = evaluate(tables, handle, command, inFlight);
+  const mayNotExist = inFlight.ownChanges === 0 && tables.accounts.isProvisional(handle);
+  if ((isInDoubt || mayNotExist) && !tables.isDryRun) return ResultCode.PARTITION_UNAVAILABLE;
   return isMetNow ? ResultCode.OK : ResultCode.CONDITION_FAILED;
 }
 

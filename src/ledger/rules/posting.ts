@@ -1,6 +1,7 @@
 import {
   ACCOUNT_CLOSED,
   ACCOUNT_HAS_HOLDS,
+  ACCOUNT_PROVISIONAL,
   ColdWord,
   HOT_PAGE_SHIFT,
   HOT_WORDS,
@@ -80,7 +81,7 @@ export class Posting {
     if (
       debitPage[d + HotWord.LEDGER] !== creditPage[c + HotWord.LEDGER] ||
       ((word(debitPage, d + HotWord.FLAGS) | word(creditPage, c + HotWord.FLAGS)) &
-        (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS)) !==
+        (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS | ACCOUNT_PROVISIONAL)) !==
         0
     ) {
       return false;

@@ -2,6 +2,7 @@ import { type DecimalBytes } from '../commands/decimal-bytes';
 import { ResultCode } from '../commands/result-codes';
 import { AmountForm, type TransferFields } from '../commands/transfer-fields';
 import { compare128, copy128, subtract128 } from '../commands/words';
+import { type AccountTable } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { HOLD_DECREASE_DETAIL, type RemoteSide } from '../tables/transfer-extras';
 
@@ -113,13 +114,12 @@ export class TransferPlan {
   }
 
   /**
-   * Clears the planned effects of a transfer that was refused. Also clears the handles of accounts that no longer
-   * exist, because the transaction that opened them was rolled back.
-   * @param accountCount number of accounts that exist now
+   * Clears the planned effects of a transfer that was refused. Also clears the handles of accounts that are only
+   * provisional, or that no longer exist because the transaction that opened them was rolled back.
    */
-  clearEffects(accountCount: number): void {
-    if (this.debit > accountCount) this.debit = 0;
-    if (this.credit > accountCount) this.credit = 0;
+  clearEffects(accounts: AccountTable): void {
+    if (this.debit > accounts.count || accounts.isProvisional(this.debit)) this.debit = 0;
+    if (this.credit > accounts.count || accounts.isProvisional(this.credit)) this.credit = 0;
     this.isBalancing = false;
     this.hold = this.previousReversal = 0;
     this.reversed = -1;

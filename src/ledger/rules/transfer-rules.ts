@@ -1,4 +1,5 @@
 import { type OpeningPolicy } from '../accounting/accounting-table';
+import { immediateConditions } from '../commands/conditions';
 import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { DecimalBytes } from '../commands/decimal-bytes';
 import { timeOfId } from '../commands/id-time';
@@ -31,6 +32,7 @@ import { TransferValidator } from './transfer-validator';
 import { ConditionRules } from './condition-rules';
 import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedLabelsOf } from '../labels/labels';
 import { labelsOfTransfer } from '../labels/stored-labels';
+import { ProvisionalAccounts } from './provisional-accounts';
 import { WaitingRules } from './waiting-rules';
 
 /** A payee in another partition. */
@@ -58,8 +60,6 @@ export interface SenderKnowledge {
   readonly refusal: ResultCode;
   /** The number of the transfer's ledger, in case this partition has neither of its accounts. */
   readonly ledger: number | undefined;
-  /** If `refusal` is CONDITION_FAILED: the number of the condition. */
-  readonly failedCondition: number | undefined;
 }
 
 /** See the fields of the same names in `TransferPlan`. */
@@ -88,6 +88,7 @@ export class TransferRules {
   readonly repeatRules: RepeatRules;
   readonly conditions: ConditionRules;
   readonly waiting: WaitingRules;
+  readonly provisional: ProvisionalAccounts;
   /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
   originalRow = -1;
   readonly plan = new TransferPlan(this.decimal);
@@ -113,6 +114,7 @@ export class TransferRules {
     this.reversals = new ReversalRules(tables);
     this.conditions = new ConditionRules(tables);
     this.waiting = new WaitingRules(tables);
+    this.provisional = new ProvisionalAccounts(tables);
     this.repeatRules = new RepeatRules(tables, this.decimal);
     this.crossTransferRepeats = new CrossTransferRepeats(tables, this.decimal);
   }
@@ -142,6 +144,7 @@ export class TransferRules {
    * Evaluates all rules without changing the state. If the id was used before, `originalRow` is set, and the result is
    * OK if the two transfers are identical. If they differ, the result is the code for the first difference.
    * @param payee set if the payee is in another partition
+   * @param allowances given only for the first step of a cross-partition transfer
    */
   decide(
     fields: TransferFields,
@@ -165,7 +168,11 @@ export class TransferRules {
     if (this.inProgress !== undefined) return this.crossTransferRepeats.compare(this.inProgress, fields, validator);
     const { waiting } = this;
     const { debit, credit } = validator;
-    if (waiting.followsWaitingTransfer(fields, debit, credit) || waiting.isClaimedElsewhere(fields, false))
+    if (
+      waiting.followsWaitingTransfer(fields, debit, credit) ||
+      waiting.isClaimedElsewhere(fields, false) ||
+      this.needsProvisionalAccount(fields, allowances !== undefined)
+    )
       return waiting.postpone(fields, debit, credit);
     this.remotePayee = payee;
     this.payeeRefusal = payee?.refusal;
@@ -192,6 +199,19 @@ export class TransferRules {
     return waiting.hasVersionInDoubt(fields)
       ? waiting.postpone(fields, debit, credit)
       : this.conditions.check(fields, plan, result);
+  }
+
+  /** Whether the result depends on whether another request confirms a provisional account. */
+  private needsProvisionalAccount(fields: TransferFields, isStep: boolean): boolean {
+    const { provisional, tables } = this;
+    const { debit, credit, requestedLedger } = this.validator;
+    if (provisional.blocks(debit, fields, fields.debit, requestedLedger, isStep)) return true;
+    if (provisional.blocks(credit, fields, fields.credit, requestedLedger, isStep)) return true;
+    if (fields.conditions.length === 0) return false;
+    return immediateConditions(fields.conditions).some(({ account }) => {
+      const handle = tables.accounts.findText(account);
+      return handle !== debit && handle !== credit && provisional.isInDoubt(handle, isStep ? fields.transactionId : '');
+    });
   }
 
   /** Adds the current labels of the referenced transfer to the plan. Returns false if there would be too many. */
@@ -250,14 +270,9 @@ export class TransferRules {
   }
 
   /** Returns a refusal that the sender has foreseen, and leaves the plan as the other checks would. */
-  private knownRefusal(
-    { refusal, ledger = 0, failedCondition = 0 }: SenderKnowledge,
-    fields: TransferFields,
-    time: number,
-  ): ResultCode {
+  private knownRefusal({ refusal, ledger = 0 }: SenderKnowledge, fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
     plan.ledger ??= this.tables.ledgers.byNumber(ledger);
-    plan.detail = failedCondition;
     if (ACCOUNT_REFUSALS.has(refusal)) return refusal;
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     if (!burnsId(refusal)) return refusal;
@@ -377,7 +392,7 @@ export class TransferRules {
   /** Executes a transfer that `decide` has accepted. */
   execute(fields: TransferFields, context: ApplyContext, group: number): void {
     const { plan } = this;
-    const openedAccountFlags = this.openMissingAccounts(fields, context);
+    const openedAccountFlags = this.openMissingAccounts(fields, context) | this.confirmAccounts(context);
     const row = this.tables.transfers.count;
     const flags =
       openedAccountFlags | this.move(row, fields, context) | (plan.labels ? OutcomeFlag.INHERITS_LABELS : 0);
@@ -407,6 +422,15 @@ export class TransferRules {
     return flags;
   }
 
+  /** Confirms the provisional accounts in the plan of an accepted transfer, and returns the outcome flags. */
+  confirmAccounts(context: ApplyContext): number {
+    const { plan, provisional } = this;
+    return (
+      (provisional.confirm(plan.debit, context) ? OutcomeFlag.OPENED_DEBIT : 0) |
+      (provisional.confirm(plan.credit, context) ? OutcomeFlag.OPENED_CREDIT : 0)
+    );
+  }
+
   /** Updates the balances and returns the outcome flags that describe the change. */
   private move(row: number, fields: TransferFields, context: ApplyContext): number {
     const { holds, plan, tables } = this;
@@ -431,7 +455,7 @@ export class TransferRules {
   }
 
   writeRefusal(result: ResultCode, context: ApplyContext): void {
-    this.plan.clearEffects(this.tables.accounts.count);
+    this.plan.clearEffects(this.tables.accounts);
     const { debit, credit, ledger } = this.plan;
     context.write(result, 0, debit, credit, ledger);
     if (result === ResultCode.CONDITION_FAILED) context.setCondition(this.plan.detail);
@@ -462,7 +486,7 @@ export class TransferRules {
   storeTransfer(result: ResultCode, fields: TransferFields, context: ApplyContext, group: number): void {
     const { transfers } = this.tables;
     const { plan } = this;
-    if (result !== ResultCode.OK) plan.clearEffects(this.tables.accounts.count);
+    if (result !== ResultCode.OK) plan.clearEffects(this.tables.accounts);
     // These refusals happen before the ledger is known, so a decimal amount has not been converted to minor units.
     const isLedgerUnknown =
       !plan.isInMinorUnits &&

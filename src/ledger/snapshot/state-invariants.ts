@@ -20,7 +20,11 @@ export function assertInvariants(tables: Tables): void {
     sum.debitsHeld += accounts.debitsPending(handle);
     sum.creditsHeld += accounts.creditsPending(handle);
     assertWithinLimits(tables, handle);
-    assertNameIsIndexed(tables, handle);
+    if (!accounts.isAbandoned(handle)) assertNameIsIndexed(tables, handle);
+    invariant(
+      !accounts.isProvisional(handle) || accounts.debitsPosted(handle) + accounts.creditsPosted(handle) === 0n,
+      `Account ${handle} has postings, although it is provisional.`,
+    );
   }
   sums.forEach((sum, i) => {
     const code = tables.ledgers.byNumber(i + 1)?.code ?? '';

@@ -34,8 +34,11 @@ export function writeOutcomeWithoutLegs(
   const { order } = request;
   if (order.action !== 'send' || !isRefusalListed(request, result)) return context.write(result, 0, 0, 0, undefined);
   const { accounts, ledgers } = tables;
-  const debit = accounts.findText(order.sources[0]?.account ?? '');
-  const credit = accounts.findText(payeeOf(order));
+  const handleOf = (name: string): number => {
+    const handle = accounts.findText(name);
+    return accounts.isProvisional(handle) ? 0 : handle;
+  };
+  const [debit, credit] = [handleOf(order.sources[0]?.account ?? ''), handleOf(payeeOf(order))];
   tables.count(result);
   context.write(result, 0, debit, credit, debit === 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(debit)));
 }

@@ -1,7 +1,7 @@
 /** Encodes and decodes `ledger.v1.Split`. As with any other command, an unknown field makes a split malformed. */
 import { hash } from 'node:crypto';
 import { normaliseAmount } from '../commands/amounts';
-import { decodeConditions, encodeConditions, MAX_CONDITIONS } from '../commands/conditions';
+import { decodeConditions, encodeConditions } from '../commands/conditions';
 import { formatId, normaliseId, type TransferId } from '../commands/identifiers';
 import { copyOf, MessageFields } from '../commands/message-fields';
 import { isResultCode, ResultCode } from '../commands/result-codes';
@@ -17,7 +17,6 @@ import {
   type Send,
   type Source,
   type SplitCommand,
-  type SplitRefusal,
   type SplitRequest,
   type Target,
 } from './split';
@@ -47,10 +46,9 @@ export const Field = {
   PARTITIONS: 18,
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
-  REFUSAL: 106,
   RESULT_WITHOUT_LEGS: 107,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----nbn`;
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -128,14 +126,7 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
     out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
   out.bool(Field.MAY_WAIT, request.mayWait === true);
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
-  if (request.refusal) out.nested(Field.REFUSAL, writeRefusal, request.refusal);
   if (request.resultWithoutLegs !== undefined) out.uint(Field.RESULT_WITHOUT_LEGS, request.resultWithoutLegs + 1);
-}
-
-function writeRefusal(out: WireWriter, { leg, result, condition }: SplitRefusal): void {
-  out.uint(1, leg);
-  out.uint(2, result);
-  out.uint(3, condition);
 }
 
 function writeSource(out: WireWriter, { account, max = '' }: Source): void {
@@ -221,8 +212,7 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
   const conditions = decodeConditions(message.bytes(Field.CONDITIONS));
   if (!id || !order || !labels || !conditions || amount === '0' || !isAmount(amount)) return undefined;
   const partitions = readPartitions(message.bytes(Field.PARTITIONS), order);
-  const refusal = message.has(Field.REFUSAL) ? message.decode(Field.REFUSAL, readRefusal) : undefined;
-  if (partitions === 'malformed' || refusal === 'malformed') return undefined;
+  if (partitions === 'malformed') return undefined;
   const result = message.number(Field.RESULT_WITHOUT_LEGS) - 1;
   if (result >= 0 && (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY)) return undefined;
   return {
@@ -231,7 +221,6 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
     amount,
     conditions,
     partitions,
-    refusal,
     resultWithoutLegs: result < 0 ? undefined : result,
     mayWait: message.number(Field.MAY_WAIT) !== 0 || undefined,
     listsRefusal: message.number(Field.LISTS_REFUSAL) !== 0 || undefined,
@@ -242,14 +231,6 @@ export function readRequest(bytes: Uint8Array, start: number, end: number): Spli
     effectiveTime: message.number(Field.EFFECTIVE_TIME) || undefined,
     labels: hasLabels(labels) ? labels : undefined,
   };
-}
-
-function readRefusal(bytes: Uint8Array, start: number, end: number): SplitRefusal | 'malformed' {
-  const message = scratch.item;
-  if (!message.read(bytes, start, end, 'nnn')) return 'malformed';
-  const [leg, result, condition] = [message.number(1), message.number(2), message.number(3)];
-  const isRefusal = isResultCode(result) && result !== ResultCode.OK && result !== ResultCode.TRANSFER_UNDER_WAY;
-  return isRefusal && condition <= MAX_CONDITIONS ? { leg, result, condition } : 'malformed';
 }
 
 function readSend(message: MessageFields): Send | undefined {

@@ -15,14 +15,7 @@ import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import {
-  conditionsWithoutLegs,
-  type Leg,
-  legCommand,
-  refusedStart,
-  type SplitRefusal,
-  type SplitRequest,
-} from './split';
+import { conditionsWithoutLegs, type Leg, legCommand, type SplitRequest } from './split';
 import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
 import { readUuidFields, setLegFields, storedDigest, StoredSend } from './stored-send';
@@ -159,9 +152,7 @@ export class SplitRules {
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const transactionCountBefore = transactions.count;
-    // If the balances have changed since the dry run, the refused leg may not exist anymore.
-    const refusal = request.refusal && request.refusal.leg < legs.length ? request.refusal : undefined;
-    this.applyLegs(split, legs, context, applyRecords, refusal);
+    this.applyLegs(split, legs, context, applyRecords);
     if (transactions.count === transactionCountBefore && request.partitions === undefined) return;
     const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
@@ -180,15 +171,16 @@ export class SplitRules {
 
   /**
    * Whether the split has to wait for cross-partition transfers in flight. Those transfers may change the amount that a
-   * send can pay, or the amount that is left on hold.
+   * send can pay or the amount that is left on hold, or may open one of the accounts.
    */
   private mustWait(request: SplitRequest, legs: readonly Leg[] | ResultCode): boolean {
     const { order, mayWait } = request;
     const { tables } = this;
-    const { waiting } = this.rules;
-    if (mayWait !== true || !waiting.isActive || !tables.crossTransfers.hasOpen || order.action === 'reverse')
-      return false;
-    if (request.resultWithoutLegs !== undefined) return false;
+    const { provisional, waiting } = this.rules;
+    if (mayWait !== true || !waiting.isActive || request.resultWithoutLegs !== undefined) return false;
+    const readAccounts = [...(order.action === 'send' ? order.sources : []), ...request.conditions];
+    if (readAccounts.some(({ account }) => provisional.isInDoubt(tables.accounts.findText(account)))) return true;
+    if (!tables.crossTransfers.hasOpen || order.action === 'reverse') return false;
     if (order.action !== 'send')
       return order.targets.some(({ id }) => waiting.isHoldChanging(tables.transfers.findId(id)));
     if (legs === ResultCode.INSUFFICIENT_FUNDS)
@@ -204,17 +196,11 @@ export class SplitRules {
     return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
   }
 
-  private applyLegs(
-    split: Split,
-    legs: readonly Leg[],
-    context: ApplyContext,
-    applyRecords: ApplyRecords,
-    refusal?: SplitRefusal,
-  ): void {
+  private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
     const { request } = split;
     const size = legs.length;
     if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
-    else applyRecords(encodeLegs(split, legs, this.transactionDigestOf(split), refusal), size);
+    else applyRecords(encodeLegs(split, legs, this.transactionDigestOf(split)), size);
     for (let index = 0; index < size; index++) {
       const { selector, amount } = legs[index] as Leg;
       context.markLeg(size - index, selector, size, amount);
@@ -282,20 +268,14 @@ export class SplitRules {
   }
 }
 
-function encodeLegs(
-  { body, request, records }: Split,
-  legs: readonly Leg[],
-  transactionDigest: Buffer,
-  refusal: SplitRefusal | undefined,
-): Buffer {
+function encodeLegs({ body, request, records }: Split, legs: readonly Leg[], transactionDigest: Buffer): Buffer {
   const size = legs.length;
   const commands = legs.map((leg, index) => {
     const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
     const conditions =
       request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
     const command = legCommand(request, leg, position, conditions);
-    if (command.kind !== 'start_crossing') return command;
-    return { transactionDigest, ...(refusal ? refusedStart(command, index, refusal) : command) };
+    return command.kind === 'start_crossing' ? { transactionDigest, ...command } : command;
   });
   return encodeCommands(commands);
 }

@@ -13,7 +13,7 @@ import { type Condition } from '../commands/conditions';
 import { type TransferId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
-import { type FollowUp, type Send, type SplitRefusal, type SplitRequest } from '../commands/split-command';
+import { type FollowUp, type Send, type SplitRequest } from '../commands/split-command';
 
 export type * from '../commands/split-command';
 
@@ -92,22 +92,6 @@ export function legCommand(
   if (partitions === undefined) return transfer;
   const to = partitions.to[order.action === 'send' ? leg.selector % 256 : leg.selector >>> 1] ?? 0;
   return { kind: 'start_crossing', transfer, from: partitions.from, to };
-}
-
-/**
- * Returns a step that starts nothing, and only stores that one transfer has made its transaction fail.
- * @param index the index of this step's transfer in the transaction
- */
-export function refusedStart(
-  { transfer, from }: StartCrossTransferCommand,
-  index: number,
-  { leg, result, condition }: SplitRefusal,
-): StartCrossTransferCommand {
-  const refusal =
-    index === leg
-      ? { payeeRefusal: result, failedCondition: condition || undefined }
-      : { payeeRefusal: ResultCode.LINKED_TRANSFER_FAILED };
-  return { kind: 'start_crossing', transfer, from, to: from, isLocal: true, ...refusal };
 }
 
 export function legTransfer(

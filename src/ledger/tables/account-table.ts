@@ -28,6 +28,8 @@ export const ACCOUNT_CLOSED = 1;
 export const ACCOUNT_HAS_HOLDS = 2;
 /** Marks an in-transit account. It is permanently closed, so that only cross-partition transfers can use it. */
 export const ACCOUNT_IN_TRANSIT = 4;
+/** Marks an account that a cross-partition transfer has opened but not confirmed; see rules/provisional-accounts.ts. */
+export const ACCOUNT_PROVISIONAL = 8;
 
 /** Words per row of the cold table, which has the fields that few transfers need. */
 const COLD_WORDS = 16;
@@ -90,7 +92,8 @@ export class AccountTable {
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const handle = (slots[slot * 2 + 1] as number) >>> 0;
       if (handle === 0) return 0;
-      if (slots[slot * 2] === hash && this.arena.equals(this.nameRef(handle), bytes, start, length)) return handle;
+      if (slots[slot * 2] !== hash || this.isAbandoned(handle)) continue;
+      if (this.arena.equals(this.nameRef(handle), bytes, start, length)) return handle;
     }
   }
 
@@ -105,7 +108,7 @@ export class AccountTable {
 
   /** Returns the given handle if an account with that handle exists, and otherwise 0. */
   findHandle(low: number, high: number): number {
-    return high === 0 && low <= this.count ? low : 0;
+    return high === 0 && low <= this.count && !this.isAbandoned(low) ? low : 0;
   }
 
   open(account: NewAccount): number {
@@ -121,10 +124,7 @@ export class AccountTable {
     const at = this.cold.startOf(handle);
     cold[at + ColdWord.USER_DATA] = account.userDataLow;
     cold[at + ColdWord.USER_DATA + 1] = account.userDataHigh;
-    cold[at + ColdWord.OPENED_AT] = lowWord(account.openedAt);
-    cold[at + ColdWord.OPENED_AT + 1] = highWord(account.openedAt);
-    cold[at + ColdWord.OFFSET] = lowWord(account.offset);
-    cold[at + ColdWord.OFFSET + 1] = highWord(account.offset);
+    this.setOpening(handle, account.offset, account.openedAt);
     cold[at + ColdWord.NAME] = account.name;
     cold[at + ColdWord.METADATA] = account.metadata;
     this.indexName(handle);
@@ -149,6 +149,48 @@ export class AccountTable {
 
   setInTransit(handle: number): void {
     this.hot.writablePageOf(handle)[this.hot.startOf(handle) + HotWord.FLAGS] = ACCOUNT_IN_TRANSIT | ACCOUNT_CLOSED;
+  }
+
+  isProvisional(handle: number): boolean {
+    return (word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.FLAGS) & ACCOUNT_PROVISIONAL) !== 0;
+  }
+
+  /** Whether all transfers of a provisional account were cancelled. Only its row remains, which is never used again. */
+  isAbandoned(handle: number): boolean {
+    const flags = word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.FLAGS);
+    return (flags & (ACCOUNT_PROVISIONAL | ACCOUNT_HAS_HOLDS)) === ACCOUNT_PROVISIONAL;
+  }
+
+  /** Marks an account that was just opened. The caller must put an amount on hold next. */
+  setProvisional(handle: number): void {
+    this.hot.writablePageOf(handle)[this.hot.startOf(handle) + HotWord.FLAGS] = ACCOUNT_PROVISIONAL;
+  }
+
+  /** Turns a provisional account into an ordinary one that was opened at this offset and time. */
+  confirm(handle: number, offset: number, openedAt: number): void {
+    const page = this.hot.writablePageOf(handle);
+    const at = this.hot.startOf(handle) + HotWord.FLAGS;
+    page[at] = word(page, at) & ~ACCOUNT_PROVISIONAL;
+    this.setOpening(handle, offset, openedAt);
+  }
+
+  private setOpening(handle: number, offset: number, openedAt: number): void {
+    const cold = this.cold.writablePageOf(handle);
+    const at = this.cold.startOf(handle);
+    cold[at + ColdWord.OPENED_AT] = lowWord(openedAt);
+    cold[at + ColdWord.OPENED_AT + 1] = highWord(openedAt);
+    cold[at + ColdWord.OFFSET] = lowWord(offset);
+    cold[at + ColdWord.OFFSET + 1] = highWord(offset);
+  }
+
+  /**
+   * Removes an abandoned account with the same name as `handle` from the index, so that repeated refusals do not slow
+   * down lookups. This cannot be rolled back.
+   */
+  unindexAbandonedNamesake(handle: number): void {
+    const hash = this.hashOfName(handle);
+    const abandoned = this.names.find(hash, (other) => other !== handle && this.isAbandoned(other));
+    if (abandoned !== 0) this.names.remove(hash, abandoned);
   }
 
   setClosed(handle: number, closed: boolean): void {
@@ -229,7 +271,7 @@ export class AccountTable {
 
   /** Builds the index after the rows were restored. */
   indexAll(): void {
-    for (let handle = 1; handle <= this.count; handle++) this.indexName(handle);
+    for (let handle = 1; handle <= this.count; handle++) if (!this.isAbandoned(handle)) this.indexName(handle);
   }
 
   /** Removes the accounts with handles above `count`. Used to roll back the transaction that opened those accounts. */

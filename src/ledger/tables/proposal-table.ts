@@ -3,7 +3,7 @@ import { type ResultCode } from '../commands/result-codes';
 
 export type ProposalFields = Pick<
   StartCrossTransferCommand,
-  'payeeRefusal' | 'payeeLedger' | 'failedCondition' | 'isOrdered' | 'isLocal' | 'isRetry' | 'isComputed'
+  'payeeRefusal' | 'payeeLedger' | 'isOrdered' | 'isLocal' | 'isRetry' | 'isComputed'
 >;
 
 /**
@@ -16,11 +16,10 @@ interface PackedProposal {
 }
 
 const ProposalFlag = { ORDERED: 1, LOCAL: 2, RETRY: 4, COMPUTED: 8 } as const;
-const FLAG_BITS = 8;
 const RESULT_VALUES = 256;
 
 export function packProposal(fields: ProposalFields): PackedProposal {
-  const { payeeRefusal = 0, payeeLedger = 0, failedCondition = 0, isOrdered, isLocal, isRetry, isComputed } = fields;
+  const { payeeRefusal = 0, payeeLedger = 0, isOrdered, isLocal, isRetry, isComputed } = fields;
   const flags =
     (isOrdered === true ? ProposalFlag.ORDERED : 0) |
     (isLocal === true ? ProposalFlag.LOCAL : 0) |
@@ -28,7 +27,7 @@ export function packProposal(fields: ProposalFields): PackedProposal {
     (isComputed === true ? ProposalFlag.COMPUTED : 0);
   return {
     amount: BigInt(payeeLedger * RESULT_VALUES + payeeRefusal),
-    moved: BigInt((failedCondition << FLAG_BITS) | flags),
+    moved: BigInt(flags),
   };
 }
 
@@ -37,7 +36,6 @@ export function unpackProposal({ amount, moved }: PackedProposal): ProposalField
   return {
     payeeRefusal: numbers % RESULT_VALUES || undefined,
     payeeLedger: Math.floor(numbers / RESULT_VALUES) || undefined,
-    failedCondition: flags >>> FLAG_BITS || undefined,
     isOrdered: (flags & ProposalFlag.ORDERED) !== 0,
     isLocal: (flags & ProposalFlag.LOCAL) !== 0,
     isRetry: (flags & ProposalFlag.RETRY) !== 0,

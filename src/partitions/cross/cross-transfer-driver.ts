@@ -384,9 +384,7 @@ export class CrossTransferDriver implements SeenPartitions {
    */
   private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
     const { supportsClaims } = this.options.ledger().inFlight;
-    const decisions = await this.runSteps(
-      decisionsOn(crossTransfers, (start) => this.referenceTo(start), supportsClaims),
-    );
+    const decisions = await this.runSteps(decisionsOn(crossTransfers, (start) => this.referenceTo(start)));
     const decided = await this.submitWithRetries(this.options.partition, () =>
       crossTransfers.map(({ start, group }, i) => ({
         kind: 'decide_crossing',

@@ -57,6 +57,9 @@
  * `finish`. A locked hold does not expire, and other changes to the hold have to wait. A hold that did not cross
  * partitions needs no step in Q.
  *
+ * **New accounts.** An account that `start` or `reserve` opens stays provisional until the transfer is accepted; see
+ * ProvisionalAccounts.
+ *
  * **Reversals** are transfers that start in Q, because the original payee now pays, and Q tracks the total reversed
  * amount.
  *

@@ -14,7 +14,7 @@ import { checkDeferredConditions } from './condition-checks';
 import { type AppliedRecord } from './cross-transfer-batcher';
 import { reservationOf, type TransferReference } from './cross-transfer-steps';
 import { hasResult, isOpen } from './multi-payer-results';
-import { nameOf, type Reservation, Reservations } from './reservations';
+import { nameOf, type Reservation, reserve } from './reservations';
 import { changesHold, startedKindOf, TransactionProgress } from './transaction-progress';
 import { type Failure, type Step, type StepSequence, submitSteps } from './step-sequence';
 
@@ -58,7 +58,6 @@ export class MultiPayerPreparation {
    */
   readonly begun: (AppliedRecord | undefined)[];
   private readonly isOrdered: boolean;
-  private readonly reservations: Reservations;
   private readonly progress = new TransactionProgress();
 
   constructor(
@@ -67,10 +66,6 @@ export class MultiPayerPreparation {
   ) {
     this.begun = proposals.map(() => undefined);
     this.isOrdered = proposals.every(({ proposal }) => proposal.isOrdered);
-    this.reservations = new Reservations(
-      proposals.map(({ transfer }) => transfer),
-      this.isOrdered,
-    );
   }
 
   /**
@@ -79,10 +74,6 @@ export class MultiPayerPreparation {
    */
   *run(): StepSequence<Failure | undefined> {
     const { begun, proposals } = this;
-    if (proposals.some(isSkipped)) {
-      yield* this.start(new Map([[proposals.findIndex((proposal) => !isSkipped(proposal)), {}]]), true);
-      return undefined;
-    }
     for (let first = 0; first < proposals.length;) {
       const end = this.isOrdered ? this.endOfRound(first) : proposals.length;
       const haveResponded = yield* this.start(this.roundOf(first, end), true);
@@ -92,11 +83,11 @@ export class MultiPayerPreparation {
       const roundReservations = proposals
         .slice(first, firstNotOpenAt)
         .flatMap((_, i) => this.reservationAt(first + i) ?? []);
-      const failure = yield* this.reservations.reserve(roundReservations);
+      const failure = yield* reserve(roundReservations);
       if (failure || (firstNotOpenAt < end && (firstNotOpenAt === first || begun[firstNotOpenAt]))) return failure;
       first = firstNotOpenAt;
     }
-    return (yield* this.reservations.openPayees()) ?? (yield* this.checkConditions());
+    return yield* this.checkConditions();
   }
 
   private checkConditions(): StepSequence<Failure | undefined> {
@@ -168,7 +159,7 @@ export class MultiPayerPreparation {
 
   private startOf(proposal: Proposal, fields: Partial<Start>): Step {
     const { multiPayer, start, subject, to, encoded, holdStart } = proposal;
-    const { payeeRefusal, payeeLedger, failedCondition, isLocal, isRetry, isComputed } = proposal.proposal;
+    const { payeeRefusal, payeeLedger, isLocal, isRetry, isComputed } = proposal.proposal;
     const { oldest, partition } = this.coordinator;
     const { digest, from } = multiPayer;
     const record = (): Start => ({
@@ -179,7 +170,6 @@ export class MultiPayerPreparation {
       reversed: holdStart,
       payeeRefusal,
       payeeLedger,
-      failedCondition,
       isLocal,
       isRetry,
       isComputed,
@@ -208,11 +198,6 @@ export class MultiPayerPreparation {
 
 function adjustsLocalHold({ transfer, proposal }: Proposal): boolean {
   return proposal.isLocal === true && kindOf(transfer) === 'adjust';
-}
-
-/** Whether the transfer is not attempted, because the transaction only stores the refusal of another transfer. */
-function isSkipped({ proposal }: Proposal): boolean {
-  return proposal.payeeRefusal === ResultCode.LINKED_TRANSFER_FAILED;
 }
 
 /**

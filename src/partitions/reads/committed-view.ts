@@ -1,12 +1,13 @@
 /**
  * Shows the partitions of a ledger as if every cross-partition transfer took effect at its commit point (see
- * cross/cross-transfer.ts). Before the commit point, the amounts that the transfer has put on hold are hidden. After
- * the commit point, both accounts show the transfer, even if one of the two partitions has not applied its step yet.
+ * cross/cross-transfer.ts). Before the commit point, the amounts that the transfer has put on hold are hidden, and so
+ * are the accounts that it has opened. After the commit point, both accounts show the transfer, even if one of the two
+ * partitions has not applied its step yet.
  */
 import { type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
-import { type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
+import { type AccountView, type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
 import {
   changesExistingHold,
   type IncomingCrossTransfer,
@@ -41,6 +42,29 @@ export class CommittedView extends PartitionedReader {
 
   override transactionById(id: TransferId): TransactionView | undefined {
     return super.transactionById(id) ?? this.noteIfInFlight(id, true);
+  }
+
+  override account(name: string): AccountView | undefined {
+    return this.unlessUndecided(super.account(name));
+  }
+
+  override accountByHandle(handle: number): AccountView | undefined {
+    return this.unlessUndecided(super.accountByHandle(handle));
+  }
+
+  override accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[] {
+    // The size doubles, so that a long run of provisional accounts takes only a few requests to another node.
+    for (let size = limit; ; size *= 2) {
+      const accounts = super.accountsFrom(handle, size, ledgerCode);
+      const visible = accounts.filter((account) => this.unlessUndecided(account));
+      if (visible.length >= limit || accounts.length < size) return visible.slice(0, limit);
+    }
+  }
+
+  /** Hides a provisional account until one of its transfers has passed its commit point. */
+  private unlessUndecided(account: AccountView | undefined): AccountView | undefined {
+    if (account?.isProvisional !== true) return account;
+    return [...this.correctionsOf(account.handle)].some(({ isHidden }) => !isHidden) ? account : undefined;
   }
 
   override balance(handle: number): BalanceView | undefined {

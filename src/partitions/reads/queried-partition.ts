@@ -58,7 +58,7 @@ export class QueriedPartition implements AnswerSource {
    * state.
    */
   private readonly queries = new Set<string>();
-  /** Cache of full pages of accounts. A full page is never fetched again, because accounts are never removed. */
+  /** Cache of full pages of accounts. Such a page cannot gain or lose an account, unless one of them is provisional. */
   private readonly pages = new Map<string, unknown>();
   /** The dry-run steps of the current attempt. */
   private steps: Step[] = [];
@@ -111,7 +111,7 @@ export class QueriedPartition implements AnswerSource {
     }
     const answer = answers.get(query);
     if (isAccount && answer !== undefined) recent?.add(partition, answer as AccountView, this.known?.nextOffset ?? 0);
-    if (name === 'accountsFrom' && !step && (answer as readonly unknown[]).length === args[1]) {
+    if (name === 'accountsFrom' && !step && isFinalPage(answer as readonly AccountView[], args[1] as number)) {
       this.pages.set(query, answer);
       this.queries.delete(query);
     }
@@ -149,4 +149,8 @@ export class QueriedPartition implements AnswerSource {
     if (!port.withReplica) throw new Error(`Group ${this.partition} is not a partition of the ledger.`);
     return port.withReplica(deadlineMs, work);
   }
+}
+
+function isFinalPage(accounts: readonly AccountView[], limit: number): boolean {
+  return accounts.length === limit && !accounts.some(({ isProvisional }) => isProvisional);
 }

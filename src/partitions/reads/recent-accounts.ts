@@ -15,7 +15,7 @@ interface CachedPartition {
 /**
  * A cache of open accounts in partitions on other nodes. A write needs the same accounts for validation, authorization,
  * routing and its response, and later writes often need them again. Reading from the cache is like reading from a
- * lagging replica. Missing and closed accounts are not cached, because a stale entry would refuse a valid write.
+ * lagging replica. Missing, closed and provisional accounts are not cached, because a stale entry would refuse a valid write.
  */
 export class RecentAccounts {
   private readonly partitions = new Map<number, CachedPartition>();
@@ -50,7 +50,7 @@ export class RecentAccounts {
 
   /** @param nextOffset the next offset of the state that the account was read from */
   add(partition: number, account: AccountView, nextOffset: number): void {
-    if (account.closed) return;
+    if (account.closed || account.isProvisional) return;
     const cached = this.partitions.get(partition) ?? {
       accounts: new Map<string | number, AccountView>(),
       nextOffset,

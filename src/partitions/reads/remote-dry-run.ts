@@ -8,7 +8,7 @@ import { type PartitionedReader } from '../ledger-reader';
  * Maximum number of cross-partition transfers in a dry run that involves other nodes. Each such transfer takes several
  * round trips, and every round trip repeats the earlier steps.
  */
-export const MAX_REMOTE_CROSS_TRANSFERS = 50;
+const MAX_REMOTE_CROSS_TRANSFERS = 50;
 
 /** Refuses a dry run that is too long for a node that has to send its steps to other nodes. */
 export function checkRemoteDryRun(commands: readonly Command[], reader: PartitionedReader): void {

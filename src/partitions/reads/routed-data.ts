@@ -17,10 +17,6 @@ export function touchRoutingData(command: Command, reader: PartitionedReader): v
     for (const partition of reader.partitionsWith(command.to)) reader.transferIn(partition, command.to);
     touchAccount(command.debit, reader);
     touchAccount(command.credit, reader);
-  } else if (command.kind === 'split' && command.request?.order.action === 'send') {
-    const { order, ledger } = command.request;
-    const mayOpenAccounts = reader.books(ledger).chart !== undefined || reader.ledger(ledger)?.autoOpen === true;
-    if (mayOpenAccounts) for (const { account } of [...order.sources, ...order.destinations]) reader.account(account);
   }
 }
 

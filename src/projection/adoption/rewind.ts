@@ -55,14 +55,14 @@ function saveRewoundTransfersSql(offset: number, oldClusterId: string): string {
 
 /**
  * An SQL condition that is true if the row `t` changed the balances of its accounts. For a cross-partition hold or
- * increase, an earlier step has already put the amount on hold. Accepting the transfer then changes nothing, whereas
+ * increase that is not hidden, an earlier row has already put the amount on hold. Accepting the transfer then changes nothing, whereas
  * refusing the transfer releases the amount.
  */
 const CHANGES_BALANCES_SQL = `(CASE
   WHEN t.result = 'ok'
     THEN NOT (replace(t.kind, 'arrival_', '') IN ('pending', 'adjust') AND t.amount_held IS NOT NULL
               AND EXISTS (SELECT FROM ledger.crossings c
-                           WHERE c.id = t.id AND c.ended_offset = t.log_offset AND c.began_at < t.time))
+                           WHERE c.id = t.id AND c.ended_offset = t.log_offset AND c.began_at < t.time AND NOT c.is_hidden))
   WHEN t.kind = 'crossing' THEN coalesce(t.amount_held, t.amount_released, t.amount_moved) > 0
   ELSE EXISTS (SELECT FROM ledger.crossings c
                  JOIN ledger.transfers s ON s.partition = c.partition AND s.log_offset = c.start_offset

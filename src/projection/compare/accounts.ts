@@ -35,14 +35,19 @@ export async function compareAccounts(
 ): Promise<void> {
   const { accounts } = reader.counts();
   for (let from = 1; from <= accounts; from += PAGE_SIZE) {
-    const columns = accountColumns(reader, from, lastChangeOf).map(([column]) => `${tableAliasOf(column)}.${column}`);
+    const pageSize = Math.min(PAGE_SIZE, accounts + 1 - from);
+    const handles = Array.from({ length: pageSize }, (_, i) => from + i).filter((one) => reader.accountByHandle(one));
+    if (handles[0] === undefined) continue;
+    const columns = accountColumns(reader, handles[0], lastChangeOf).map(
+      ([column]) => `${tableAliasOf(column)}.${column}`,
+    );
     const { rows } = await queries.table(
       `SELECT ${columns.join(', ')}, a.handle FROM ledger.accounts a JOIN ledger.balances b ON b.account = a.handle
         WHERE a.handle >= $1::text::bigint AND a.handle < $2::text::bigint`,
       [String(from), String(from + PAGE_SIZE)],
     );
     const found = new Map(rows.map((row) => [Number(row.at(-1)), row]));
-    for (let handle = from; handle < Math.min(from + PAGE_SIZE, accounts + 1); handle++) {
+    for (const handle of handles) {
       const name = reader.accountByHandle(handle)?.name ?? '';
       compareRow(`Account "${name}"`, accountColumns(reader, handle, lastChangeOf), found.get(handle), differences);
     }

@@ -6,6 +6,9 @@ import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { keyOf } from '../rows/cross-transfer-cache';
+import { type HiddenSides } from './visible-state';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable, comparedTable, type ExpectedRow } from './table';
 
@@ -37,6 +40,8 @@ export interface StepRow {
   readonly role: 'own' | 'arrival' | 'crossing';
   /** The account that is in the other partition. */
   readonly remote: 'debit' | 'credit';
+  /** For the last step of a hidden side: the outcome that the row shows instead of the record's own. */
+  readonly outcome?: OutcomeRow | undefined;
 }
 
 interface Side {
@@ -44,6 +49,8 @@ interface Side {
   readonly from: number;
   readonly start: number;
   readonly transfer: CrossTransferRequest;
+  /** The amount of the temporary hold, if the side has one. */
+  readonly amount: bigint;
   /**
    * The caller that requested the transfer. Undefined if the transfer was loaded from a snapshot that does not record
    * its caller.
@@ -62,16 +69,20 @@ export interface Step {
 export class CrossTransferSteps {
   private readonly inFlight = new Map<string, Side>();
 
-  /** @param initial the ledger state at which the replay begins. Omit it if the replay begins with the empty state */
+  /**
+   * @param initial the ledger state at which the replay begins. Omit it if the replay begins with the empty state
+   * @param hiddenSides those of the initial state. The set is kept up to date during the replay
+   */
   constructor(
     private readonly group: number,
     initial: LedgerReader | undefined,
+    readonly hiddenSides: HiddenSides,
   ) {
-    for (const { start, transfer, subject, decision } of initial?.crossTransfers() ?? []) {
-      if (transfer && !decision) this.begin({ side: 'payer', from: group, start, transfer, subject });
+    for (const { start, transfer, amount, subject, decision } of initial?.crossTransfers() ?? []) {
+      if (transfer && !decision) this.begin({ side: 'payer', from: group, start, transfer, amount, subject });
     }
-    for (const { from, start, transfer } of initial?.incomingTransfers() ?? []) {
-      if (transfer) this.begin({ side: 'payee', from, start, transfer, subject: undefined });
+    for (const { from, start, transfer, amount } of initial?.incomingTransfers() ?? []) {
+      if (transfer) this.begin({ side: 'payee', from, start, transfer, amount, subject: undefined });
     }
   }
 
@@ -82,11 +93,9 @@ export class CrossTransferSteps {
   next(record: DecidedRecord, time: string): Step {
     const { command, offset, outcome } = record;
     const isOk = outcome.result === ResultCode.OK;
-    const endingStep = (side: Side, status: string, role: StepRow['role']): Step => ({
-      row: { transfer: side.transfer, role, remote: side.side === 'payer' ? 'credit' : 'debit' },
-      caller: side,
-      ended: endedRow(side, status, record, time),
-    });
+    const { amount, isHiddenStep } = outcome;
+    const endingStep = (side: Side, status: string, role: StepRow['role']): Step =>
+      this.end(side, status, role, record, time);
     if (outcome.result === ResultCode.MALFORMED_RECORD) return {};
     switch (command?.kind) {
       case 'start_crossing': {
@@ -96,20 +105,20 @@ export class CrossTransferSteps {
         if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
           return { row: { transfer, role: 'own', remote: 'credit' }, caller: { subject } };
         }
-        this.begin({ side: 'payer', from: this.group, start: offset, transfer, subject });
-        return { row: { transfer, role: 'crossing', remote: 'credit' } };
+        this.begin({ side: 'payer', from: this.group, start: offset, transfer, amount, subject }, isHiddenStep);
+        return isHiddenStep ? {} : { row: { transfer, role: 'crossing', remote: 'credit' } };
       }
       case 'decide_crossing':
-        if (outcome.debitHandle === 0) return {};
+        if (outcome.creditHandle === 0) return {};
         return endingStep(this.take('payer', this.group, command.start), isOk ? 'posted' : 'cancelled', 'own');
       case 'reserve_crossing': {
         const { from, start, subject, transfer } = command;
-        const side = { side: 'payee', from, start, transfer, subject } as const;
+        const side = { side: 'payee', from, start, transfer, amount, subject } as const;
         if (LATE_RESULTS.has(outcome.result)) return {};
         if (!isOk) return { ended: endedRow(side, 'refused', record, time) };
         if (command.settles === true) return endingStep(side, 'posted', 'arrival');
-        this.begin(side);
-        return { row: { transfer, role: 'crossing', remote: 'debit' } };
+        this.begin(side, isHiddenStep);
+        return isHiddenStep ? {} : { row: { transfer, role: 'crossing', remote: 'debit' } };
       }
       case 'settle_crossing': {
         if (outcome.debitHandle === 0) return {};
@@ -119,24 +128,50 @@ export class CrossTransferSteps {
       case 'resolve_crossing': {
         const { from, start, subject, transfer } = command;
         if (!transfer) return { row: { transfer: 'expiry', role: 'arrival', remote: 'debit' } };
-        return endingStep({ side: 'payee', from, start, transfer, subject }, 'posted', 'arrival');
+        return endingStep({ side: 'payee', from, start, transfer, amount, subject }, 'posted', 'arrival');
       }
       default:
         return {};
     }
   }
 
-  private begin(side: Side): void {
-    this.inFlight.set(`${side.side} ${side.from} ${side.start}`, side);
+  private begin(side: Side, isHidden = false): void {
+    const key = keyOf(side.side, side.from, side.start);
+    this.inFlight.set(key, side);
+    if (isHidden) this.hiddenSides.add(key);
+  }
+
+  private end(side: Side, status: string, role: StepRow['role'], record: DecidedRecord, time: string): Step {
+    const isHidden = this.hiddenSides.delete(keyOf(side.side, side.from, side.start));
+    const step = { caller: side, ended: endedRow(side, status, record, time) };
+    if (isHidden && role === 'crossing') return step;
+    const outcome = isHidden ? visibleOutcomeOf(side, record.outcome) : undefined;
+    return {
+      ...step,
+      row: { transfer: side.transfer, role, remote: side.side === 'payer' ? 'credit' : 'debit', outcome },
+    };
   }
 
   private take(name: Side['side'], from: number, start: number): Side {
-    const key = `${name} ${from} ${start}`;
+    const key = keyOf(name, from, start);
     const side = this.inFlight.get(key);
     if (!side) throw new Error(`The replay ended transfer ${start} of partition ${from}, which it had not started.`);
     this.inFlight.delete(key);
     return side;
   }
+}
+
+/** Returns the outcome of a hidden side's last step as if the transfer had been decided in that step alone. */
+function visibleOutcomeOf({ amount }: Side, outcome: OutcomeRow): OutcomeRow {
+  const { effect, hold, result } = outcome;
+  if (result === ResultCode.OK) {
+    if (hold === 0) return { ...outcome, effect: 'none' };
+    return effect === 'none' ? { ...outcome, effect: 'held', amount } : outcome;
+  }
+  const refusal = { ...outcome, effect: 'none', amount: 0n } as const;
+  return result === ResultCode.LINKED_TRANSFER_FAILED
+    ? { ...refusal, debitHandle: 0, creditHandle: 0, ledgerNumber: 0 }
+    : refusal;
 }
 
 /** The possible results of a reserve step that arrives after its transfer has ended. */

@@ -15,6 +15,7 @@ import { type ComparedTable, comparedTable, type ExpectedRow, TableComparison } 
 import { bytesText, timeText } from './text';
 import { BackwardTotals, changesBalances } from './totals';
 import { type RecordContext, TRANSFER_TABLE, transferColumns } from './transfer-row';
+import { loadHiddenSides, visibleState } from './visible-state';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
@@ -76,7 +77,8 @@ export class LogComparison {
   ): Promise<LogComparison> {
     const tables = new Map<ComparedTable, TableComparison>();
     for (const table of TABLES) tables.set(table, await TableComparison.open(queries, table, group, from, differences));
-    return new LogComparison(group, from, tables, new CrossTransferSteps(group, initial));
+    const hiddenSides = initial ? await loadHiddenSides(queries, group, initial) : new Set<string>();
+    return new LogComparison(group, from, tables, new CrossTransferSteps(group, initial, hiddenSides));
   }
 
   /**
@@ -124,6 +126,11 @@ export class LogComparison {
       .filter(isMalformed)
       .map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] }));
     await expectRows(MALFORMED_TABLE, malformedRows);
+  }
+
+  /** Returns the part of the replay's current state that the rows show. */
+  visibleState(reader: LedgerReader): LedgerReader {
+    return visibleState(reader, this.group, this.steps.hiddenSides);
   }
 
   /** Finishes the comparison and returns the last batch, or undefined if there was none. */
@@ -175,12 +182,12 @@ export class LogComparison {
     context: RecordContext,
     reader: LedgerReader,
   ): ExpectedRow[] {
-    const totals = new BackwardTotals(reader);
+    const totals = new BackwardTotals(this.visibleState(reader));
     const rows: ExpectedRow[] = [];
     const seenHandles = new Set<number>();
     for (let i = events.length - 1; i >= 0; i--) {
-      const event = events[i]!;
       const step = steps[i]?.row;
+      const event = step?.outcome ? { ...events[i]!, outcome: step.outcome } : events[i]!;
       const transfer = step?.transfer ?? transferOf(event);
       if (transfer === undefined) continue;
       const { offset, outcome } = event;

@@ -94,13 +94,21 @@ export function expectedTransferRowCount(reader: LedgerReader): number {
   return allTransferCount - (transfersByResult[ResultCode.MALFORMED_RECORD] ?? 0);
 }
 
+/** Counts the accounts. With several partitions, not every handle has an account. */
+function accountCountOf(reader: LedgerReader): number {
+  let count = 0;
+  for (let handle = reader.counts().accounts; handle > 0; handle--) if (reader.accountByHandle(handle)) count++;
+  return count;
+}
+
 async function compareCounts(
   queries: Queries,
   reader: LedgerReader,
   differences: Differences,
   partitions: number,
 ): Promise<void> {
-  const { accounts, ledgers, transfers, transfersByResult } = reader.counts();
+  const { ledgers, transfers, transfersByResult } = reader.counts();
+  const accounts = accountCountOf(reader);
   const expected = {
     ledgers,
     accounts,

@@ -108,7 +108,7 @@ function compareWithState(sums: ReadonlyMap<number, Totals>, reader: LedgerReade
   for (let handle = 1; handle <= reader.counts().accounts; handle++) {
     const account = reader.accountByHandle(handle);
     const balance = reader.balance(handle);
-    if (account === undefined || balance === undefined) return;
+    if (account === undefined || balance === undefined) continue;
     const units = (minor: bigint): bigint => unitsOfMinor(minor, account.ledger.scale);
     const state: Totals = {
       debits: units(balance.debitsPosted),

@@ -14,7 +14,7 @@ import { type ChangedAccounts } from './changed-accounts';
 import { type GroupTotals } from './group-totals';
 import { type NameGroup } from './name-groups';
 import { type CopyRows } from './copy-rows';
-import { type AccountSettings, CachedAccount } from './cached-account';
+import { type AccountSettings, CachedAccount, type Limits } from './cached-account';
 import { type AccountCache } from './account-cache';
 import { type CachedLedger, type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
@@ -91,10 +91,19 @@ export class AccountRows {
   }
 
   /** Adds the row for an account that a transfer opened automatically, with the default limits for its name. */
-  addAutoOpenedAccount(name: string, handle: number, ledger: CachedLedger, context: RecordContext): void {
+  addAutoOpenedAccount(
+    name: string,
+    handle: number,
+    ledger: CachedLedger,
+    context: RecordContext,
+    limits = this.defaultLimitsOf(name, ledger),
+  ): void {
+    this.add(handle, name, ledger, { ...limits, closed: false }, { userData: 0n, metadata: Buffer.alloc(0) }, context);
+  }
+
+  defaultLimitsOf(name: string, ledger: CachedLedger): Limits {
     const { defaultMinBalance: min, defaultMaxBalance: max } = this.ledgers.withDefaultsFor(ledger, name);
-    const settings = { min, max, closed: false };
-    this.add(handle, name, ledger, settings, { userData: 0n, metadata: Buffer.alloc(0) }, context);
+    return { min, max };
   }
 
   /**

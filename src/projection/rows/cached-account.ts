@@ -2,11 +2,14 @@ import { minus, plus, type Quantity } from './exact-sum';
 import { type CachedLedger } from './ledger-cache';
 import { NO_GROUP } from './name-groups';
 
-/** The properties of an account that can change, apart from the balance. */
-export interface AccountSettings {
-  /** The balance limits in minor units; undefined means no limit. */
+/** The balance limits in minor units; undefined means no limit. */
+export interface Limits {
   readonly min: bigint | undefined;
   readonly max: bigint | undefined;
+}
+
+/** The properties of an account that can change, apart from the balance. */
+export interface AccountSettings extends Limits {
   readonly closed: boolean;
 }
 

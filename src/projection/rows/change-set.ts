@@ -105,6 +105,7 @@ export class ChangeSet {
       rows: this.rows,
       ledgers,
       accounts,
+      changedAccounts: this.accounts,
       accountRows: this.accountRows,
       transferRows: this.transferRows,
       cache: caches.crossTransfers,

@@ -20,12 +20,6 @@ interface SideState {
   readonly hiddenChanges?: number;
 }
 
-/** The handles of the two accounts on which a side keeps its amount on hold until the side ends. */
-export interface TemporaryHold {
-  readonly debit: number;
-  readonly credit: number;
-}
-
 /** One side of a cross-partition transfer that starts in this change set. */
 export interface NewCrossTransfer extends CachedCrossTransfer {
   /** The payee's partition. */
@@ -34,7 +28,6 @@ export interface NewCrossTransfer extends CachedCrossTransfer {
   readonly id: string;
   readonly ledger: string;
   readonly scale: number;
-  readonly temporaryHold?: TemporaryHold | undefined;
 }
 
 /** The sides of cross-partition transfers that start or end in one change set. */
@@ -85,8 +78,9 @@ export class ChangedCrossTransfers {
       }
       rows.int4(end?.hiddenChanges ?? 0);
       // A side that has ended needs these columns too, because a restore can reopen the side.
-      rows.int8OrNull(crossTransfer.temporaryHold?.debit);
-      rows.int8OrNull(crossTransfer.temporaryHold?.credit);
+      rows.bool(crossTransfer.isHidden === true);
+      rows.numericOrNull(crossTransfer.newLimits?.min, crossTransfer.scale);
+      rows.numericOrNull(crossTransfer.newLimits?.max, crossTransfer.scale);
     }
   }
 

@@ -1,5 +1,6 @@
 import { type CrossTransferRequest, decodeTransferCommand } from '../../ledger/commands/command-codec';
 import { type Queries } from '../database';
+import { type Limits } from './cached-account';
 import { minorUnits } from './ledger-cache';
 
 /** A cross-partition transfer has one side in the payer's partition and one in the payee's. */
@@ -18,6 +19,10 @@ export interface CachedCrossTransfer {
   readonly amount: bigint;
   /** The authenticated subject that requested the transfer; empty if the request was not authenticated. */
   readonly subject: string;
+  /** Whether the rows leave out the first step of the side, and with it the temporary hold. */
+  readonly isHidden?: boolean | undefined;
+  /** The limits of the side's account, if that account was provisional. The chart may change before the side ends. */
+  readonly newLimits?: Limits | undefined;
 }
 
 /**
@@ -54,7 +59,8 @@ export function keyOf(side: CrossTransferSide, from: number, start: number): str
 
 export async function loadCrossTransfers(database: Queries): Promise<CrossTransferCache> {
   const { rows } = await database.query(
-    `SELECT side, payer_partition::text, start_offset::text, subject, amount, encode(command, 'hex') AS command
+    `SELECT side, payer_partition::text, start_offset::text, subject, amount, encode(command, 'hex') AS command,
+            is_hidden::text, new_min_balance, new_max_balance
        FROM ledger.crossings WHERE command IS NOT NULL`,
   );
   const cache = new CrossTransferCache();
@@ -73,6 +79,8 @@ export async function loadCrossTransfers(database: Queries): Promise<CrossTransf
       transfer: transfer as CrossTransferRequest,
       amount: minorUnits(row['amount']) ?? 0n,
       subject: row['subject'] ?? '',
+      isHidden: row['is_hidden'] === 'true',
+      newLimits: { min: minorUnits(row['new_min_balance']), max: minorUnits(row['new_max_balance']) },
     });
   }
   return cache;

@@ -1,12 +1,13 @@
 import { minorFromText } from '../../ledger/commands/amounts';
-import { type CrossTransferCommand, type CrossTransferRequest } from '../../ledger/commands/commands';
-import { formatId } from '../../ledger/commands/identifiers';
+import { type AccountRef, type CrossTransferCommand, type CrossTransferRequest } from '../../ledger/commands/commands';
+import { formatAccountRef, formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { inTransitAccountName } from '../../ledger/rules/in-transit-accounts';
 import { temporaryHoldVersionSteps } from '../../ledger/rules/posting';
 import { type AccountRows } from './account-rows';
-import { type ChangedCrossTransfers, type TemporaryHold } from './changed-cross-transfers';
+import { type ChangedCrossTransfers } from './changed-cross-transfers';
+import { type ChangedAccounts } from './changed-accounts';
 import { type AccountCache } from './account-cache';
 import { type CachedCrossTransfer, type CrossTransferCache } from './cross-transfer-cache';
 import { type LedgerCache } from './ledger-cache';
@@ -18,6 +19,7 @@ interface CrossTransferRowsDependencies {
   readonly rows: NewRows;
   readonly ledgers: LedgerCache;
   readonly accounts: AccountCache;
+  readonly changedAccounts: ChangedAccounts;
   readonly accountRows: AccountRows;
   readonly transferRows: TransferRows;
   readonly cache: CrossTransferCache;
@@ -29,8 +31,8 @@ type CommandOf<Kind extends CrossTransferCommand['kind']> = Extract<CrossTransfe
 /**
  * Writes the rows for cross-partition transfers (src/partitions describes the protocol). In the payer's partition, the
  * transfer's row comes from the record that decides the transfer. In the payee's partition, the row comes from the
- * record that settles the transfer. The other steps get rows of kind `crossing`, because those steps change pending
- * amounts.
+ * record that settles the transfer. The other steps have no rows, and their temporary holds are in no balance. Under
+ * rules version 3, those steps get rows of kind `crossing` and change the pending amounts, as an older release expects.
  */
 export class CrossTransferRows {
   constructor(private readonly dependencies: CrossTransferRowsDependencies) {}
@@ -74,12 +76,21 @@ export class CrossTransferRows {
       transferRows.transfer(transfer, outcome, context, { kind: 'own', remote: 'credit' });
       return this.addCaller({ subject }, context, writer);
     }
-    transferRows.transfer(transfer, outcome, context, { kind: 'crossing', remote: 'credit' });
+    if (!outcome.isHiddenStep)
+      transferRows.transfer(transfer, outcome, context, { kind: 'crossing', remote: 'credit' });
     const { code, scale } = ledgers.get(outcome.ledgerNumber);
     // A transfer that ends a hold has no amount in this outcome, so use the requested amount.
     const amount = outcome.amount > 0n ? outcome.amount : requestedAmount(transfer, scale);
-    const crossTransfer = { side: 'payer', from, start: context.offset, transfer, amount, subject } as const;
-    const details = { to, id: formatId(transfer.id), ledger: code, scale, temporaryHold: temporaryHoldOf(outcome) };
+    const crossTransfer = {
+      side: 'payer',
+      from,
+      start: context.offset,
+      transfer,
+      amount,
+      subject,
+      ...this.hiddenFields(transfer.debit, outcome.debitHandle, outcome),
+    } as const;
+    const details = { to, id: formatId(transfer.id), ledger: code, scale };
     cache.add(crossTransfer);
     changed.begin(
       { ...crossTransfer, ...details },
@@ -97,7 +108,15 @@ export class CrossTransferRows {
     const { changed, cache, transferRows } = this.dependencies;
     this.ensureInTransitAccount(outcome.debitHandle, to, from, outcome.ledgerNumber, context);
     const result = resultName(outcome.result);
-    const crossTransfer = { side: 'payee', from, start, transfer, amount, subject } as const;
+    const crossTransfer = {
+      side: 'payee',
+      from,
+      start,
+      transfer,
+      amount,
+      subject,
+      ...this.hiddenFields(transfer.credit, outcome.creditHandle, outcome),
+    } as const;
     const startedCrossTransfer = { ...crossTransfer, to, id: formatId(transfer.id), ledger, scale };
     // The transfer was cancelled before this step arrived.
     if (outcome.result === ResultCode.PENDING_TRANSFER_ALREADY_VOIDED) return;
@@ -105,12 +124,27 @@ export class CrossTransferRows {
     if (outcome.result !== ResultCode.OK)
       return changed.begin(startedCrossTransfer, { status: 'refused', result, place: context });
     const kind = settles ? 'arrival' : 'crossing';
-    transferRows.transfer(transfer, outcome, context, { kind, remote: 'debit' });
+    if (!outcome.isHiddenStep) transferRows.transfer(transfer, outcome, context, { kind, remote: 'debit' });
     const state = { status: settles ? 'posted' : 'held', result, place: context } as const;
-    changed.begin({ ...startedCrossTransfer, temporaryHold: settles ? undefined : temporaryHoldOf(outcome) }, state);
+    changed.begin(startedCrossTransfer, state);
     if (!settles) return cache.add(crossTransfer);
     changed.end(crossTransfer, state);
     this.addCaller(crossTransfer, context, writer);
+  }
+
+  /** Returns what a side has to remember if its first step has no row. */
+  private hiddenFields(
+    account: AccountRef,
+    handle: number,
+    { isHiddenStep, ledgerNumber }: OutcomeRow,
+  ): Pick<CachedCrossTransfer, 'isHidden' | 'newLimits'> {
+    const { accountRows, accounts, ledgers } = this.dependencies;
+    if (!isHiddenStep) return {};
+    if (accounts.find(handle) !== undefined) return { isHidden: true };
+    return {
+      isHidden: true,
+      newLimits: accountRows.defaultLimitsOf(formatAccountRef(account), ledgers.get(ledgerNumber)),
+    };
   }
 
   private decide(
@@ -120,17 +154,13 @@ export class CrossTransferRows {
     writer: string,
   ): void {
     // There is no row if another leader has already finished the transfer, or if this record decides a proposal.
-    if (outcome.debitHandle === 0) return;
-    const { changed, cache, transferRows } = this.dependencies;
+    if (outcome.creditHandle === 0) return;
+    const { changed, cache } = this.dependencies;
     const crossTransfer = cache.end('payer', context.group, start);
-    transferRows.transfer(crossTransfer.transfer, outcome, context, {
-      kind: 'own',
-      remote: 'credit',
-      ...retainedAmount(crossTransfer, outcome),
-    });
+    this.addLastStep(crossTransfer, outcome, context, { kind: 'own', remote: 'credit' });
     this.addCaller(crossTransfer, context, writer);
     const status = outcome.result === ResultCode.OK ? 'posted' : 'cancelled';
-    const hiddenChanges = countsOnce === true ? this.hideTemporaryHold(outcome) : 0;
+    const hiddenChanges = this.correctVersions(crossTransfer, outcome, countsOnce === true);
     changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context, hiddenChanges });
   }
 
@@ -142,26 +172,52 @@ export class CrossTransferRows {
   ): void {
     // The transfer was cancelled before any amount was reserved.
     if (outcome.effect === 'none' && outcome.hold === 0) return;
-    const { changed, cache, transferRows } = this.dependencies;
+    const { changed, cache } = this.dependencies;
     const crossTransfer = cache.end('payee', command.from, command.start);
-    const kind = command.posts ? 'arrival' : 'crossing';
-    transferRows.transfer(crossTransfer.transfer, outcome, context, {
-      kind,
-      remote: 'debit',
-      ...retainedAmount(crossTransfer, outcome),
-    });
+    if (command.posts || crossTransfer.isHidden !== true)
+      this.addLastStep(crossTransfer, outcome, context, {
+        kind: command.posts ? 'arrival' : 'crossing',
+        remote: 'debit',
+      });
     this.addCaller(crossTransfer, context, writer);
     const status = command.posts ? 'posted' : 'cancelled';
-    const hiddenChanges = command.countsOnce === true ? this.hideTemporaryHold(outcome) : 0;
+    const hiddenChanges = this.correctVersions(crossTransfer, outcome, command.countsOnce === true);
     changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context, hiddenChanges });
   }
 
-  /** Does what `Posting.hideTemporaryHold` does, and returns the number of changes that it has taken back. */
-  private hideTemporaryHold({ effect, hold, debitHandle, creditHandle }: OutcomeRow): number {
-    if (hold !== 0 || effect === 'none') return 0;
-    const steps = temporaryHoldVersionSteps(effect === 'posted');
-    this.dependencies.accounts.get(debitHandle).version -= steps;
-    this.dependencies.accounts.get(creditHandle).version -= steps;
+  /** Adds the row of the step that ends a side. */
+  private addLastStep(
+    side: CachedCrossTransfer,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    step: CrossTransferStep,
+  ): void {
+    const { transferRows } = this.dependencies;
+    const { transfer, isHidden, newLimits } = side;
+    if (isHidden === true)
+      transferRows.transfer(transfer, asSingleStep(side, outcome), context, { ...step, newLimits });
+    else transferRows.transfer(transfer, outcome, context, { ...step, ...retainedAmount(side, outcome) });
+  }
+
+  /**
+   * Makes the versions of a side's accounts equal to those in the state, once its temporary hold has ended. The rows
+   * count that hold unless the side is hidden, and the state counts it unless `countsOnce` is set; see
+   * `Posting.hideTemporaryHold`. The two disagree only for a transfer that was in flight while the rules were switched.
+   * @returns the number of changes that were taken back, which is negative if changes were added
+   */
+  private correctVersions(
+    { isHidden = false }: CachedCrossTransfer,
+    { effect, hold, debitHandle, creditHandle }: OutcomeRow,
+    countsOnce: boolean,
+  ): number {
+    const { accounts, changedAccounts } = this.dependencies;
+    if (hold !== 0 || effect === 'none' || isHidden === countsOnce) return 0;
+    const steps = temporaryHoldVersionSteps(effect === 'posted') * (countsOnce ? 1 : -1);
+    for (const account of [accounts.find(debitHandle), accounts.find(creditHandle)]) {
+      if (account === undefined) continue;
+      changedAccounts.touch(account);
+      account.version -= steps;
+    }
     return steps;
   }
 
@@ -226,9 +282,15 @@ export class CrossTransferRows {
   }
 }
 
-/** Returns the temporary hold that the first step of a side has made. A post, void or decrease puts nothing on hold. */
-function temporaryHoldOf({ effect, debitHandle, creditHandle }: OutcomeRow): TemporaryHold | undefined {
-  return effect === 'held' ? { debit: debitHandle, credit: creditHandle } : undefined;
+/** Converts the outcome of a side's last step to the outcome that the transfer would have without a temporary hold. */
+function asSingleStep(side: CachedCrossTransfer, outcome: OutcomeRow): OutcomeRow {
+  const { amountKeptOnHold } = retainedAmount(side, outcome);
+  if (amountKeptOnHold !== undefined) return { ...outcome, effect: 'held', amount: amountKeptOnHold };
+  if (outcome.hold !== 0) return outcome;
+  const withoutHold = { ...outcome, effect: 'none', amount: outcome.amountMoved } as const;
+  // As with one partition, a transfer that fails only because of its transaction is in no account's list.
+  const isLinkedFailure = outcome.result === ResultCode.LINKED_TRANSFER_FAILED;
+  return isLinkedFailure ? { ...withoutHold, debitHandle: 0, creditHandle: 0, ledgerNumber: 0 } : withoutHold;
 }
 
 /**

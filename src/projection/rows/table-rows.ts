@@ -162,8 +162,9 @@ export const COLUMNS = {
     'ended_offset',
     'command',
     'hidden_changes',
-    'held_debit',
-    'held_credit',
+    'is_hidden',
+    'new_min_balance',
+    'new_max_balance',
   ],
 } as const;
 

@@ -16,7 +16,7 @@ import { type CopyRows } from './copy-rows';
 import { type DatedTotals } from './dated-totals';
 import { type GroupTotals } from './group-totals';
 import { toQuantity } from './exact-sum';
-import { type Effect, type CachedAccount } from './cached-account';
+import { type Effect, type CachedAccount, type Limits } from './cached-account';
 import { type AccountCache } from './account-cache';
 import { type CachedLedger, type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
@@ -51,6 +51,8 @@ export interface CrossTransferStep {
    * units.
    */
   readonly amountKeptOnHold?: bigint;
+  /** The limits of the account that the record opens, if an earlier step has determined them. */
+  readonly newLimits?: Limits | undefined;
 }
 
 /** The row buffers and caches that {@link TransferRows} works with. */
@@ -82,7 +84,7 @@ export class TransferRows {
   /** Adds the row for a successful or refused transfer. Retries produce no rows and must not be passed here. */
   transfer(command: AnyTransfer, outcome: OutcomeRow, context: RecordContext, step?: CrossTransferStep): void {
     const transfers = this.dependencies.rows.transfersAt(context.offset).general;
-    const ledger = this.openAccounts(command, outcome, context);
+    const ledger = this.openAccounts(command, outcome, context, step?.newLimits);
     const payer = this.account(outcome.debitHandle);
     const payee = this.account(outcome.creditHandle);
     const effect = this.effectOf(outcome);
@@ -235,11 +237,16 @@ export class TransferRows {
    * Adds the accounts that the transfer opened automatically.
    * @returns the transfer's ledger, if it is known
    */
-  private openAccounts(command: AnyTransfer, outcome: OutcomeRow, context: RecordContext): CachedLedger | undefined {
+  private openAccounts(
+    command: AnyTransfer,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    limits: Limits | undefined,
+  ): CachedLedger | undefined {
     if (outcome.ledgerNumber === 0) return undefined;
     const ledger = this.dependencies.ledgers.get(outcome.ledgerNumber);
-    if (outcome.openedDebit) this.addAutoOpenedAccount(command.debit, outcome.debitHandle, ledger, context);
-    if (outcome.openedCredit) this.addAutoOpenedAccount(command.credit, outcome.creditHandle, ledger, context);
+    if (outcome.openedDebit) this.addAutoOpenedAccount(command.debit, outcome.debitHandle, ledger, context, limits);
+    if (outcome.openedCredit) this.addAutoOpenedAccount(command.credit, outcome.creditHandle, ledger, context, limits);
     return ledger;
   }
 
@@ -248,11 +255,12 @@ export class TransferRows {
     handle: number,
     ledger: CachedLedger,
     context: RecordContext,
+    limits: Limits | undefined,
   ): void {
     if (accountRef === undefined || !('name' in accountRef)) {
       throw new Error(`The transfer at offset ${context.offset} opened account ${handle} without naming it.`);
     }
-    this.dependencies.accountRows.addAutoOpenedAccount(accountRef.name, handle, ledger, context);
+    this.dependencies.accountRows.addAutoOpenedAccount(accountRef.name, handle, ledger, context, limits);
   }
 
   private account(handle: number): CachedAccount | undefined {

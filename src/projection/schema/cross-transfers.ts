@@ -155,3 +155,11 @@ export const HIDDEN_CHANGES_MIGRATION = `
 ALTER TABLE ledger.crossings ADD COLUMN hidden_changes integer NOT NULL DEFAULT 0;
 COMMENT ON COLUMN ledger.crossings.hidden_changes IS 'The number of changes that the end of this side has taken out of the versions of its two balances.';
 `;
+
+/** Schema migration 16: what the projector must remember about a side that has no row in `transfers` until it ends. */
+export const HIDDEN_SIDES_MIGRATION = `
+ALTER TABLE ledger.crossings
+  ADD COLUMN is_hidden boolean NOT NULL DEFAULT false, ADD COLUMN new_min_balance numeric, ADD COLUMN new_max_balance numeric;
+COMMENT ON COLUMN ledger.crossings.is_hidden IS 'True if the temporary hold of this side is in no balance. False if the side started under rules version 3.';
+COMMENT ON COLUMN ledger.crossings.new_min_balance IS 'With new_max_balance, the limits of the account that this side opens if it is accepted.';
+`;

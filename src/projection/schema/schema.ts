@@ -4,10 +4,9 @@
  */
 import { type Database } from '../database';
 import { CALLERS_MIGRATION } from './callers';
-import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION } from './cross-transfers';
+import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './cross-transfers';
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
-import { TEMPORARY_HOLDS_MIGRATION } from './temporary-holds';
 import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS_SQL } from './transfer-kind-views';
 import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
@@ -179,7 +178,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'charts of accounts', sql: CHARTS_MIGRATION },
     { name: 'totals of name groups', sql: NAME_GROUPS_MIGRATION },
     { name: 'versions without temporary holds', sql: HIDDEN_CHANGES_MIGRATION },
-    { name: 'balances without temporary holds', sql: TEMPORARY_HOLDS_MIGRATION },
+    { name: 'balances without temporary holds', sql: HIDDEN_SIDES_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

@@ -6,7 +6,6 @@
 import { type Database, type Transaction } from '../database';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
-import { balancesWithoutTemporaryHoldsSql } from './temporary-holds';
 
 /**
  * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.
@@ -147,9 +146,7 @@ async function unionViewSql(
     );
     if (!columns.includes('partition')) selectedColumns.push(`${partition} AS partition`);
     if (VIEWS_WITH_TRANSIT_FLAG.has(name)) selectedColumns.push(`starts_with(account, 'in-transit:') AS in_transit`);
-    const source =
-      name === 'account_balances' ? balancesWithoutTemporaryHoldsSql(schema, columns) : `${schema}.${name}`;
-    return `SELECT ${selectedColumns.join(', ')} FROM ${source}`;
+    return `SELECT ${selectedColumns.join(', ')} FROM ${schema}.${name}`;
   });
   return `CREATE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
 }

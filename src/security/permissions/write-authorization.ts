@@ -312,7 +312,9 @@ class WriteAuthorizer {
 
   /** Authorizes an operation on an account. Returns the account, or undefined if this node does not know it. */
   private account(operation: AccountOperation, ref: AccountRef, ledger: string): AccountView | undefined {
-    const account = 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
+    const found = 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
+    // By the time the write is applied, the name of a provisional account may belong to an account in another ledger.
+    const account = found?.isProvisional ? undefined : found;
     this.authorizeUse(operation, ref, ledger, account);
     if (this.options.requiresRead) this.authorizeUse('read', ref, ledger, account);
     return account;

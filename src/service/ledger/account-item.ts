@@ -52,7 +52,7 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   const account = accountRefOfUpdate(update);
   if (account instanceof ItemError) return account;
   const view = 'name' in account ? reader.account(account.name) : reader.accountByHandle(account.handle);
-  const scale = view?.ledger.scale;
+  const scale = view?.isProvisional ? undefined : view?.ledger.scale;
   const withAccountLookup = ({ info, field }: ItemError): ItemError =>
     new ItemError(info, field, [{ operation: 'open', account }]);
   const min = limitChange(update.min_change, update.min_balance, 'min', scale);

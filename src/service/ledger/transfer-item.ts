@@ -242,7 +242,7 @@ function knownLedger(code: string, debit: Party, credit: Party, reader: LedgerRe
   for (const ref of [debit, credit]) {
     if (ref === undefined) continue;
     const account = 'name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle);
-    if (account !== undefined) return account.ledger;
+    if (account !== undefined && !account.isProvisional) return account.ledger;
   }
   return undefined;
 }

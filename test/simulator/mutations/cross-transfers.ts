@@ -190,7 +190,7 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: RESERVATIONS,
-        original: `response?.outcome.readUInt8(0) ?? ResultCode.PARTITION_UNAVAILABLE`,
+        original: `responses[i]?.outcome.readUInt8(0) ?? ResultCode.PARTITION_UNAVAILABLE`,
         replacement: `ResultCode.PARTITION_UNAVAILABLE`,
       },
     ],
