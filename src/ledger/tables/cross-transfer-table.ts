@@ -1,6 +1,7 @@
 import { type TransactionPosition, type ReferringCommand, type TransferCommand } from '../commands/commands';
 import { type ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
+import { IntegerMap } from './integer-map';
 import { ProposalTable } from './proposal-table';
 import { TemporaryHolds } from './temporary-holds';
 
@@ -148,23 +149,15 @@ export interface IncomingCrossTransfer {
  * small because the leaders limit how many transfers they have in flight.
  */
 export class CrossTransferTable {
-  private readonly openByStart = new Map<number, OpenCrossTransfer>();
+  private readonly openByStart = new IntegerMap<OpenCrossTransfer>();
   /** The undecided transfers, by the hash of their id. Two ids can have the same hash. */
-  private readonly undecided = new Map<number, readonly OpenCrossTransfer[]>();
-  private readonly incomingByPartition = new Map<number, Map<number, IncomingCrossTransfer>>();
+  private readonly undecided = new IntegerMap<readonly OpenCrossTransfer[]>();
+  private readonly incomingByPartition = new Map<number, IntegerMap<IncomingCrossTransfer>>();
   /**
    * For each partition, an offset. All transfers that the partition started before that offset have finished and can be
    * discarded here.
    */
   private readonly finishedBefore = new Map<number, number>();
-  /**
-   * For each partition, the cached start offset of the first incoming transfer from that partition, if known. Iterating
-   * over a Map has to skip all recently deleted entries, so finding the first entry again for every record would be too
-   * slow.
-   */
-  private readonly firstIncomingByPartition = new Map<number, number>();
-  /** The cached start offset of the oldest open transfer. Finding that transfer in the map is slow. */
-  private oldestOpenStart = -1;
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossTransferHold>();
@@ -191,7 +184,7 @@ export class CrossTransferTable {
 
   /** Returns the start offsets of the open transfers, oldest first. */
   starts(): readonly number[] {
-    return [...this.openByStart.keys()];
+    return Array.from(this.openByStart, ([start]) => start);
   }
 
   get hasOpen(): boolean {
@@ -200,8 +193,7 @@ export class CrossTransferTable {
 
   /** Start offset of the oldest open transfer. */
   get oldest(): number | undefined {
-    if (!this.openByStart.has(this.oldestOpenStart)) this.oldestOpenStart = this.openByStart.keys().next().value ?? -1;
-    return this.oldestOpenStart < 0 ? undefined : this.oldestOpenStart;
+    return this.openByStart.first?.start;
   }
 
   /** Returns the open transfers in the order in which they started. */
@@ -354,10 +346,11 @@ export class CrossTransferTable {
   }
 
   putIncoming(crossTransfer: IncomingCrossTransfer): void {
-    const rows = this.incomingByPartition.get(crossTransfer.from) ?? new Map<number, IncomingCrossTransfer>();
+    let rows = this.incomingByPartition.get(crossTransfer.from);
+    if (!rows) this.incomingByPartition.set(crossTransfer.from, (rows = new IntegerMap()));
     this.incomingReservations.remove(rows.get(crossTransfer.start));
     if (crossTransfer.status === 'held') this.incomingReservations.add(crossTransfer);
-    this.incomingByPartition.set(crossTransfer.from, rows.set(crossTransfer.start, crossTransfer));
+    rows.set(crossTransfer.start, crossTransfer);
   }
 
   /** Returns each partition together with the offset before which its transfers have finished. */
@@ -379,7 +372,7 @@ export class CrossTransferTable {
     const [savedHolds, savedIncomingHolds, savedReversals] = [[...holds], [...incomingHolds], [...undecidedReversals]];
     const [open, savedUndecided, finished] = [[...openByStart], [...undecided], [...finishedBefore]];
     const restoreProposals = this.proposals.checkpoint();
-    const incoming = [...incomingByPartition].map(([from, rows]) => [from, new Map(rows)] as const);
+    const incoming = [...incomingByPartition].map(([from, rows]) => [from, new IntegerMap(rows)] as const);
     return () => {
       refill(openByStart, open);
       refill(undecided, savedUndecided);
@@ -388,8 +381,6 @@ export class CrossTransferTable {
       refill(undecidedReversals, savedReversals);
       refill(finishedBefore, finished);
       refill(incomingByPartition, incoming);
-      this.firstIncomingByPartition.clear();
-      this.oldestOpenStart = -1;
       restoreProposals();
       this.openByHold.clear();
       for (const crossTransfer of this.open()) this.indexHold(crossTransfer);
@@ -412,15 +403,12 @@ export class CrossTransferTable {
     if (rows === undefined) return;
     // The entries are almost sorted, so stop at the first entry that must stay. A later call removes any finished
     // entries that follow that entry. Until then, `isFinished` already reports those entries as finished.
-    const mustKeep = ({ start, status }: IncomingCrossTransfer): boolean =>
-      !this.isFinished(from, start) || status === 'held';
-    const first = rows.get(this.firstIncomingByPartition.get(from) ?? -1);
-    if (first !== undefined && mustKeep(first)) return;
-    this.firstIncomingByPartition.delete(from);
-    for (const entry of rows.values()) {
-      if (mustKeep(entry)) return void this.firstIncomingByPartition.set(from, entry.start);
-      rows.delete(entry.start);
-    }
+    for (
+      let first = rows.first;
+      first && first.status !== 'held' && this.isFinished(from, first.start);
+      first = rows.first
+    )
+      rows.delete(first.start);
   }
 }
 
@@ -452,7 +440,10 @@ export function kindOf(
   return (transfer.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
 }
 
-function refill<Key, Value>(map: Map<Key, Value>, entries: Iterable<readonly [Key, Value]>): void {
+function refill<Key, Value>(
+  map: { clear(): void; set(key: Key, value: Value): unknown },
+  entries: Iterable<readonly [Key, Value]>,
+): void {
   map.clear();
   for (const [key, value] of entries) map.set(key, value);
 }

@@ -7,6 +7,7 @@ import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { type LedgerReader } from '../../ledger/reader';
 import { changesExistingHold } from '../../ledger/tables/cross-transfer-table';
+import { IntegerMap } from '../../ledger/tables/integer-map';
 import { type EventLog } from '../../platform/environment';
 import { type CommittedCrossTransfers, type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import {
@@ -110,7 +111,7 @@ export class CrossTransferDriver implements SeenPartitions {
   private readonly batchers = new Map<number, CrossTransferBatcher>();
   /** The next offset of each other partition, as of its latest response. */
   private readonly seenOffsets = new Map<number, number>();
-  private readonly inFlight = new Map<number, Promise<FinalResults>>();
+  private readonly inFlight = new IntegerMap<Promise<FinalResults>>();
   /** The traces of the transfers in flight, keyed by the transfer's start offset. */
   private readonly traces = new Map<number, WriteTrace>();
   private finished: number[] = [];
