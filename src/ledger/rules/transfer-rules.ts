@@ -476,14 +476,22 @@ export class TransferRules {
    */
   storeDecided(result: ResultCode, fields: TransferFields, subject: number, context: ApplyContext): void {
     const { subject: recordSubject } = context;
-    this.hash = this.tables.transfers.hashOf(fields.id.words, 0);
     context.subject = subject << SUBJECT_SHIFT;
-    this.storeTransfer(result, fields, context, 0);
+    this.storeTransfer(result, fields, context, 0, false);
     context.subject = recordSubject;
   }
 
-  /** Stores the transfer and its result under its id. For a refused transfer, only the command's fields are stored. */
-  storeTransfer(result: ResultCode, fields: TransferFields, context: ApplyContext, group: number): void {
+  /**
+   * Stores the transfer and its result under its id. For a refused transfer, only the command's fields are stored.
+   * @param wasLookedUp whether the rules have just looked up this id
+   */
+  storeTransfer(
+    result: ResultCode,
+    fields: TransferFields,
+    context: ApplyContext,
+    group: number,
+    wasLookedUp = true,
+  ): void {
     const { transfers } = this.tables;
     const { plan } = this;
     if (result !== ResultCode.OK) plan.clearEffects(this.tables.accounts);
@@ -498,7 +506,7 @@ export class TransferRules {
     // The hold may change later, so its current amount could not be used to recognise a retry.
     else if (result === ResultCode.CONDITION_FAILED && fields.pending.isGiven && fields.amountForm === AmountForm.NONE)
       plan.amount.fill(0);
-    const row = transfers.append(this.hash, fields);
+    const row = transfers.append(wasLookedUp ? this.hash : undefined, fields);
     const page = transfers.rows.pageOf(row);
     const at = transfers.rows.startOf(row);
     page[at + Row.DEBIT] = plan.debit;

@@ -55,7 +55,10 @@ export class TransferTable {
   readonly chain: RowChain;
   /** True while a batch is being applied. During that time, nothing is read from the archive. */
   isApplying = false;
-  private readonly ids = new HashIndex();
+  private readonly index = new HashIndex();
+  /** The consecutive rows that `append` has not added to the index yet. */
+  private firstUnindexedRow = 0;
+  private unindexedRows = 0;
   private readonly scratch = new TransferExtras();
   private readonly blockHashes = new Int32Array(INDEX_BLOCK_ROWS);
   /** `prefetchSlots` stores a result here, so that the compiler does not optimise its reads away. */
@@ -73,6 +76,12 @@ export class TransferTable {
 
   get count(): number {
     return this.rows.rows;
+  }
+
+  /** The index of all rows. */
+  private get ids(): HashIndex {
+    if (this.unindexedRows !== 0) this.indexNewRows();
+    return this.index;
   }
 
   /** Number of rows in the archive. Some of them may still be in memory as well. */
@@ -192,8 +201,12 @@ export class TransferTable {
     return row >= this.rows.first ? this.rows.startOf(row) : 0;
   }
 
-  /** Appends a row with the id, user data and code of a command. The caller fills in the rest. */
-  append(hash: number, fields: TransferFields): number {
+  /**
+   * Appends a row with the id, user data and code of a command. The caller fills in the rest.
+   * @param hash undefined if the caller has not just looked up the id. The id's index slot is then not in the processor's
+   * cache, so the row is indexed later, together with the rows that follow it
+   */
+  append(hash: number | undefined, fields: TransferFields): number {
     const row = this.rows.append();
     const page = this.rows.pageOf(row);
     const at = this.rows.startOf(row);
@@ -201,7 +214,9 @@ export class TransferTable {
     page[at + Row.USER_DATA] = fields.userDataLow;
     page[at + Row.USER_DATA + 1] = fields.userDataHigh;
     page[at + Row.CODE] = fields.code;
-    this.ids.insert(hash, row + 1);
+    if (hash !== undefined) this.ids.insert(hash, row + 1);
+    else if (this.unindexedRows++ === 0) this.firstUnindexedRow = row;
+    else if (this.unindexedRows === INDEX_BLOCK_ROWS) this.indexNewRows();
     return row;
   }
 
@@ -339,6 +354,12 @@ export class TransferTable {
     this.ids.reserve(this.count - this.rows.first);
     for (let row = this.rows.first; row < this.count; row += INDEX_BLOCK_ROWS)
       this.indexBlock(row, Math.min(INDEX_BLOCK_ROWS, this.count - row));
+  }
+
+  private indexNewRows(): void {
+    const count = this.unindexedRows;
+    this.unindexedRows = 0;
+    this.indexBlock(this.firstUnindexedRow, count);
   }
 
   private indexBlock(first: number, count: number): void {
