@@ -242,11 +242,26 @@ export class LedgerRoutes {
   private routeUnit(unit: readonly Command[]): readonly Routed[] {
     const [first] = unit;
     if (first?.kind === 'split' && first.request) return this.split(unit as readonly SplitCommand[], first.request);
-    const commandRoutes = unit.map((command) => this.routeOf(command));
-    const routes =
-      unitSize(first) > 0 ? this.routeTransaction(unit as readonly AnyTransfer[], commandRoutes) : commandRoutes;
-    if (!routes.every(isRoute) || !needsDeferredConditions(routes, this.reader)) return routes;
-    return this.routeWithDeferredConditions(unit as readonly AnyTransfer[]);
+    const [transfers, isTransaction] = [unit as readonly AnyTransfer[], unitSize(first) > 0];
+    const routes = isTransaction ? this.routeTransaction(transfers, false) : unit.map((one) => this.routeOf(one));
+    const defersConditions = routes.every(isRoute) && needsDeferredConditions(routes, this.reader);
+    const id = isTransaction ? transfers[0]?.group?.id : undefined;
+    if (id && this.takesAlternative?.(id) === true) return this.routeRetry(transfers, id, defersConditions);
+    return defersConditions ? this.routeWithDeferredConditions(transfers) : routes;
+  }
+
+  /**
+   * Returns the alternative route of a transaction whose id is in use. Such a transaction is only compared with the
+   * first attempt, so its conditions are dropped. They may be the reason why it took another route than that attempt.
+   */
+  private routeRetry(commands: readonly AnyTransfer[], id: TransferId, defersConditions: boolean): readonly Routed[] {
+    for (const command of commands) this.routedPartitions.delete(mapKeyOf(command.id));
+    const stored = defersConditions ? this.reader.transactionById(id) : undefined;
+    // A proposal is not always recognized as the retry of a local or refused transaction.
+    const takesUsualRoute =
+      stored && (stored.result !== ResultCode.OK || stored.members.every(({ transfer }) => !transfer.crossTransfer));
+    const plain = commands.map((command) => ({ ...command, conditions: undefined }));
+    return this.routeTransaction(plain, takesUsualRoute !== true);
   }
 
   /** Even a transfer within one partition takes the steps of a cross-partition transfer if a condition is deferred. */
@@ -254,7 +269,7 @@ export class LedgerRoutes {
     for (const { id } of commands) this.routedPartitions.set(mapKeyOf(id), undefined);
     const id = commands[0]?.group?.id;
     const routes: readonly Routed[] = id
-      ? this.routeAcrossPartitions(commands, id, commands.length > 1 && this.takesAlternative?.(id) === true, true)
+      ? this.routeAcrossPartitions(commands, id, false, true)
       : this.startsOf(commands).starts.map((start) => ({
           partition: start.from,
           command: withoutInheritedLabels(start),
@@ -536,9 +551,11 @@ export class LedgerRoutes {
   /**
    * Routes a transaction. If it involves more than one partition, all of its transfers use the cross-partition
    * protocol.
-   * @param routes the route that each transfer would take alone
+   * @param isRetry whether the transaction is only to be compared with the one that has used its id
    */
-  private routeTransaction(commands: readonly AnyTransfer[], routes: readonly Routed[]): readonly Routed[] {
+  private routeTransaction(commands: readonly AnyTransfer[], isRetry: boolean): readonly Routed[] {
+    const id = commands[0]?.group?.id as TransferId;
+    const routes = commands.map((command) => this.routeOf(command));
     // Ignore `partitions_must_be_same`. Here that refusal only means that the transfer refers to an earlier transfer in
     // the same transaction.
     const firstRefusedIndex = routes.findIndex(
@@ -547,8 +564,6 @@ export class LedgerRoutes {
     if (firstRefusedIndex >= 0)
       return refuseTransaction(routes, firstRefusedIndex, routes[firstRefusedIndex] as ResultInfo);
     const [first] = routes;
-    const id = commands[0]?.group?.id as TransferId;
-    const isRetry = commands.length > 1 && this.takesAlternative?.(id) === true;
     const staysInPartition = (partition: number) => (route: Routed) =>
       isRoute(route) && route.partition === partition && route.command.kind !== 'start_crossing';
     if (
@@ -560,9 +575,8 @@ export class LedgerRoutes {
     )
       return this.routeAcrossPartitions(commands, id, isRetry);
     if (this.otherOwner(id, true, first.partition) !== undefined) return refuseAsDifferent(commands);
-    const mayHaveCrossed =
-      commands.length > 1 && commands.some(({ kind }) => kind === 'refer') && this.hasNewRules(first.partition);
-    return mayHaveCrossed ? routes.with(0, { hasAlternative: true, ...first }) : routes;
+    // The first attempt may have crossed partitions, because of a referenced transfer or a condition.
+    return this.hasNewRules(first.partition) ? routes.with(0, { hasAlternative: true, ...first }) : routes;
   }
 
   private routeAcrossPartitions(
@@ -595,8 +609,7 @@ export class LedgerRoutes {
         ? withDigest(starts)
         : starts;
     const partition = isMultiPayer ? firstPayer : (payers[0] as number);
-    const hasAlternative = isOrdered && commands.length > 1;
-    return records.map((command, i) => ({ partition, command, ...(i === 0 && { hasAlternative }) }));
+    return records.map((command, i) => ({ partition, command, ...(i === 0 && { hasAlternative: isOrdered }) }));
   }
 
   /** Builds the first step of each transfer of a transaction. */

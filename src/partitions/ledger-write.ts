@@ -206,7 +206,10 @@ export class LedgerWrite {
       const claimedUnits = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
       await this.writeRoutes(claimedUnits, outcomes);
       for (const unit of claimedUnits) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
+      const reroutedBefore = this.reroutedIds.size;
       for (const unit of claimedUnits) this.rerouteIfUnrecognized(unit, outcomes);
+      // The alternative route depends on the first attempt, which this node may not have applied yet.
+      if (this.reroutedIds.size > reroutedBefore) await partitions.reach(this.positions, this.remainingMs());
       const unfinished = round.filter((unit) => needsAnotherRound(unit, outcomes));
       pending = [...unfinished, ...pending.slice(round.length)];
       if (pending.length === 0) break;

@@ -41,6 +41,10 @@ class Flows extends InMemoryPartitions {
   static async with(partitions: number): Promise<Flows> {
     const flows = new Flows(partitions);
     opened.push(flows);
+    // Posts are refunded in the order of their timestamps, so the partitions need a common clock.
+    let time = flows.groups[0]!['time'];
+    for (const group of flows.groups)
+      Object.defineProperty(group, 'time', { get: () => time, set: (next) => (time = next) });
     await flows.submit(createLedger('USD'));
     await flows.submit(openAccount('bank', { min: 'none' }), ...NAMES.map((name) => openAccount(name)));
     await flows.submit(...NAMES.map((to) => pay(`fund ${to}`, 'bank', to, '10')));
@@ -99,7 +103,8 @@ function answersOf({ outcome, legs }: FlowResult): string[] {
 
 interface Request {
   readonly text: string;
-  readonly run: (flows: Flows) => Promise<string[]>;
+  /** @param conditions replace the conditions of the request */
+  readonly run: (flows: Flows, conditions?: readonly Condition[]) => Promise<string[]>;
   /** Called if the request has succeeded, so that later requests can refer to it. */
   readonly made: () => void;
   readonly checksInTwoSteps?: boolean;
@@ -114,40 +119,47 @@ class Requests {
 
   next(balances: Record<string, BalanceView>): Request {
     const { drawer, random } = this;
-    const conditions = Array.from({ length: random.below(3) }, (_, i) => this.condition(i + 1, balances));
-    const wire = conditions.map(({ account, test, value }) => ({ account, [test]: value }));
+    const conditions = this.conditions(balances);
+    const wire = (given = conditions) => given.map(({ account, test, value }) => ({ account, [test]: value }));
     const dice = random.next();
     if (dice < 0.55) {
-      const commands = this.commands(conditions);
+      const commands = this.commands();
       const made = (): void => void this.transfers.push(...commands.flatMap((one) => ('id' in one ? one.id : [])));
-      const run = async (flows: Flows) => (await flows.submit(...commands)).map(answerOf);
+      const withConditions = (given = conditions): Command[] =>
+        commands.map((one, index) => ({ ...one, conditions: conditionsOfMember(given, index, commands.length) }));
+      const run = async (flows, given) => (await flows.submit(...withConditions(given))).map(answerOf);
       const checksInTwoSteps = commands.length === 1 && conditions.length > 1;
-      return { text: inspect(commands, { depth: 4 }), run, made, checksInTwoSteps };
+      return { text: inspect(withConditions(), { depth: 4 }), run, made, checksInTwoSteps };
     }
     const { id, amount, order } = drawer.send();
-    const shared = { id: formatId(id), conditions: wire, dry_run: random.chance(0.1) };
+    const shared = { id: formatId(id), conditions: wire(), dry_run: random.chance(0.1) };
     if (dice < 0.8 || this.sends.length === 0) {
       const parties = { from: [...order.sources], to: [...order.destinations] };
       const fields = { ...shared, ...parties, amount: amount ?? 'all', pending: order.isPending } as SendFields;
       const made = (): void => void (shared.dry_run || this.sends.push(shared.id));
-      return { text: inspect(fields), run: async (flows) => answersOf(await flows.send(fields)), made };
+      const run = async (flows, given) => answersOf(await flows.send({ ...fields, conditions: wire(given) }));
+      return { text: inspect(fields), run, made };
     }
     const action = drawer.pick(['post', 'void', 'reverse'] as const);
     const keepsRest = action === 'post' && amount !== undefined && random.chance(0.7);
     const fields = { ...shared, transaction: drawer.pick(this.sends.slice(-3)), amount, keep_rest: keepsRest };
-    const run = async (flows: Flows) => answersOf(await flows.followUp(action, fields));
+    const run = async (flows, given) => answersOf(await flows.followUp(action, { ...fields, conditions: wire(given) }));
     return { text: `${action} ${inspect(fields)}`, run, made: () => undefined };
   }
 
-  private commands(conditions: readonly Condition[]): Command[] {
+  conditions(balances: Record<string, BalanceView>): readonly Condition[] {
+    return Array.from({ length: this.random.below(3) }, (_, i) => this.condition(i + 1, balances));
+  }
+
+  private commands(): Command[] {
     const { drawer, random, transfers } = this;
     const size = random.chance(0.6) ? 1 : 2 + random.below(2);
-    const members = Array.from({ length: size }, (_, index) => {
+    const members = Array.from({ length: size }, () => {
       const changes = transfers.length > 0 && random.chance(0.4);
       const command = changes ? drawer.change(drawer.pick(transfers.slice(-5))) : drawer.transfer();
       // A hold that expires would make the two ledgers differ by chance.
       const timeoutMs = command.timeoutMs && 1_000_000;
-      return { ...command, timeoutMs, conditions: conditionsOfMember(conditions, index, size) };
+      return { ...command, timeoutMs };
     });
     return size === 1 && random.chance(0.8) ? members : linked(`of ${formatId(members[0]!.id)}`, ...members);
   }
@@ -180,6 +192,12 @@ test(`random requests (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-acr
     if (!(hasTwoCauses && isRefused(expected) && isRefused(answers))) {
       expect([text, answers]).toEqual([text, expected]);
       if (i % 3 === 0) expect([text, await run(four)]).toEqual([text, await run(one)]);
+      // A request that has used up its id gets the same response again, whatever the conditions of the retry are.
+      const repeated = i % 3 === 0 ? await run(one) : [];
+      if (repeated.some((answer) => answer.includes(' true '))) {
+        const other = requests.conditions(await one.balances());
+        expect([text, other, await run(four, other)]).toEqual([text, other, await run(one, other)]);
+      }
     }
     expect([text, await four.balances()]).toEqual([text, await one.balances()]);
     if (!isRefused(expected)) made();
@@ -189,6 +207,20 @@ test(`random requests (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-acr
   }
   expect([...results]).toEqual(expect.arrayContaining(['ok', 'condition_failed', 'insufficient_funds']));
 }, 120_000);
+
+test('a refund of holds that were posted together has its legs in the order of the holds', async () => {
+  const refunds = [];
+  for (const flows of [await Flows.with(1), await Flows.with(4)]) {
+    const from = [...'bda'].map((account) => ({ account }));
+    await flows.send({ id: 'held', amount: '30', from, to: [{ account: 'c' }], pending: true } as SendFields);
+    await flows.followUp('post', { id: 'posted', transaction: 'held', conditions: [] });
+    refunds.push(
+      answersOf(await flows.followUp('reverse', { id: 'back', transaction: 'held', amount: '1', conditions: [] })),
+    );
+  }
+  expect(refunds[0]).toHaveLength(4);
+  expect(refunds[1]).toEqual(refunds[0]);
+});
 
 describe('a send from accounts in two partitions', () => {
   const order = { amount: '15', from: [{ account: 'a' }, { account: 'b' }], to: [{ account: 'c' }] } as SendFields;

@@ -46,8 +46,25 @@ interface Plan {
   readonly refused?: TransferView;
 }
 
+/** Runs a split in the state machine if one partition can compute it, and otherwise across partitions. */
+export async function runInAnyPartitions(
+  services: FlowServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult> {
+  if (needsSeveralPartitions(services.ledger, request))
+    return runAcrossPartitions(services, request, isDryRun, context);
+  const result = await runSplit(services, request, isDryRun, context);
+  // The request may be a retry whose first attempt ran across partitions, because it had other conditions.
+  const isIdUsed = infoOf(result.outcome).name === 'exists_with_different_transfers';
+  return isIdUsed && services.ledger.partitionCount > 1
+    ? runAcrossPartitions(services, request, isDryRun, context)
+    : result;
+}
+
 /** Whether the payers are in several partitions, or their partition may be unable to check one of the conditions. */
-export function needsSeveralPartitions(ledger: Ledger, { order, conditions }: SplitRequest): boolean {
+function needsSeveralPartitions(ledger: Ledger, { order, conditions }: SplitRequest): boolean {
   if (ledger.partitionCount === 1) return false;
   const partitions = [...new Set(payersOf(order).map((name) => ledger.partitionOf(name)))];
   return partitions.length > 1 || !conditions.every((one) => canCheckAtStart(one, partitions, payeesOf(order), ledger));

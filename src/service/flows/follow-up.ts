@@ -10,8 +10,8 @@ import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { knownState } from '../ledger/submit-items';
-import { needsSeveralPartitions, runAcrossPartitions } from './cross-partition-split';
-import { type FlowResult, type FlowServices, refusedFlow, runSplit } from './run-flow';
+import { runAcrossPartitions, runInAnyPartitions } from './cross-partition-split';
+import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
 
@@ -62,7 +62,7 @@ export async function followUp(
   const split = { ...sharedFields, order, amount, ledger: '' };
   // Only the payee's partition knows how much of a cross-partition transfer can still be reversed.
   const reversesAcross = action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer);
-  const run = reversesAcross || needsSeveralPartitions(ledger, split) ? runAcrossPartitions : runSplit;
+  const run = reversesAcross ? runAcrossPartitions : runInAnyPartitions;
   return run(services, split, request.dry_run, context);
 }
 
@@ -108,10 +108,20 @@ function targetsOf(reader: LedgerReader, action: Action, { members }: Transactio
     const message = `The transaction has ${found.length} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;
     throw invalid('transaction', 'BATCH_TOO_LARGE', message);
   }
-  // Posts are sorted from oldest to newest, so that a new post does not change the positions that a retry relies on.
-  const sortKeyOf = ({ transfer }: TargetTransfer, key: 'timestamp' | 'offset'): number =>
-    transfer.kind === 'post' ? transfer[key] : -1;
-  return found.sort(
+  return inOrderOfPosting(found);
+}
+
+/**
+ * Sorts posts from oldest to newest, so that a new post does not change the positions that a retry relies on. The posts
+ * of one transaction keep the order of their legs, because each partition gives them a timestamp of its own.
+ */
+function inOrderOfPosting(targets: TargetTransfer[]): TargetTransfer[] {
+  const firstOfTransaction = new Map(targets.map(({ transfer }) => [transfer.group, transfer] as const).toReversed());
+  const sortKeyOf = ({ transfer }: TargetTransfer, key: 'timestamp' | 'offset'): number => {
+    if (transfer.kind !== 'post') return -1;
+    return (transfer.group === undefined ? transfer : (firstOfTransaction.get(transfer.group) ?? transfer))[key];
+  };
+  return targets.sort(
     (a, b) => sortKeyOf(a, 'timestamp') - sortKeyOf(b, 'timestamp') || sortKeyOf(a, 'offset') - sortKeyOf(b, 'offset'),
   );
 }

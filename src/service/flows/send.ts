@@ -15,8 +15,8 @@ import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';
-import { needsSeveralPartitions, runAcrossPartitions } from './cross-partition-split';
-import { type FlowResult, type FlowServices, runSplit } from './run-flow';
+import { runInAnyPartitions } from './cross-partition-split';
+import { type FlowResult, type FlowServices } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 
 /** The special amount that means "everything that the sources have available". */
@@ -40,8 +40,7 @@ export async function send(services: FlowServices, request: SendRequest, context
   const ledger = foundLedger ?? (await findLedger());
   const finalOrder = ledger === foundLedger ? initialOrder : orderOf(request, ledger);
   const split = splitOf(sharedFields, finalOrder, ledger?.code ?? request.ledger);
-  const run = needsSeveralPartitions(services.ledger, split) ? runAcrossPartitions : runSplit;
-  return run(services, split, request.dry_run, context);
+  return runInAnyPartitions(services, split, request.dry_run, context);
 }
 
 /**
