@@ -34,6 +34,8 @@ interface Part {
 /** Initial delay before postponed transfers are submitted again. It doubles with each attempt. */
 const MIN_RETRY_DELAY_MS = 2;
 const MAX_RETRY_DELAY_MS = 250;
+/** With this factor, even calls that are a microsecond apart get very different pauses. */
+const JITTER_PER_MS = 618.034;
 const NOT_WRITTEN_OUTCOME = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
 
 /** One call that writes to the ledger. */
@@ -263,8 +265,8 @@ export class LedgerWrite {
   private async pauseBetweenRounds(delayMs: number): Promise<boolean> {
     const { partitions } = this;
     // The length of the pause differs between callers, so that two transactions that block each other do not retry at
-    // the same moment.
-    const pauseMs = Math.ceil(delayMs * (1 + (this.deadline % 1)));
+    // the same moment. The clock serves as the source of randomness, because the simulator controls it.
+    const pauseMs = Math.ceil(delayMs * (1 + ((partitions.time.now() * JITTER_PER_MS) % 1)));
     if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) return false;
     // Wait until this node has applied the earlier rounds, because the routing of later rounds depends on them.
     await partitions.reach(this.positions, this.remainingMs());
