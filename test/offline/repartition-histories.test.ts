@@ -23,6 +23,7 @@ import { NodeFiles } from '../../src/platform/node-files';
 import { type BackupHeader } from '../../src/raft/backup';
 import { createLedger, linked, post, transfer, uuid } from '../ledger/ledger-under-test';
 import { histories } from '../ledger/random-histories';
+import { recordOverlappingRequests } from '../partitions/overlapping-requests';
 import { BatchChain } from '../support/batch-chain';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -119,6 +120,24 @@ test('a refused transfer whose payer was opened by its own transaction stays ref
   const history = [[createLedger('USD', { autoOpen: true, min: undefined })], linked('order-1', opens, refused)];
   for (const count of [1, 2, 3, 4]) await expect(divide(history, [count])).resolves.toBeUndefined();
 });
+
+test.each([1, 3])(
+  'accounts that overlapping transfers opened or abandoned stay the same in %i partitions',
+  async (count) => {
+    const seed = testSeed('LEDGER_SEED');
+    const logs = (await recordOverlappingRequests(seed)).map((entries) => {
+      const chain = new BatchChain();
+      return entries.map(([kind, [payload], records = 0]) => chain.next({ kind, payload, count: records }));
+    });
+    const told = `To repeat: LEDGER_SEED=${seed} npm test -- test/offline/repartition-histories`;
+    const failure = await repartitioned(logs, count).then(
+      () => undefined,
+      (error: Error) => `${error.stack}\n${told}`,
+    );
+    for (const open of opened.splice(0)) await open.close();
+    expect(failure).toBeUndefined();
+  },
+);
 
 test('random histories stay the same when they are repartitioned twice, and no transfer can be repeated', async () => {
   const seed = testSeed('LEDGER_SEED');

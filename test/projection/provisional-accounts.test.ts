@@ -1,14 +1,9 @@
 /** The rows of a partition whose log has overlapping cross-partition transfers that open accounts. */
-import { partitionOfKey } from '../../src/client';
-import { type Command } from '../../src/ledger/commands/commands';
 import { BatchKind } from '../../src/log/batch';
-import { encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { COMPARISON_SETUP_SQL } from '../../src/projection/compare/text';
 import { type Database } from '../../src/projection/database';
-import { adjust, createLedger, linked, pending, post, reversal, transfer, update } from '../ledger/ledger-under-test';
-import { InMemoryPartitions } from '../partitions/in-memory-partitions';
+import { type Entry, recordOverlappingRequests } from '../partitions/overlapping-requests';
 import { dumpRows } from '../support/projected-rows';
-import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { compared } from './compared';
 import { makeTestDatabase, type TestDatabase } from './databases';
@@ -18,62 +13,6 @@ import { CLUSTER, RunningProjector } from './running-projector';
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/provisional-accounts.test.ts`;
 const TIMEOUT_MS = 300_000;
-const ROUNDS = 12;
-
-type Entry = Parameters<History['append']>;
-
-/** Returns the commands of one request between the given accounts. */
-function drawRequest(random: SeededRandom, id: string, names: readonly string[], earlier: string[]): Command[] {
-  const pick = (from: readonly string[]): string => from[random.below(from.length)]!;
-  const payment = (suffix: string) => {
-    const amount = BigInt(1 + random.below(600));
-    return { id: id + suffix, from: pick(names), to: pick(names), amount, ledger: 'USD' };
-  };
-  const to = pick(earlier);
-  earlier.push(id);
-  const requests = [
-    () => [transfer(payment(''))],
-    () => [pending(payment(''))],
-    () => linked(`all ${id}`, transfer(payment('')), pending(payment('b')), transfer(payment('c'))),
-    () => [pick(['post', 'adjust']) === 'post' ? post({ id, to }) : adjust({ id, to, amount: 300n })],
-    () => [random.chance(0.5) ? reversal({ id, to, amount: 1n }) : update(pick(names), { closed: true })],
-  ];
-  return requests[random.below(requests.length)]!();
-}
-
-/**
- * Runs concurrent requests on two partitions, and returns the log of partition 0. The cluster begins under rules
- * version 3, and switches while a transfer is in flight.
- */
-async function recordLog(): Promise<Entry[]> {
-  const [random, partitions] = [new SeededRandom(SEED), new InMemoryPartitions(2, 3)];
-  const entries: Entry[] = [[BatchKind.Version, [encodeRulesVersion(3)]]];
-  const group = partitions.groups[0]!;
-  const commit = group['commit'].bind(group);
-  group['commit'] = (request) => {
-    const isSystem = request.kind === 'system';
-    entries.push([isSystem ? BatchKind.System : BatchKind.Records, [request.chunk], isSystem ? 0 : request.count]);
-    return commit(request);
-  };
-  await partitions.submit(createLedger('USD', { autoOpen: true, min: -500n, max: 400n }));
-  expect(['a', 'b'].map((name) => partitionOfKey(name, 2))).toEqual([0, 1]);
-  const held = partitions.holdBack(1, 'reserve_crossing');
-  const old = partitions.results(transfer({ id: 'old', from: 'a', to: 'b', amount: 7n, ledger: 'USD' }));
-  await held.arrived;
-  for (const each of partitions.groups) each.switchRules(4);
-  entries.push([BatchKind.Version, [encodeRulesVersion(4)]]);
-  held.release();
-  expect(await old).toEqual(['ok']);
-  const earlier = ['old'];
-  for (let round = 0; round < ROUNDS; round++) {
-    const names = ['a', 'b', ...[...'wxyz'].map((letter) => `${round}${letter}`)];
-    const requests = Array.from({ length: 6 }, (_, i) => drawRequest(random, `${round}.${i}`, names, earlier));
-    await Promise.all(requests.map((commands) => partitions.submit(...commands)));
-  }
-  partitions.stop();
-  expect(partitions.errors).toEqual([]);
-  return entries;
-}
 
 describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {
   let place: TestDatabase;
@@ -112,7 +51,8 @@ describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {
   }
 
   beforeAll(async () => {
-    [place, entries] = await Promise.all([makeTestDatabase('postgres'), recordLog()]);
+    place = await makeTestDatabase('postgres');
+    entries = (await recordOverlappingRequests(SEED))[0]!;
     const history = new History();
     const provisional = entries.flatMap((entry, i) => {
       history.append(...entry);
