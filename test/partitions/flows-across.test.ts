@@ -212,7 +212,7 @@ test('a refund of holds that were posted together has its legs in the order of t
   const refunds = [];
   for (const flows of [await Flows.with(1), await Flows.with(4)]) {
     const from = [...'bda'].map((account) => ({ account }));
-    await flows.send({ id: 'held', amount: '30', from, to: [{ account: 'c' }], pending: true } as SendFields);
+    await flows.send({ id: 'held', amount: '30', from, to: [{ account: 'c' }], pending: true });
     await flows.followUp('post', { id: 'posted', transaction: 'held', conditions: [] });
     refunds.push(
       answersOf(await flows.followUp('reverse', { id: 'back', transaction: 'held', amount: '1', conditions: [] })),
