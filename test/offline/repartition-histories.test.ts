@@ -125,7 +125,8 @@ test.each([1, 3])(
   'accounts that overlapping transfers opened or abandoned stay the same in %i partitions',
   async (count) => {
     const seed = testSeed('LEDGER_SEED');
-    const logs = (await recordOverlappingRequests(seed)).map((entries) => {
+    // Repartitioning refuses a log in which a payee was closed during a hold or transaction; see docs/partitions.md.
+    const logs = (await recordOverlappingRequests(seed, { closesAccounts: false })).map((entries) => {
       const chain = new BatchChain();
       return entries.map(([kind, [payload], records = 0]) => chain.next({ kind, payload, count: records }));
     });

@@ -36,7 +36,7 @@ function drawRequest(random: SeededRandom, id: string, names: readonly string[],
  * Runs concurrent requests on two partitions, and returns their logs. The cluster begins under rules
  * version 3, and switches while a transfer is in flight.
  */
-export async function recordOverlappingRequests(seed: number): Promise<Entry[][]> {
+export async function recordOverlappingRequests(seed: number, { closesAccounts = true } = {}): Promise<Entry[][]> {
   const [random, partitions] = [new SeededRandom(seed), new InMemoryPartitions(2, 3)];
   const logs = partitions.groups.map(logOf);
   await partitions.submit(createLedger('USD', { autoOpen: true, min: -500n, max: 400n }));
@@ -52,7 +52,8 @@ export async function recordOverlappingRequests(seed: number): Promise<Entry[][]
   for (let round = 0; round < ROUNDS; round++) {
     const names = ['a', 'b', ...[...'wxyz'].map((letter) => `${round}${letter}`)];
     const requests = Array.from({ length: 6 }, (_, i) => drawRequest(random, `${round}.${i}`, names, earlier));
-    await Promise.all(requests.map((commands) => partitions.submit(...commands)));
+    const allowed = requests.filter(([first]) => closesAccounts || first?.kind !== 'update_account');
+    await Promise.all(allowed.map((commands) => partitions.submit(...commands)));
   }
   await until('all transfers have finished', () =>
     partitions.groups.every(({ reader }) => reader.crossTransferStarts().length === 0),
