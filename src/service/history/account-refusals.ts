@@ -100,7 +100,10 @@ function placeOf(row: PastTransfer, query: PastTransfersQuery): ListCursor {
   return { time: query.by === 'posting' ? 0 : timeOf(row, query), offset: row.offset };
 }
 
-/** @param isStatement whether the list has all movements of the account. Only then has it balances by effective time */
+/**
+ * Adds the entry that shows the account's unchanged balance.
+ * @param isStatement whether the list has all movements of the account. By effective time, only such a list has balances
+ */
 async function withEntry(
   refusal: PastTransfer,
   query: PastTransfersQuery,
