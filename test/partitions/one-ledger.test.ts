@@ -8,7 +8,6 @@ import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { encodePackedRows } from '../support/record-bytes';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { type SplitRequest } from '../../src/ledger/commands/split-command';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
@@ -26,7 +25,7 @@ import {
   update,
   voids,
 } from '../ledger/ledger-under-test';
-import { recordsOf } from '../ledger/money-flows/flow-drawer';
+import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 import { InMemoryPartitions, nameOf } from './in-memory-partitions';
 
 let partitions: InMemoryPartitions;
@@ -607,16 +606,6 @@ describe('a transaction', () => {
     expect(await balances('d')).toEqual(['0/0/0']);
   });
 });
-
-function sendOf(from: string, to: string, amount: string): SplitRequest {
-  const parties = {
-    sources: [{ account: from, max: undefined }],
-    destinations: [{ account: to, amount, share: undefined }],
-  };
-  const order = { action: 'send', ...parties, isPending: false, timeoutMs: 0 } as const;
-  const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), labels: undefined, conditions: [] };
-  return { id: normaliseId('send')!, order, amount, effectiveTime: undefined, ...rest };
-}
 
 test('a version condition waits for a transfer in flight, which may leave the version as it was', async () => {
   await partitions.submit(update('b', { max: '100' }));

@@ -4,6 +4,7 @@ import { type Command } from '../../src/ledger/commands/commands';
 import { encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { BatchKind } from '../../src/log/batch';
 import { adjust, createLedger, linked, pending, post, reversal, transfer, update } from '../ledger/ledger-under-test';
+import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 import { until } from '../projection/until';
 import { SeededRandom } from '../support/seeded-random';
 import { type SingleNodePort } from '../support/single-node-port';
@@ -48,6 +49,7 @@ export async function recordOverlappingRequests(seed: number, { closesAccounts =
   for (const log of logs) log.push([BatchKind.Version, [encodeRulesVersion(4)]]);
   held.release();
   expect(await old).toEqual(['ok']);
+  expect(await partitions.results(...recordsOf(sendOf('a', 'b', '0.05')))).toEqual(['ok']);
   const earlier = ['old'];
   for (let round = 0; round < ROUNDS; round++) {
     const names = ['a', 'b', ...[...'wxyz'].map((letter) => `${round}${letter}`)];

@@ -17,7 +17,7 @@ const TIMEOUT_MS = 300_000;
 describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {
   let place: TestDatabase;
   let entries: Entry[];
-  /** Log lengths at which transfers are in flight. At the first, one that started under rules version 3 is. */
+  /** Log lengths with transfers in flight: one that started under rules version 3, a send, and random ones. */
   let cuts: number[];
 
   function historyOf(length: number): History {
@@ -60,7 +60,9 @@ describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {
     });
     expect(provisional.length).toBeGreaterThan(3);
     const switched = entries.findLastIndex(([kind]) => kind === BatchKind.Version) + 1;
-    cuts = [switched, ...[1, 2, 3].map((n) => provisional[Math.floor((provisional.length * n) / 4)]!)];
+    const sent = entries.findIndex(([, [chunk]]) => chunk!.includes('0.05')) + 1;
+    expect(historyOf(sent).state.reader.crossTransferStarts()).toHaveLength(1);
+    cuts = [switched, sent, ...[1, 2, 3].map((n) => provisional[Math.floor((provisional.length * n) / 4)]!)];
   }, TIMEOUT_MS);
   beforeEach(() => place.empty(), TIMEOUT_MS);
   afterAll(() => place.remove(), TIMEOUT_MS);
@@ -80,7 +82,7 @@ describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {
     TIMEOUT_MS,
   );
 
-  test.each([0, 2])(
+  test.each([0, 1, 3])(
     'are rolled back to a restore point at which transfers are in flight (cut %i)',
     async (cut) => {
       const [old, restored, clusterId] = [historyOf(entries.length), historyOf(cuts[cut]!), 'a'.repeat(32)];

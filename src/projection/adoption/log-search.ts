@@ -1,19 +1,19 @@
 import { type BatchHeader, readHeader } from '../../log/batch';
-import { type ProjectionSource } from '../source';
+import { type FetchedBatch, type ProjectionSource } from '../source';
 
 /** Random access to the committed entries of a log. The oldest entries may have been dropped. */
 export class LogSearch {
   constructor(private readonly source: ProjectionSource) {}
 
-  /** Reads the batch at `index`. Rejects if the entry is not committed or cannot be read. */
-  async batch(index: number): Promise<Buffer> {
+  /** Reads the batch at `index`, with its outcomes. Rejects if the entry is not committed or cannot be read. */
+  async entry(index: number): Promise<FetchedBatch> {
     const [first] = (await this.source.fetch(index, 1)).batches;
     if (!first) throw new Error(`Entry ${index} of this node's log is not committed yet.`);
-    return first.batch;
+    return first;
   }
 
   async header(index: number): Promise<BatchHeader> {
-    return readHeader(await this.batch(index));
+    return readHeader((await this.entry(index)).batch);
   }
 
   /** Returns the index of the last committed entry. The call takes as long as the source's long poll. */

@@ -5,8 +5,11 @@
 import { type BatchHeader, payloadOf, readHeader } from '../../log/batch';
 import { iterateChunks, RecordType } from '../../log/chunk';
 import { decodeCommand, encodeTransfer } from '../../ledger/commands/command-codec';
+import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { decidedRecord } from '../../ledger/splits/leg-records';
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { type FetchedBatch } from '../source';
 import { type LogSearch } from './log-search';
 
 /**
@@ -178,8 +181,8 @@ async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to
     [offset],
   );
   for (const { began } of rows) {
-    const batch = await log.batch(await log.first(to.index, ({ time }) => time >= Number(began)));
-    for (const { side, from, start, status, result, command } of sidesStartedIn(batch)) {
+    const entry = await log.entry(await log.first(to.index, ({ time }) => time >= Number(began)));
+    for (const { side, from, start, status, result, command } of sidesStartedIn(entry)) {
       await transaction.query(
         `UPDATE ledger.crossings
             SET status = $4, result = $5, command = decode($6::text, 'hex'), ended_at = NULL, ended_offset = NULL,
@@ -211,11 +214,12 @@ interface OpenSide {
   readonly command: Buffer;
 }
 
-function* sidesStartedIn(batch: Buffer): Generator<OpenSide, void, undefined> {
-  let offset = readHeader(batch).baseOffset;
+function* sidesStartedIn({ batch, outcomes }: FetchedBatch): Generator<OpenSide, void, undefined> {
+  const { baseOffset } = readHeader(batch);
+  let offset = baseOffset;
   for (const chunk of iterateChunks(payloadOf(batch))) {
     for (let i = 0; i < chunk.count && chunk.type === RecordType.Ledger && chunk.width === 0; i++) {
-      const step = decodeCommand(chunk.record(i));
+      const step = decodeCommand(decidedRecord(chunk, i, outcomes, (offset - baseOffset + i) * OUTCOME_ROW_BYTES));
       if (step?.kind !== 'start_crossing' && step?.kind !== 'reserve_crossing') continue;
       const [from, command] = [step.from, encodeTransfer(step.transfer)];
       yield step.kind === 'start_crossing'

@@ -41,6 +41,17 @@ export function recordsOf(request: SplitRequest): Command[] {
   }));
 }
 
+/** Returns a send with one leg. */
+export function sendOf(from: string, to: string, amount: string): SplitRequest {
+  const parties = {
+    sources: [{ account: from, max: undefined }],
+    destinations: [{ account: to, amount, share: undefined }],
+  };
+  const order = { action: 'send', ...parties, isPending: false, timeoutMs: 0 } as const;
+  const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), labels: undefined, conditions: [] };
+  return { id: idOf('send'), order, amount, effectiveTime: undefined, ...rest };
+}
+
 /** Draws random sends, follow-ups and changes of holds in a ledger with two decimal places. */
 export class FlowDrawer {
   private ids = 0;
