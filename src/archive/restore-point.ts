@@ -85,13 +85,18 @@ async function firstEntry(
   }
 }
 
-/** Shortens the restored logs until no kept entry depends on an entry that is left out of another partition's log. */
+/**
+ * Cuts the logs at the time `limit`, and shortens them further until no kept entry depends on an entry that is left out
+ * of another partition's log.
+ */
 export async function consistentEnds(
   partitions: readonly ArchivedGroup[],
-  latestEnds: readonly PartitionEnd[],
+  limit: number,
 ): Promise<readonly PartitionEnd[]> {
+  const latestEnds: PartitionEnd[] = [];
+  for (const partition of partitions) latestEnds.push(await findEndBeforeTime(partition, limit));
   if (partitions.length === 1) return latestEnds;
-  for (let ends = latestEnds; ;) {
+  for (let ends: readonly PartitionEnd[] = latestEnds; ;) {
     const logs: PartitionLog[] = [];
     for (const [partition, group] of partitions.entries()) logs.push(await lastDependents(group, partition, ends));
     const cut = consistentCut(logs);

@@ -20,6 +20,7 @@ import {
   timeText,
   type RestoreLimit,
 } from './restore-point';
+import { earliestUndecidedStart } from './undecided-transfers';
 
 /** The snapshot and the range of the log that are restored for one group. */
 export interface GroupPlan extends ArchivedGroup {
@@ -30,7 +31,10 @@ export interface GroupPlan extends ArchivedGroup {
   readonly warning: string | undefined;
 }
 
-export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]];
+export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]] & {
+  /** The log time at which the restore ends, if transfers in flight have moved it before the requested point. */
+  readonly earlierLimit: number | undefined;
+};
 
 /**
  * Returns the id of the requested cluster, or of the only cluster in the archive. Rejects with ArchiveError or
@@ -77,10 +81,9 @@ export async function planRestore(
   const first = await openGroup(0);
   const partitions = [first];
   while (partitions.length < first.head.partitions) partitions.push(await openGroup(partitions.length));
-  const limit = await timeLimit(partitions, until);
-  const latestEnds: PartitionEnd[] = [];
-  for (const partition of partitions) latestEnds.push(await findEndBeforeTime(partition, limit));
-  const ends = await consistentEnds(partitions, latestEnds);
+  const requestedLimit = await timeLimit(partitions, until);
+  const limit = await earliestUndecidedStart(partitions, requestedLimit);
+  const ends = await consistentEnds(partitions, limit);
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
   const streamGroups = new Set(streamGroupsOf(first.head, limit));
@@ -97,7 +100,7 @@ export async function planRestore(
     }
   }
   assertNoStreamIsLost(first.log, lostGroups, acceptedLoss);
-  return plan;
+  return Object.assign(plan, { earlierLimit: limit < requestedLimit ? limit : undefined });
 }
 
 /**

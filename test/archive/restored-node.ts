@@ -44,7 +44,8 @@ export async function withNode(
     const client = await LedgerClient.connect({ ...credentials, addresses: [rpc], timeoutMs: TIMEOUT_MS });
     await work(client, node).finally(() => client.close());
   } catch (error) {
-    throw new Error(`The test failed with this log of ${name}:\n${node.log(3_000)}`, { cause: error });
+    // The cause comes first, because a long report may be truncated.
+    throw new Error(`${String(error).slice(0, 1_000)}\nThe log of ${name}:\n${node.log(3_000)}`, { cause: error });
   } finally {
     await node.stop();
   }

@@ -38,6 +38,8 @@ export interface ArchiveRestore {
   readonly restored: RestoreResult;
   readonly oldClusterId: string;
   readonly groups: readonly RestoredGroup[];
+  /** The time at which the restore ends, if that is earlier than `--until`. */
+  readonly movedBackTo: string | undefined;
   /** A human-readable summary of the restore. */
   readonly lines: readonly string[];
 }
@@ -64,7 +66,10 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
     });
     const groups = plan.map(restoredGroup);
     const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];
-    return { restored, oldClusterId, groups, lines };
+    const movedBackTo = plan.earlierLimit === undefined ? undefined : timeText(plan.earlierLimit);
+    if (movedBackTo !== undefined)
+      lines.push(`The restore point was moved back to ${movedBackTo} to leave out the transfers that were in flight.`);
+    return { restored, oldClusterId, groups, movedBackTo, lines };
   });
 }
 
