@@ -12,6 +12,7 @@ interface FirstLedgerOptions {
   readonly dev: boolean;
   /** How long the cluster remembers ids, in milliseconds. Undefined means forever. */
   readonly dedupAge?: number | undefined;
+  readonly clusterId?: string;
   readonly placementKeys?: boolean;
   readonly partitions?: number | undefined;
   readonly partitionReplicas?: '3' | 'all' | undefined;
@@ -28,7 +29,7 @@ const RETRY_MS = 50;
  */
 export async function createFirstLedger(
   group: GroupRuntime,
-  { dev, dedupAge, placementKeys = false, partitions = 1, partitionReplicas }: FirstLedgerOptions,
+  { dev, dedupAge, clusterId, placementKeys = false, partitions = 1, partitionReplicas }: FirstLedgerOptions,
   events: EventLog,
 ): Promise<void> {
   const createUsdCommand = encodeCommand({
@@ -50,7 +51,7 @@ export async function createFirstLedger(
   // Even the default is written, because that tells every node that the ledger has no ids without a claim.
   const replicas = hasLimitedReplicas ? REPLICAS : ON_ALL_NODES;
   const replicationCommands =
-    hasLimitedReplicas || partitions > 1 ? [encodeCommand({ kind: 'set_replication', replicas })] : [];
+    hasLimitedReplicas || partitions > 1 ? [encodeCommand({ kind: 'set_replication', replicas, clusterId })] : [];
   const records = [...dedupCommands, ...placementCommands, ...replicationCommands, createUsdCommand];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;

@@ -35,9 +35,9 @@ export class InFlightReader {
     return this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
   }
 
-  /** Whether the ledger has claimed ids from its start. Only partition 0 knows this. */
-  get hasOnlyClaimedIds(): boolean {
-    return hasOnlyClaimedIds(this.tables);
+  /** Whether the cluster has the claims of all its ids. Only partition 0 knows this. */
+  hasOnlyClaimedIds(clusterId: string): boolean {
+    return hasOnlyClaimedIds(this.tables, clusterId);
   }
 
   /**

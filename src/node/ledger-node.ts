@@ -513,7 +513,8 @@ export class LedgerNode {
       addresses.refresh(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
     // Creating the ledger needs the other bootstrap members, whose addresses may have changed.
     const stopAddressRefresh = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, refreshAddresses);
-    const ledgerCreation = createFirstLedger(group, this.config, this.events).finally(stopAddressRefresh);
+    const options = { ...this.config, clusterId: data.clusterId };
+    const ledgerCreation = createFirstLedger(group, options, this.events).finally(stopAddressRefresh);
     const { configuration, lastIndex } = group.replica.status();
     if (configuration.voters.length === 1 || lastIndex === 0) return ledgerCreation;
     // On later starts, don't wait: the node can serve stale reads while the other members are down.

@@ -65,7 +65,7 @@ export class IdClaims {
 
   /**
    * Resolves to whether all partitions support claims. This method also brings this node's replicas up to date. Only
-   * the replicas show the ids that were used without a claim (under older rules or by `repartition`). The replicas are
+   * the replicas show the ids that have no claim (after an upgrade, a restore or `repartition`). The replicas are
    * updated before every write until claims are supported. After that, no update is needed.
    */
   async prepare(remainingMs: () => number): Promise<boolean> {

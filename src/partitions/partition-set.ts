@@ -61,11 +61,9 @@ export class PartitionSet {
     return this.source.holdsAll !== false;
   }
 
-  /**
-   * Whether it is known that this ledger has always claimed an id before using the id outside the id's home partition.
-   */
+  /** Whether it is known that every id that is used outside its home partition has a claim. */
   get hasOnlyClaimedIds(): boolean {
-    return this.source.reader(0).inFlight.hasOnlyClaimedIds;
+    return this.source.reader(0).inFlight.hasOnlyClaimedIds(this.source.clusterId);
   }
 
   get count(): number {

@@ -1984,10 +1984,12 @@ export interface SetDedupAgeOut {
 
 export interface SetReplication {
   replicas: number;
+  cluster_id: string;
 }
 
 export interface SetReplicationOut {
   replicas?: number;
+  cluster_id?: string;
 }
 
 export interface SettleCrossing<N = string> {

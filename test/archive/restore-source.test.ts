@@ -22,7 +22,7 @@ import { type RestoreLimit } from '../../src/archive/restore-point';
 import { type ArchiveRestoreOptions, restoreFromArchive } from '../../src/cli/offline/archive-restore';
 import { printArchiveCheck } from '../../src/cli/offline/archive-verify';
 import { Printer } from '../../src/cli/offline/printer';
-import { type LedgerClient, partitionOfKey } from '../../src/client';
+import { type LedgerClient, partitionOfKey, uuidForPartition } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
 import { restore } from '../../src/offline/restore';
 import { NodeFiles } from '../../src/platform/node-files';
@@ -32,6 +32,8 @@ import { NodesInProcess } from '../node/node-in-process';
 const NAMES = Array.from({ length: 20 }, (_, i) => `account-${i}`);
 const [PAYER = '', PAYEE = ''] = [0, 1].map((partition) => NAMES.find((name) => partitionOfKey(name, 2) === partition));
 const PAYMENTS = 300;
+/** Partition 1 uses this id, so it has to claim the id from partition 0. */
+const CLAIMED = { id: uuidForPartition(0), debitAccount: 'b', creditAccount: 'd', amount: '1' };
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 const [live, lagging] = [mkdtempSync(join(folder, 'live-')), mkdtempSync(join(folder, 'lagging-'))];
@@ -70,8 +72,8 @@ beforeAll(async () => {
     }
   };
   try {
-    const accounts = [PAYER, PAYEE].map((name) => ({ name, ledger: 'USD', minBalance: null }));
-    expect(await client.openAccounts(accounts)).toMatchObject([{ result: 'ok' }, { result: 'ok' }]);
+    const accounts = [PAYER, PAYEE, 'b', 'd'].map((name) => ({ name, ledger: 'USD', minBalance: null }));
+    expect(await client.openAccounts(accounts)).toMatchObject(accounts.map(() => ({ result: 'ok' })));
     for (const name of ['kept', 'deleted']) {
       await client.createStream(name);
       await client.stream(name).produce(name);
@@ -92,6 +94,7 @@ beforeAll(async () => {
     await untilArchived();
     const lagsBehind = join(clusterId, '0');
     cpSync(join(live, lagsBehind, 'head'), join(folder, 'head'));
+    expect((await client.transfer(CLAIMED)).result).toBe('ok');
     for (const round of [2, 3]) {
       await pay(client, round);
       await untilArchived();
@@ -151,6 +154,14 @@ test("credits are left out if the payer's partition was not archived that far", 
   await expect(planRestore(await open(lagging), clusterId, { time: stoppedAt })).rejects.toThrow(
     'Partition 0 is archived only until',
   );
+}, 600_000);
+
+test('an id is not paid again if its transfer was archived and its claim was not', async () => {
+  await withRestored(lagging, undefined, async (client) => {
+    const { result } = await client.transfer({ ...CLAIMED, debitAccount: PAYER });
+    expect(result).toBe('exists_with_different_debit_account');
+    expect(await client.transfer(CLAIMED)).toMatchObject({ result: 'ok', replayed: true });
+  });
 }, 600_000);
 
 test('a stream that was created just before the restore point is restored empty', async () => {

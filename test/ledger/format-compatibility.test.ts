@@ -65,7 +65,10 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     expect(reader.replication()).toEqual({ replicas: 3, isFromStart: true });
   },
   'claimed-ids': ({ reader }) => {
-    expect([reader.replication(), reader.inFlight.hasOnlyClaimedIds]).toEqual([undefined, true]);
+    expect([reader.replication(), reader.inFlight.hasOnlyClaimedIds('a'.repeat(32))]).toEqual([undefined, false]);
+  },
+  'claiming-cluster': ({ reader }) => {
+    expect(['a', 'b'].map((digit) => reader.inFlight.hasOnlyClaimedIds(digit.repeat(32)))).toEqual([true, false]);
   },
   'deferred-conditions': ({ reader }) => {
     const resultOf = (text: string) => reader.transferById({ kind: 'text', text })?.result;

@@ -106,8 +106,12 @@ describe('a cluster of one', () => {
   test('sets the id age limit with that record, if one is configured', async () => {
     const other = OneNode.folder();
     const bounded = await OneNode.open(other);
-    await createFirstLedger(bounded.group, { dev: false, dedupAge: 60_000, partitions: 4 }, bounded.events);
-    expect(bounded.group.machine.reader.inFlight.hasOnlyClaimedIds).toBe(true);
+    await createFirstLedger(
+      bounded.group,
+      { dev: false, dedupAge: 60_000, partitions: 4, clusterId: 'own' },
+      bounded.events,
+    );
+    expect(bounded.group.machine.reader.inFlight.hasOnlyClaimedIds('own')).toBe(true);
     expect(bounded.service.ledger.reader.dedupAgeMs()).toBe(60_000);
     expect(bounded.service.ledger.position().offset).toBe(-1);
     // A node that restarts before it has read its log may submit the setting again, with a different value. That must

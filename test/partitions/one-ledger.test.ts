@@ -78,11 +78,12 @@ describe('an id', () => {
     async (isNew) => {
       partitions.stop();
       partitions = new InMemoryPartitions(4);
-      const setting = encodeCommand({ kind: 'set_replication', replicas: 0 });
+      const { clusterId } = partitions.groups[0]!.info;
+      const setting = encodeCommand({ kind: 'set_replication', replicas: 0, clusterId });
       const commands = [setting, encodeCommand(createLedger('USD', { autoOpen: true, min: undefined }))];
       const chunk = encodeValues(1, isNew ? commands : commands.toReversed());
       await partitions.groups[0]!.submit({ type: 1, kind: 'system', chunk, count: 2, subject: '' }, 60_000);
-      expect(partitions.groups[0]!.reader.inFlight.hasOnlyClaimedIds).toBe(isNew);
+      expect(partitions.groups[0]!.reader.inFlight.hasOnlyClaimedIds(clusterId)).toBe(isNew);
       const id = uuidForPartition(0);
       expect(await partitions.results(pay(id, 'd', 'h', '1', 'USD'))).toEqual(['ok']);
       expect(await partitions.results(pay(id, 'a', 'e', '1', 'USD'))).toEqual(['exists_with_different_debit_account']);

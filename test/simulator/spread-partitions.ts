@@ -11,8 +11,8 @@ const DEADLINE_MS = 1_000;
 const PAUSE_MS = 100;
 
 /** Repeats the command until it is accepted, which needs the newest rules. Resolves to false if it never is. */
-export async function setReplication({ nodes, requests }: Simulation, replicas: number): Promise<boolean> {
-  const chunk = encodeValues(RecordType.Ledger, [encodeCommand({ kind: 'set_replication', replicas })]);
+export async function setReplication({ nodes, requests, clusterId }: Simulation, replicas: number): Promise<boolean> {
+  const chunk = encodeValues(RecordType.Ledger, [encodeCommand({ kind: 'set_replication', replicas, clusterId })]);
   const request = { type: 1, kind: 'system', chunk, count: 1, subject: '' } as const;
   for (let i = 0; i < ATTEMPTS; i++) {
     const attempt = await requests.attempt(nodes[i % nodes.length]!, DEADLINE_MS, ({ writes }) =>

@@ -131,10 +131,12 @@ function chartOf(data: ChartData | undefined): StoredChart | undefined {
 class QueryInFlightView implements InFlightView {
   private cachedTable: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;
 
-  /** Only partition 0 knows this, and that partition is never on another node. */
-  readonly hasOnlyClaimedIds = false;
-
   constructor(private readonly source: AnswerSource) {}
+
+  /** Only partition 0 knows this, and that partition is never on another node. */
+  hasOnlyClaimedIds(): boolean {
+    return false;
+  }
 
   get supportsClaims(): boolean {
     return this.source.rulesVersion() >= PARTITION_GUARANTEES_VERSION;

@@ -232,6 +232,8 @@ export interface SetReplicationCommand {
   readonly kind: 'set_replication';
   /** 0 for all nodes. */
   readonly replicas: number;
+  /** The id of the cluster, if the command is part of its bootstrap. */
+  readonly clusterId?: string | undefined;
 }
 
 export type CatalogCommand =

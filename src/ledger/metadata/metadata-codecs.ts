@@ -46,5 +46,12 @@ export const METADATA_CODECS = [
   commandCodec('report_webhook', 26, { name: text(1), state: uint(2), reason: text(3) }),
   commandCodec('rotate_webhook_secret', 27, { name: text(1), secret: blob(2), overlapMs: safeUint(3) }),
   commandCodec('delete_consumer', 28, { consumer: text(1), stream: text(2) }),
-  commandCodec('set_replication', 110, { replicas: uint(1) }),
+  commandCodec('set_replication', 110, {
+    replicas: uint(1),
+    clusterId: convertedField(
+      text(2),
+      (id) => id ?? '',
+      (stored) => stored || undefined,
+    ),
+  }),
 ];

@@ -30,21 +30,21 @@ export function replicationOf({ notes }: Tables): Replication | undefined {
 }
 
 /**
- * Whether every id was claimed before it was used outside its home partition. This is known if the replication was set
- * before the first ledger was created, because the rules that have this setting have claims too.
+ * Whether every id that is used outside its home partition has a claim. This is known if the replication was set before
+ * the first ledger was created, because the rules that have this setting have claims too. It holds only in the cluster
+ * that made the setting. A restored cluster, which has another id, may have kept a transfer and lost its claim, because
+ * the two are in different logs.
  */
-export function hasOnlyClaimedIds(tables: Tables): boolean {
-  return (
-    replicationOf(tables)?.isFromStart === true ||
-    tables.notes.find(NoteKind.ONLY_CLAIMED_IDS, noteKey(0)) !== undefined
-  );
+export function hasOnlyClaimedIds({ notes }: Tables, clusterId: string): boolean {
+  return notes.find(NoteKind.ONLY_CLAIMED_IDS, noteKey(0))?.toString() === clusterId;
 }
 
-export function setReplication({ replicas }: SetReplicationCommand, tables: Tables): MetadataDecision {
+export function setReplication({ replicas, clusterId = '' }: SetReplicationCommand, tables: Tables): MetadataDecision {
   if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) return MetadataResult.MALFORMED;
   const previous = replicationOf(tables);
-  if (replicas === ON_ALL_NODES && tables.ledgers.count === 0 && !hasOnlyClaimedIds(tables))
-    tables.notes.add(NoteKind.ONLY_CLAIMED_IDS, noteKey(0), new Uint8Array(0));
+  const isNewCluster = tables.ledgers.count === 0 && !tables.notes.find(NoteKind.ONLY_CLAIMED_IDS, noteKey(0));
+  if (isNewCluster && (replicas === ON_ALL_NODES || clusterId !== ''))
+    tables.notes.add(NoteKind.ONLY_CLAIMED_IDS, noteKey(0), Buffer.from(clusterId));
   if (replicas !== (previous?.replicas ?? ON_ALL_NODES)) {
     const isFromStart = previous?.isFromStart ?? tables.ledgers.count === 0;
     tables.notes.add(NoteKind.REPLICATION, noteKey(0), Uint8Array.of(replicas, isFromStart ? 1 : 0));

@@ -17,7 +17,7 @@ export const NoteKind = {
   TRANSACTION_MEMBER: 5,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
-  /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is empty. */
+  /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
   ONLY_CLAIMED_IDS: 21,
   /**
    * The permanent refusal of a cross-partition transaction, stored in the partition that decided the transaction. The
