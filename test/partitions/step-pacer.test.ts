@@ -66,3 +66,29 @@ test('steps stop waiting when a batch is overdue, and report the failure of thei
   void pacer.writeSteps(write('step'));
   expect(written).toEqual(['step']);
 });
+
+test('steps rarely wait if the next batch depends on them, and wait again once it does not', async () => {
+  await batchesEvery(10);
+  let delayedRounds = 0;
+  for (let round = 0; round < 200; round++) {
+    void pacer.writeNow(write('batch'), true);
+    await jest.advanceTimersByTimeAsync(2);
+    void pacer.writeSteps(write('step'));
+    if (written.at(-1) !== 'step') delayedRounds++;
+    await jest.runAllTimersAsync();
+  }
+  expect(delayedRounds).toBe(5);
+  for (let i = 0; i < 9; i++) await batchesEvery(10);
+  void pacer.writeSteps(write('step'));
+  expect(written).toEqual([]);
+});
+
+test('steps keep waiting if only some batches are overdue', async () => {
+  await batchesEvery(10);
+  for (let round = 0; round < 30; round++) {
+    void pacer.writeNow(write('batch'), true);
+    void pacer.writeSteps(write('step'));
+    expect(written.at(-1)).toBe('batch');
+    await jest.advanceTimersByTimeAsync(round % 3 === 0 ? 30 : 5);
+  }
+});
