@@ -825,11 +825,15 @@ export function decodeDecision(bytes: Uint8Array, start: number, end: number): D
   const { reader } = scratch;
   const command: Writable<DecideCrossTransferCommand> = {
     kind: 'decide_crossing',
-    start: 0,
-    result: ResultCode.OK,
+    // NaN makes V8 store these fields as doubles from the beginning. If that happened only after this function was
+    // optimized, the function would keep creating commands with a deprecated hidden class, and V8 would convert each one.
+    start: Number.NaN,
+    result: Number.NaN,
     finishes: undefined,
     countsOnce: undefined,
   };
+  command.start = 0;
+  command.result = ResultCode.OK;
   reader.reset(bytes, start, end);
   while (reader.next()) {
     const { field, type, value } = reader;

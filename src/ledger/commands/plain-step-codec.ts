@@ -26,6 +26,24 @@ export function decodePlainStart(
   return { kind: 'start_crossing', transfer: copyOf(bytes, range.start, range.start + range.length), from, to };
 }
 
+/**
+ * These commands have a hidden class of their own, in which offsets are doubles from the beginning. `decodeDecision`
+ * explains why.
+ */
+class PlainReservation {
+  readonly kind = 'reserve_crossing';
+  readonly settles = true;
+  from!: number;
+  start = Number.NaN;
+  oldest = Number.NaN;
+  to!: number;
+  transfer!: Buffer;
+  ledger!: string;
+  scale!: number;
+  amount!: bigint;
+  subject!: string;
+}
+
 /** The result refers to `bytes`, which must not change while the result is in use. */
 export function decodePlainReservation(
   bytes: Buffer,
@@ -33,17 +51,18 @@ export function decodePlainReservation(
   end: number,
 ): Encoded<ReserveCrossTransferCommand> | undefined {
   reader.reset(bytes, at, end);
-  const from = reader.number(1);
-  const start = reader.number(2);
-  const oldest = reader.number(3);
-  const to = reader.number(4);
+  const command = new PlainReservation();
+  command.from = reader.number(1);
+  command.start = reader.number(2);
+  command.oldest = reader.number(3);
+  command.to = reader.number(4);
   if (!reader.range(5, ranges.transfer)) return undefined;
-  const ledger = reader.text(6) ?? '';
-  const scale = reader.number(7);
+  command.ledger = reader.text(6) ?? '';
+  command.scale = reader.number(7);
   if (!reader.range(8, ranges.amount) || ranges.amount.length !== AMOUNT_BYTES) return undefined;
-  const subject = reader.text(9) ?? '';
+  command.subject = reader.text(9) ?? '';
   if (reader.number(10) === 0 || !reader.isAtEnd) return undefined;
-  const transfer = bytes.subarray(ranges.transfer.start, ranges.transfer.start + ranges.transfer.length);
-  const amount = u128FromBytes(bytes, ranges.amount.start);
-  return { kind: 'reserve_crossing', from, start, oldest, to, transfer, ledger, scale, amount, subject, settles: true };
+  command.transfer = bytes.subarray(ranges.transfer.start, ranges.transfer.start + ranges.transfer.length);
+  command.amount = u128FromBytes(bytes, ranges.amount.start);
+  return command;
 }
