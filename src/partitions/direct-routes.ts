@@ -46,6 +46,8 @@ export class DirectRoutes {
    * fingerprint may be reusing the id, and would then have to wait until the earlier transfer has ended.
    */
   private readonly fingerprints = new Set<number>();
+  /** Consecutive local transfers of one partition that are not copied yet, because one copy for all is much cheaper. */
+  private readonly uncopied = { partition: -1, start: 0, end: 0 };
 
   private constructor(
     private readonly records: Buffer,
@@ -63,6 +65,7 @@ export class DirectRoutes {
       if (!routes.add(at, end)) return undefined;
       at = end;
     }
+    routes.copyLocalTransfers();
     return routes;
   }
 
@@ -94,7 +97,7 @@ export class DirectRoutes {
 
   /** Adds the record whose length prefix is at `at`. Returns false if the record has no direct route. */
   private add(at: number, end: number): boolean {
-    const { records } = this;
+    const { records, uncopied } = this;
     const { range, reader, fields } = scratch;
     range.find(records, at + LENGTH_BYTES, end);
     if (!decodeTransfer(reader, fields, records, range.start, range.end) || !isSimple(fields)) return false;
@@ -103,14 +106,23 @@ export class DirectRoutes {
     const fingerprint = (word(fields.id.words, 3) & 0x3fff_ffff) ^ (word(fields.id.words, 2) >>> 2);
     if (from !== this.homeOfIdAt(range.start + ID_AT) || to < 0 || this.fingerprints.has(fingerprint)) return false;
     const part = (this.partsByPartition[from] ??= this.newPart(from));
-    if (from === to) part.records.rawRange(records, at, end - at);
-    else {
+    if (from !== to || from !== uncopied.partition) this.copyLocalTransfers();
+    uncopied.partition = from;
+    uncopied.end = end;
+    if (from !== to) {
+      uncopied.start = end;
       this.fingerprints.add(fingerprint);
       writeEncodedStart(part.records, records.subarray(range.start, range.end), from, to);
       part.crossTransfers.push(crossTransferOf(fields, part.callIndexes.length));
     }
     part.callIndexes.push(this.idPositions.push(range.start + ID_AT) - 1);
     return true;
+  }
+
+  private copyLocalTransfers(): void {
+    const { partition, start, end } = this.uncopied;
+    if (end > start) this.partsByPartition[partition]?.records.rawRange(this.records, start, end - start);
+    this.uncopied.start = end;
   }
 
   private newPart(partition: number): DirectPart {
