@@ -119,7 +119,7 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .action(actionFor(largeState));
   program
     .command('partitions')
-    .description('what partitions cost, compared with one partition on three nodes; takes about five minutes')
+    .description('what partitions cost, compared with one partition on three nodes; takes about ten minutes')
     .option('--partitions <n>', 'partitions on three nodes', '4')
     .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '9')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')

@@ -28,9 +28,15 @@ const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
  * number, each of nine leaders has about as many as the single leader has in the other comparisons.
  */
 const WIDE_IN_FLIGHT = [2 * IN_FLIGHT, 8 * IN_FLIGHT];
+/**
+ * The larger cluster's rounds are this many times as long. Its transfers are in flight for up to a second, so a short
+ * round would mostly measure the small batches at the start and the end of the load.
+ */
+const WIDE_ROUND_FACTOR = 3;
 const LOCAL_ALONE: Mix = { crossShare: 0, inFlight: 1 };
 const CROSS_ALONE: Mix = { crossShare: 1, inFlight: 1 };
 
+type Load = readonly [cluster: PartitionedCluster, mix: Mix, roundFactor?: number];
 type Results = readonly MixResult[];
 
 /** Rows of the two tables. */
@@ -121,7 +127,7 @@ async function compareWide(one: PartitionedCluster, options: PartitionCostOption
   const mixes = WIDE_IN_FLIGHT.map((inFlight) => ({ ...FEW_CROSS, inFlight }));
   const results = await PartitionedCluster.use(shapeOf(wideNodes, wideNodes, true), (cluster) =>
     alternate(
-      mixes.flatMap((mix) => [[one, mix] as const, [cluster, mix] as const]),
+      mixes.flatMap((mix) => [[one, mix] as const, [cluster, mix, WIDE_ROUND_FACTOR] as const]),
       options,
     ),
   );
@@ -140,12 +146,12 @@ async function compareWide(one: PartitionedCluster, options: PartitionCostOption
   return { measured: pairs.flatMap((pair) => pair.measured), ratios: pairs.flatMap((pair) => pair.ratios) };
 }
 
-async function alternate(loads: readonly (readonly [PartitionedCluster, Mix])[], rounds: Rounds): Promise<Results[]> {
+async function alternate(loads: readonly Load[], rounds: Rounds): Promise<Results[]> {
   for (const [cluster, mix] of loads) await warmUp(cluster, mix, rounds);
   const runs = loads.map(
-    ([cluster, mix]) =>
+    ([cluster, mix, roundFactor = 1]) =>
       (seconds: number) =>
-        cluster.run(mix, seconds, rounds.signal),
+        cluster.run(mix, roundFactor * seconds, rounds.signal),
   );
   return runAlternating(runs, rounds);
 }
