@@ -262,7 +262,7 @@ class Drill {
     for (const cleanup of this.cleanups.splice(0).reverse()) await cleanup();
   }
 
-  /** With several partitions, the second time is one at which a transfer between two of them is in flight. */
+  /** With several partitions, transfers are in flight at both times, so both restores have to move back. */
   private async batchTimes(): Promise<Pick<Past, 'importedAt' | 'amidPayments'>> {
     const micros = (time: string): string => `round(extract(epoch FROM ${time}) * 1000000)::bigint`;
     const sql = `SELECT (SELECT ${micros('min(time)')} FROM ledger.transfers WHERE id LIKE 'bad %') AS imported,
