@@ -48,7 +48,7 @@ beforeAll(async () => {
       const [outcomes] = await Promise.all([request(client), request(client)]);
       expect(new Set(outcomes.map(({ result }) => result))).toEqual(new Set(['ok']));
       const timestamp = Math.max(...outcomes.map((outcome) => outcome.timestamp));
-      past.set(name, { before, after: await balances(client), timestamp, offset: outcomes[0]!.offset! });
+      past.set(name, { before, after: await balances(client), timestamp, offset: outcomes[0]!.offset });
     }
     await nodes.stop('old');
   } finally {
