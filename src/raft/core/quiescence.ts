@@ -1,4 +1,4 @@
-import { isJoint } from './membership/configuration';
+import { isJoint, isVoter } from './membership/configuration';
 import type { Heartbeat } from './messages';
 import type { Progress } from './progress';
 import { voteResult } from './membership/quorum';
@@ -49,14 +49,14 @@ export function acceptQuiesceRequest(r: RaftState, m: Heartbeat): boolean {
   return r.quiescent;
 }
 
-/** Ends quiescence, so that ticks count again. A leader sends heartbeats on the next tick. */
+/** Ends quiescence, so that ticks count again. A leader sends the voters heartbeats on the next tick. */
 export function wake(r: RaftState): void {
   if (!r.quiescent) return;
   r.quiescent = false;
   r.electionElapsed = 0;
-  r.heartbeatElapsed = r.options.heartbeatTicks;
-  for (const peer of r.progress.values()) {
+  for (const [id, peer] of r.progress) {
     peer.quiescent = false;
+    if (isVoter(r.configuration, id)) peer.heartbeatElapsed = r.options.heartbeatTicks;
     // Quiescent peers send nothing, so their silence must not fail the next quorum check.
     if (peer.recentActive) peer.heardThisPeriod = true;
   }

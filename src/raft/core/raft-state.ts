@@ -47,7 +47,6 @@ export class RaftState {
   electionTimeout = 0;
   /** Ticks that this node's disk took to persist the latest vote. The other nodes' disks may be just as slow. */
   votingTicks = 0;
-  heartbeatElapsed = 0;
   /** While this is true, ticks are ignored until the next `wake`; see quiescence.ts. */
   quiescent = false;
   /**

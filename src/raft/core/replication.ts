@@ -1,4 +1,5 @@
 import { invariant } from './errors';
+import { postponeHeartbeat } from './heartbeat';
 import type { Progress } from './progress';
 import type { RaftState } from './raft-state';
 import type { Entry, NodeId } from './types';
@@ -171,6 +172,7 @@ function sendAppend(r: RaftState, to: NodeId, peer: Progress, prevTerm: number, 
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.length;
   peer.sent(prevIndex + entries.length, bytes, entries.length, commit);
+  postponeHeartbeat(r, peer);
   // An announcement is due only after the next commit, so later entries may be deferred only behind an uncommitted one.
   const last = entries.at(-1);
   peer.isDeferred =

@@ -70,7 +70,6 @@ export function becomeLeader(r: RaftState): void {
   r.exitedLeader = NO_NODE;
   r.votes.clear();
   r.electionElapsed = 0;
-  r.heartbeatElapsed = 0;
   r.idleTicks = r.options.quiescence?.afterTicks ?? 0;
   r.uncommitted.reset(r.log.lastIndex);
   invariant(memberIds(r.configuration).length > 0, () => `Node ${r.id} cannot lead an empty configuration.`);

@@ -1,4 +1,4 @@
-import { broadcastHeartbeat } from './heartbeat';
+import { tickHeartbeats } from './heartbeat';
 import { campaign, mayCampaign } from './election';
 import { voteResult } from './membership/quorum';
 import type { RaftState } from './raft-state';
@@ -27,7 +27,6 @@ export function tickElection(r: RaftState): void {
 
 export function tickLeader(r: RaftState): void {
   r.electionElapsed += 1;
-  r.heartbeatElapsed += 1;
   r.idleTicks += 1;
   tickLeadershipTransfer(r);
   if (r.electionElapsed >= r.minElectionTicks) {
@@ -38,8 +37,7 @@ export function tickLeader(r: RaftState): void {
     }
   }
   repeatRequests(r);
-  if (r.heartbeatElapsed < r.options.heartbeatTicks) return;
-  broadcastHeartbeat(r);
+  tickHeartbeats(r);
   // The leader may have no reachable followers, in which case no heartbeat response would trigger this check.
   quiesceIfFollowersAreQuiescent(r);
 }

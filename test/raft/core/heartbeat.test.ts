@@ -1,0 +1,73 @@
+import { configuration, id } from './memory-log';
+import { Solo } from './solo';
+
+/** Returns the leader of three voters and of the learner 4. A heartbeat is due every two ticks. */
+function leader(): Solo {
+  const solo = new Solo([1, 2, 3], {
+    snapshotMeta: { index: 0, term: 0, configuration: configuration([1, 2, 3], [4]) },
+    maxInflightMessages: 100,
+    waitsToAnnounce: true,
+  });
+  solo.lead();
+  solo.hearAccept(4, solo.log.lastIndex);
+  solo.forget();
+  return solo;
+}
+
+function writeInEveryTick(solo: Solo, ticks: number): void {
+  for (let i = 0; i < ticks; i++) {
+    solo.propose('x'.repeat(5_000));
+    solo.tick();
+  }
+}
+
+function read(solo: Solo): void {
+  solo.core.readIndex(7);
+  solo.turn();
+}
+
+const recipients = (solo: Solo): string[] => solo.sent('heartbeat').map(({ to }) => to);
+
+test('appends replace heartbeats, which resume one interval after the last append', () => {
+  const solo = leader();
+  writeInEveryTick(solo, 6);
+  expect(recipients(solo)).toEqual([]);
+  solo.tick();
+  expect(recipients(solo)).toEqual([2, 3, 4].map(id));
+});
+
+test("a leader that keeps writing stays in office while its followers' disks hang", () => {
+  const solo = leader();
+  for (let tick = 0; tick < 40; tick++) {
+    writeInEveryTick(solo, 1);
+    for (const { to, term, context } of solo.sent('heartbeat'))
+      solo.hear(Number.parseInt(to, 16), 'heartbeatResp', { term, context });
+  }
+  expect(solo.core.status().role).toBe('leader');
+});
+
+test('the lost heartbeats of a read are repeated although appends keep coming', () => {
+  const solo = leader();
+  read(solo);
+  const [lost] = solo.sent('heartbeat');
+  writeInEveryTick(solo, 2);
+  expect(solo.sent('heartbeat')).toContainEqual(lost);
+});
+
+test('reads send no heartbeats to a learner that is up to date, and do not delay its regular ones', () => {
+  const solo = leader();
+  solo.tick();
+  read(solo);
+  expect(recipients(solo)).toEqual([2, 3].map(id));
+  solo.tick();
+  expect(recipients(solo)).toEqual([id(4)]);
+});
+
+test('a read gives a learner the commit index that it lacks', () => {
+  const solo = leader();
+  solo.propose('a');
+  solo.sync();
+  for (const peer of [4, 2]) solo.hearAccept(peer, solo.log.lastIndex);
+  read(solo);
+  expect(solo.sent('heartbeat')).toContainEqual(expect.objectContaining({ to: id(4), commit: solo.log.lastIndex }));
+});
