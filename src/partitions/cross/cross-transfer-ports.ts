@@ -7,6 +7,7 @@ import { WireReader, WireType } from '../../ledger/commands/wire';
 import { iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferClock } from './cross-transfer-clock';
+import { ReservationCollector } from './reservation-collector';
 import { LARGE_BATCH_RECORDS, StepPacer } from './step-pacer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
@@ -36,13 +37,16 @@ export function completingWrite(
   time: CrossTransferClock,
 ): LeaderWrite {
   const pacer = new StepPacer(time);
+  const collector = new ReservationCollector(time);
   return async (request, deadlineMs) => {
-    const { count, steps, linked } = findStartRecords(request.chunk);
+    const { count, steps, linked, sender } = findStartRecords(request.chunk);
     if (count > 0) driver.assertCapacity(count);
     const deadline = time.now() + deadlineMs;
+    const writeChunk = (): ReturnType<LeaderWrite> =>
+      collector.write(() => write(request, Math.max(1, deadline - time.now())), request.count, sender);
     const committed = await (steps === request.count
-      ? pacer.writeSteps(() => write(request, Math.max(1, deadline - time.now())))
-      : pacer.writeNow(() => write(request, deadlineMs), count + steps === 0 && request.count >= LARGE_BATCH_RECORDS));
+      ? pacer.writeSteps(writeChunk)
+      : pacer.writeNow(writeChunk, count + steps === 0 && request.count >= LARGE_BATCH_RECORDS));
     if (count === 0) return committed;
     const locallyDrivenRecords = linked.filter(({ isDrivenHere }) => isDrivenHere);
     return locallyDrivenRecords.length === 0 && linked.length === count
@@ -80,6 +84,8 @@ interface StartRecords {
   /** The number of steps of cross-partition transfers, of any kind. */
   readonly steps: number;
   readonly linked: readonly LinkedRecord[];
+  /** The payer's partition, if the chunk begins with a reservation. */
+  readonly sender: number | undefined;
 }
 
 /** Finds the records that may start a cross-partition transfer, without allocating anything for other records. */
@@ -87,6 +93,7 @@ function findStartRecords(chunk: Buffer): StartRecords {
   const { range, reader, fields } = scratch;
   const linked: LinkedRecord[] = [];
   let [count, steps, first] = [0, 0, 0];
+  let sender: number | undefined;
   for (const { type, width, body, count: records } of iterateChunks(chunk)) {
     for (let i = 0, end = 0; type === RecordType.Ledger && width === 0 && i < records; i++) {
       const start = end + LENGTH_BYTES;
@@ -94,6 +101,10 @@ function findStartRecords(chunk: Buffer): StartRecords {
       if (body[start] === TRANSFER_TAG) continue;
       range.find(body, start, end);
       if (range.field >= LogRecordField.START_CROSSING && range.field <= LogRecordField.RESOLVE_CROSSING) steps++;
+      if (first + i === 0 && range.field === LogRecordField.RESERVE_CROSSING) {
+        const step = decodeEncodedStep(range.field, body, range.start, range.end);
+        if (step?.kind === 'reserve_crossing') sender = step.from;
+      }
       if (range.field !== LogRecordField.START_CROSSING && range.field !== LogRecordField.SPLIT) continue;
       count++;
       if (range.field === LogRecordField.SPLIT) {
@@ -110,7 +121,7 @@ function findStartRecords(chunk: Buffer): StartRecords {
     }
     first += records;
   }
-  return { count, steps, linked };
+  return { count, steps, linked, sender };
 }
 
 function transactionRanges(records: readonly LinkedRecord[], outcomes: Buffer): readonly TransactionRange[] {
