@@ -36,7 +36,7 @@ export interface ClientOptions extends CredentialOptions {
   /**
    * Maximum number of batches in flight for transfers that are submitted individually. Default 4. If each partition is
    * on three nodes, the limit applies separately to each partition's local and cross-partition transfers, and the
-   * default is 1.
+   * default is 1. With 1, the client sends large batches to all partitions at the same time, which saves commits.
    */
   readonly transferBatchesInFlight?: number;
   /** Maximum number of batches of packed rows in flight. Default 8. */

@@ -86,6 +86,22 @@ test('the client puts local transfers into the same batches once most transfers 
   expect(local).toMatchObject({ result: 'ok', token: crossing!.token });
 });
 
+test('many callers whose batches go out in rounds are each paid once, also when they retry', async () => {
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const before = (await posted(near)) + (await posted(shop));
+  const payAndRetry = async (_: unknown, i: number): Promise<string> => {
+    const crosses = i % 10 < 2;
+    const transfer = i % 2 === 0 ? pay(bank, crosses ? shop : near) : pay(other, crosses ? near : shop);
+    const first = await routing.transfer(transfer);
+    const second = await routing.transfer({ ...transfer, id: first.id });
+    return [first.result, first.replayed, second.result, second.replayed].join();
+  };
+  const results = await Promise.all(Array.from({ length: 400 }, payAndRetry));
+  await routing.close();
+  expect(new Set(results)).toEqual(new Set(['ok,false,ok,true']));
+  expect((await posted(near)) + (await posted(shop))).toBe(before + 400);
+});
+
 test('holds, reversals, labels and packed rows', async () => {
   const before = await posted(shop);
   const hold = await client.hold(pay(bank, shop, '5'));

@@ -3,9 +3,10 @@ import { type Directory } from '../directory';
 import { payeePartition, payerPartition } from '../transfer-ids';
 import { type TransferInput, type TransferOutcome } from '../types';
 import { BatchPipe, type BatchPipeOptions } from './batch-pipe';
+import { BatchRounds } from './batch-rounds';
 import { TransferBatcher, type TransferBatcherOptions } from './transfer-batcher';
 
-type PartitionBatchersOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement'> &
+type PartitionBatchersOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement' | 'schedule' | 'onSend'> &
   Pick<BatchPipeOptions, 'random'> & {
     readonly directory: Directory;
     /** The number of batches in flight for each batcher, if the program has chosen one. */
@@ -43,11 +44,13 @@ export class PartitionBatchers {
   /** The batchers by partition number, for transfers within the partition and for those that leave it. */
   private readonly localBatchers = new Map<number, PartitionBatcher>();
   private readonly crossBatchers = new Map<number, PartitionBatcher>();
+  private readonly rounds: BatchRounds;
   private crossShare = 0;
   private isClosing = false;
 
   constructor(private readonly options: PartitionBatchersOptions) {
-    this.main = this.open(0, MAIN_BATCHES_IN_FLIGHT);
+    this.rounds = new BatchRounds(options.timers, options.now);
+    this.main = this.open(0, 'main');
   }
 
   submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
@@ -85,10 +88,10 @@ export class PartitionBatchers {
     if (partition === undefined) return this.main;
     const crosses = payeePartition(transfer, placement) !== partition;
     this.crossShare += (Number(crosses) - this.crossShare) / SHARE_WINDOW;
-    const batchers =
-      crosses || this.crossShare > MAX_SHARE_FOR_SEPARATE_BATCHES ? this.crossBatchers : this.localBatchers;
+    const kind = crosses || this.crossShare > MAX_SHARE_FOR_SEPARATE_BATCHES ? 'cross' : 'local';
+    const batchers = kind === 'cross' ? this.crossBatchers : this.localBatchers;
     let batcher = batchers.get(partition);
-    if (!batcher) batchers.set(partition, (batcher = this.open(partition, PARTITION_BATCHES_IN_FLIGHT)));
+    if (!batcher) batchers.set(partition, (batcher = this.open(partition, kind)));
     return batcher;
   }
 
@@ -96,16 +99,30 @@ export class PartitionBatchers {
     return [this.main, ...this.localBatchers.values(), ...this.crossBatchers.values()];
   }
 
-  private open(partition: number, defaultInFlight: number): PartitionBatcher {
-    const { options } = this;
-    const { maxInFlight = defaultInFlight } = options;
+  private open(partition: number, kind: 'main' | 'local' | 'cross'): PartitionBatcher {
+    const { options, rounds } = this;
+    const { maxInFlight = kind === 'main' ? MAIN_BATCHES_IN_FLIGHT : PARTITION_BATCHES_IN_FLIGHT } = options;
+    // A program that asks for several batches in flight prefers pipelining to large batches.
+    const usesRounds = kind !== 'main' && maxInFlight === 1;
+    // Cross-partition batches take several commits, so no round waits for them. They are sent first, which lets the
+    // leader put them into one entry with the local batch.
+    const isAwaited = usesRounds && kind === 'local';
     const pipe: BatchPipe = new BatchPipe({
       ...options,
       partition,
       maxInFlight,
-      onCapacity: () => batcher.flushSoon(),
+      onCapacity: () => {
+        if (isAwaited) rounds.settled(partition);
+        batcher.flushSoon();
+      },
     });
-    const batcher = new TransferBatcher({ ...options, pipe, placement: () => options.directory.placement });
+    const batcher = new TransferBatcher({
+      ...options,
+      pipe,
+      placement: () => options.directory.placement,
+      ...(usesRounds && { schedule: (flush) => rounds.schedule(partition, flush, kind === 'cross') }),
+      ...(isAwaited && { onSend: (transfers) => rounds.sent(partition, transfers) }),
+    });
     return { pipe, batcher };
   }
 }
