@@ -251,10 +251,10 @@ export class Caller {
     const { signal, timeoutMs } = plan;
     // The error to report if the call times out.
     let errorToReport: LedgerError | undefined;
-    // `excluded` holds the addresses of the servers that cannot answer this call. `isCatchingUp` says whether any
-    // server is catching up and will soon be able to answer.
+    // The addresses of the servers that cannot answer this call.
     const excludedAddresses = new Set<string>();
-    let isCatchingUp = false;
+    // How often each server's projection has run out of time. Such a server will soon be able to answer.
+    const projectionTimeouts = new Map<string, number>();
     for (let tries = 0; ; tries++) {
       let failedAttempt = tries === 0 ? first : undefined;
       if (failedAttempt === undefined) {
@@ -264,8 +264,9 @@ export class Caller {
         // early.
         if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
         const server = this.serverFor(plan, tries, excludedAddresses);
+        const attemptMs = this.attemptMs(plan, remainingMs, projectionTimeouts.get(server.address));
         try {
-          const answer = await unlessAborted(this.tryOnce(plan, server, remainingMs, attempt), signal);
+          const answer = await unlessAborted(this.tryOnce(plan, server, attemptMs, attempt), signal);
           directory.answered(server);
           return answer;
         } catch (error) {
@@ -279,13 +280,14 @@ export class Caller {
       outcome.isUnknown ||= plan.kind !== 'read' && mayHaveBeenApplied(lastError);
       if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && outcome.isUnknown)) throw lastError;
       if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
-      isCatchingUp ||= lastError.reason === CATCHING_UP_REASON;
+      if (lastError.reason === CATCHING_UP_REASON)
+        projectionTimeouts.set(connection.address, (projectionTimeouts.get(connection.address) ?? 0) + 1);
       if (SERVER_SPECIFIC_REASONS.has(lastError.reason)) {
         const isNewlyExcluded = !excludedAddresses.has(connection.address);
         excludedAddresses.add(connection.address);
         const haveTriedAllServers = !isNewlyExcluded || excludedAddresses.size >= directory.connections().length;
         // Every server has been tried, and none can answer.
-        if (haveTriedAllServers && !isCatchingUp) throw lastError;
+        if (haveTriedAllServers && projectionTimeouts.size === 0) throw lastError;
         if (isNewlyExcluded) continue;
       }
       await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline - now()), signal);
@@ -299,22 +301,25 @@ export class Caller {
     for (const server of this.options.directory.connections()) this.batchers.get(server)?.finish();
   }
 
-  private tryOnce<T>(plan: CallPlan, server: ServerConnection, remainingMs: number, attempt: Attempt<T>): Promise<T> {
+  private tryOnce<T>(plan: CallPlan, server: ServerConnection, attemptMs: number, attempt: Attempt<T>): Promise<T> {
     const { now } = this.options;
     // A call that cannot be retried is sent only once the server is connected.
-    if (plan.kind !== 'once' || server.isReady) return attempt(server, this.attemptMs(plan, remainingMs));
+    if (plan.kind !== 'once' || server.isReady) return attempt(server, attemptMs);
     const startedAt = now();
     return server
-      .untilReady(Math.min(remainingMs, CONNECT_TIMEOUT_MS))
-      .then(() => attempt(server, Math.max(1, remainingMs - (now() - startedAt))));
+      .untilReady(Math.min(attemptMs, CONNECT_TIMEOUT_MS))
+      .then(() => attempt(server, Math.max(1, attemptMs - (now() - startedAt))));
   }
 
   /**
    * Returns the timeout of one attempt. A call that can be retried gets a short timeout per attempt, so that it can
    * move on to another server. Any other call gets all the remaining time.
+   * @param projectionTimeouts how often this server's projection has run out of time. Each time doubles the timeout,
+   * because a retry starts the query again, and a slow query would otherwise never finish
    */
-  private attemptMs({ kind, attemptTimeoutMs = this.options.attemptTimeoutMs }: CallPlan, remainingMs: number): number {
-    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs);
+  private attemptMs(plan: CallPlan, remainingMs: number, projectionTimeouts = 0): number {
+    const { kind, attemptTimeoutMs = this.options.attemptTimeoutMs } = plan;
+    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs * 2 ** projectionTimeouts);
   }
 
   private serverFor({ target }: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {

@@ -29,7 +29,10 @@ export interface ClientOptions extends CredentialOptions {
   readonly clusterId?: string;
   /** Milliseconds until a call gives up, retries included. Default 10,000. */
   readonly timeoutMs?: number;
-  /** Milliseconds after which an unanswered read goes to another server. Default 2,500. */
+  /**
+   * Milliseconds after which an unanswered read goes to another server. Default 2,500. A server that was too slow for a
+   * history query gets twice as long when it is asked again.
+   */
   readonly attemptTimeoutMs?: number;
   /** Milliseconds between updates of the list of servers. Default 5,000. */
   readonly refreshIntervalMs?: number;

@@ -59,6 +59,19 @@ describe('a call that times out', () => {
   });
 });
 
+test('a history query that outlasts an attempt gets twice as long on each server that is asked again', async () => {
+  const timeoutsByServer = new Map<string, number[]>();
+  const plan = { target: 'follower', kind: 'read', timeoutMs: 1_500, attemptTimeoutMs: 100 } as const;
+  const timeouts = await caller.call(plan, async ({ address }, timeoutMs) => {
+    timeoutsByServer.set(address, [...(timeoutsByServer.get(address) ?? []), timeoutMs]);
+    if (timeoutMs >= 300) return timeoutsByServer.get(address);
+    time += timeoutMs;
+    throw new ErrorOfCalls('UNAVAILABLE', 'PROJECTION_BEHIND', 'The projection process did not answer in time.');
+  });
+  expect(timeouts).toEqual([100, 200, 400]);
+  expect([...timeoutsByServer.values()].map(([first]) => first)).toEqual([100, 100]);
+});
+
 describe('a write that waits for a partition', () => {
   /** Each attempt takes as long as a server waits, and then gives the next of the responses. */
   function writeWith(timeoutMs: number, responses: (string | LedgerError)[]): Promise<{ result: string }> {
