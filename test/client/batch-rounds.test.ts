@@ -60,10 +60,10 @@ test('stalled partitions delay one round by as long as half of the responses too
   expect(flushedAfter(0)).toEqual([1, 2]);
 });
 
-test('a round in which most partitions stall ends after 500 ms', () => {
+test('a round in which most partitions stall ends after a second', () => {
   send([1, 2, 3]);
   respond(1);
-  expect(flushedAfter(499)).toEqual([]);
+  expect(flushedAfter(999)).toEqual([]);
   expect(flushedAfter(2)).toEqual([1]);
 });
 

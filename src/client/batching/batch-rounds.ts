@@ -3,7 +3,7 @@ import { type Timers } from '../environment';
 /** A partition joins a round only with a batch of at least this size, so a light load is never delayed. */
 const MIN_AWAITED_TRANSFERS = 64;
 /** The longest time that a round lasts, even if no partition responds. */
-const MAX_ROUND_MS = 500;
+const MAX_ROUND_MS = 1_000;
 
 interface Round {
   readonly startedAt: number;

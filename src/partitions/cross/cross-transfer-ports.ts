@@ -7,8 +7,7 @@ import { WireReader, WireType } from '../../ledger/commands/wire';
 import { iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferClock } from './cross-transfer-clock';
-import { ReservationCollector } from './reservation-collector';
-import { LARGE_BATCH_RECORDS, StepPacer } from './step-pacer';
+import { StepPacer } from './step-pacer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
 import { isLegRow, OUTCOME_ROW_BYTES, readLegMark } from '../../ledger/commands/outcome-row';
@@ -37,16 +36,13 @@ export function completingWrite(
   time: CrossTransferClock,
 ): LeaderWrite {
   const pacer = new StepPacer(time);
-  const collector = new ReservationCollector(time);
   return async (request, deadlineMs) => {
     const { count, steps, linked, sender } = findStartRecords(request.chunk);
     if (count > 0) driver.assertCapacity(count);
     const deadline = time.now() + deadlineMs;
-    const writeChunk = (): ReturnType<LeaderWrite> =>
-      collector.write(() => write(request, Math.max(1, deadline - time.now())), request.count, sender);
-    const committed = await (steps === request.count
-      ? pacer.writeSteps(writeChunk)
-      : pacer.writeNow(writeChunk, count + steps === 0 && request.count >= LARGE_BATCH_RECORDS));
+    const writeChunk = (): ReturnType<LeaderWrite> => write(request, Math.max(1, deadline - time.now()));
+    const content = steps === request.count ? 'steps' : count + steps === 0 ? 'local' : 'mixed';
+    const committed = await pacer.write(writeChunk, { records: request.count, content, sender });
     if (count === 0) return committed;
     const locallyDrivenRecords = linked.filter(({ isDrivenHere }) => isDrivenHere);
     return locallyDrivenRecords.length === 0 && linked.length === count

@@ -1,7 +1,7 @@
 import { pause, systemCrossTransferClock as clock } from '../../src/partitions/cross/cross-transfer-clock';
-import { ReservationCollector } from '../../src/partitions/cross/reservation-collector';
+import { StepPacer } from '../../src/partitions/cross/step-pacer';
 
-let collector: ReservationCollector;
+let pacer: StepPacer;
 let written: (number | undefined)[];
 
 function write(sender: number | undefined, records = 16): Promise<number | undefined> {
@@ -9,13 +9,13 @@ function write(sender: number | undefined, records = 16): Promise<number | undef
     written.push(sender);
     return Promise.resolve(sender);
   };
-  return collector.write(commit, records, sender);
+  return pacer.write(commit, { content: 'steps', records, sender });
 }
 
-/** Lets the collector learn how long a commit takes, and that partitions 1 to 3 send reservations. */
+/** Lets the pacer learn how long a commit takes, and that partitions 1 to 3 send reservations. */
 async function warmUp(commitMs: number): Promise<void> {
   for (let i = 0; i < 60; i++) {
-    void collector.write(() => pause(clock, commitMs), 64, undefined);
+    void pacer.write(() => pause(clock, commitMs), { content: 'mixed', records: 64 });
     await jest.advanceTimersByTimeAsync(commitMs);
   }
   await Promise.all([1, 2, 3, undefined].map((sender) => write(sender)));
@@ -24,7 +24,7 @@ async function warmUp(commitMs: number): Promise<void> {
 
 beforeEach(async () => {
   jest.useFakeTimers();
-  collector = new ReservationCollector(clock);
+  pacer = new StepPacer(clock);
   written = [];
   await warmUp(2);
 });
@@ -62,14 +62,18 @@ test.each([
   expect(written).toEqual([1, 2]);
 });
 
-test('senders that have been silent for 500 ms are not waited for', () => {
-  jest.advanceTimersByTime(500);
+test('senders that have been silent for a second are not waited for', () => {
+  jest.advanceTimersByTime(1_000);
   void write(1);
   expect(written).toEqual([1]);
 });
 
 test('a delayed write that fails rejects only its own call', async () => {
-  const failed = collector.write(() => Promise.reject(new Error('not the leader')), 16, 1);
+  const failed = pacer.write(() => Promise.reject(new Error('not the leader')), {
+    content: 'steps',
+    records: 16,
+    sender: 1,
+  });
   const others = Promise.all([write(2), write(3)]);
   await expect(failed).rejects.toThrow('not the leader');
   expect(await others).toEqual([2, 3]);
