@@ -29,10 +29,7 @@ export class ByteArena {
 
   /** Adds an entry of `length` zero bytes and returns its reference. */
   reserve(length: number): number {
-    invariant(
-      length > 0 && length <= ARENA_PAGE_BYTES / 2,
-      `An entry of the arena has 1 to 524,288 bytes, not ${length}.`,
-    );
+    invariant(length > 0 && length <= ARENA_PAGE_BYTES / 2, 'An entry of the arena must have 1 to 524,288 bytes.');
     const size = Math.ceil((HEADER_BYTES + length) / UNIT_BYTES) * UNIT_BYTES;
     if (this.lastUsed + size > ARENA_PAGE_BYTES) this.addPage();
     const page = this.pages.length - 1;

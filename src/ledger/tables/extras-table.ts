@@ -44,7 +44,7 @@ export class ExtrasTable {
    */
   reserve(row: number, length: number): number {
     const fits = length > 0 && length <= EXTRAS_MAX_BYTES;
-    invariant(fits, `The extras of a transfer have 1 to 524,288 bytes, not ${length}.`);
+    invariant(fits, 'The extras of a transfer must have 1 to 524,288 bytes.');
     let page = this.pages.at(-1);
     if (page === undefined || page.used + length > EXTRAS_PAGE_BYTES) {
       page = { bytes: new Uint8Array(EXTRAS_PAGE_BYTES), used: 0, lastRow: row };
@@ -61,7 +61,7 @@ export class ExtrasTable {
   /** Returns the address of a row's entry. The entry must be in memory. */
   addressOf(row: number): number {
     const address = this.addresses[row >>> BLOCK_SHIFT]?.[row % BLOCK_ROWS] ?? 0;
-    invariant(address > 0, `The extras of row ${row} must be in memory.`);
+    invariant(address > 0, 'The extras of the row must be in memory.');
     return address - 1;
   }
 

@@ -57,7 +57,7 @@ export class RowExtras {
   reserve(row: number, length: number): ReservedExtras {
     const { arena, reserved, rows, table } = this;
     const isStoredInArena = row < this.lengthsFrom;
-    invariant(isStoredInArena || length <= EXTRAS_LENGTH_MASK, `The extras of a transfer cannot have ${length} bytes.`);
+    invariant(isStoredInArena || length <= EXTRAS_LENGTH_MASK, 'The length of the extras must fit into the row.');
     const address = isStoredInArena ? arena.reserve(length) : table.reserve(row, length);
     reserved.page = isStoredInArena ? arena.pageOf(address) : table.pageAt(address);
     reserved.start = isStoredInArena ? arena.startOf(address) : table.startOf(address);
