@@ -76,6 +76,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly disk?: WatchedDisk | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
+  readonly hasUrgentWork?: ReplicaOptions['hasUrgentWork'];
   /**
    * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
    * no archive is configured.
@@ -421,6 +422,7 @@ export class GroupRuntime {
         sharedQueue: this.options.sharedQueue,
       },
       timing: timingOf(config),
+      hasUrgentWork: this.options.hasUrgentWork,
       events,
       listener: this.replicaListener(),
       recordCommitTime: this.options.resumeTraces !== undefined,

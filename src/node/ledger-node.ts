@@ -417,6 +417,7 @@ export class LedgerNode {
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
       wrapWrite: ledgerGroups && ((write) => ledgerGroups.wrapWrite(number, write)),
+      hasUrgentWork: ledgerGroups && (() => ledgerGroups.takesPriorityOver(number)),
       config: this.config,
       data,
       transport: rpc.transport,

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient, packTransfers, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
+import { BatchRounds } from '../../src/client/batching/batch-rounds';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
 import { start, type TestPostgres } from '../support/postgres';
@@ -89,6 +90,7 @@ test('the client puts local transfers into the same batches once most transfers 
 test('many callers whose batches go out in rounds are each paid once, also when they retry', async () => {
   const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   const before = (await posted(near)) + (await posted(shop));
+  const spies = (['schedule', 'sent', 'settled'] as const).map((name) => jest.spyOn(BatchRounds.prototype, name));
   const payAndRetry = async (_: unknown, i: number): Promise<string> => {
     const crosses = i % 10 < 2;
     const transfer = i % 2 === 0 ? pay(bank, crosses ? shop : near) : pay(other, crosses ? near : shop);
@@ -100,6 +102,9 @@ test('many callers whose batches go out in rounds are each paid once, also when 
   await routing.close();
   expect(new Set(results)).toEqual(new Set(['ok,false,ok,true']));
   expect((await posted(near)) + (await posted(shop))).toBe(before + 400);
+  // Each of the two partitions took part in every phase of a round.
+  expect(spies.map(({ mock }) => new Set(mock.calls.map(([partition]) => partition)).size)).toEqual([2, 2, 2]);
+  for (const spy of spies) spy.mockRestore();
 });
 
 test('holds, reversals, labels and packed rows', async () => {

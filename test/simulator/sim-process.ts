@@ -88,6 +88,7 @@ export class SimProcess {
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
       wrapWrite: ledgerGroups && ((write) => ledgerGroups.wrapWrite(group, write)),
+      hasUrgentWork: ledgerGroups && (() => ledgerGroups.takesPriorityOver(group)),
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.first = first;

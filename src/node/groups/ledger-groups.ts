@@ -27,6 +27,8 @@ interface LedgerGroupsOptions {
 
 const COPY_INTERVAL_MS = 100;
 const TIMEOUT_MS = 5_000;
+/** With fewer awaited transfers in a partition, the load is light and followers have no reason to lag. */
+const MIN_URGENT_TRANSFERS = 32;
 
 /**
  * Background work for a partitioned ledger: drives the cross-partition transfers, and copies ledger definitions to all
@@ -62,6 +64,16 @@ export class LedgerGroups {
     const { time = systemCrossTransferClock } = this.options;
     const driver = this.drivers[group];
     return driver ? completingWrite(write, driver, time) : write;
+  }
+
+  /**
+   * Whether the cross-partition transfers that this node drives are more urgent than applying this group's entries as a
+   * follower. Each of their three commits would otherwise queue behind that work. Partition 0 is never postponed,
+   * because it has the policy and the access keys.
+   */
+  takesPriorityOver(group: number): boolean {
+    if (group === 0 || group >= this.options.count) return false;
+    return this.drivers.some(({ awaitedTransfers }) => awaitedTransfers >= MIN_URGENT_TRANSFERS);
   }
 
   start(): void {

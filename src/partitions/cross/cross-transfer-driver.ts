@@ -115,6 +115,7 @@ export class CrossTransferDriver implements SeenPartitions {
   /** The traces of the transfers in flight, keyed by the transfer's start offset. */
   private readonly traces = new Map<number, WriteTrace>();
   private finished: number[] = [];
+  private awaitedCount = 0;
   private stopped = false;
   private stopPolling = (): void => undefined;
 
@@ -132,6 +133,11 @@ export class CrossTransferDriver implements SeenPartitions {
   stop(): void {
     this.stopped = true;
     this.stopPolling();
+  }
+
+  /** The number of cross-partition transfers in the chunks whose callers are waiting in `complete`. */
+  get awaitedTransfers(): number {
+    return this.awaitedCount;
   }
 
   /** Throws a NodeError if too many cross-partition transfers are in flight. Call this before submitting more. */
@@ -158,14 +164,21 @@ export class CrossTransferDriver implements SeenPartitions {
     const outcomes = Buffer.from(committed.outcomes);
     const others = new Map<number, number>();
     let { index } = committed;
-    const runCompletions = Array.from(this.runsOf(outcomes, trace), async ([run, rows]) => {
+    const runs = [...this.runsOf(outcomes, trace)];
+    const runCompletions = runs.map(async ([run, rows]) => {
       const results = await run;
       if (results === undefined) return;
       copyFinalOutcomes(results, outcomes, rows);
       index = Math.max(index, results.index);
       for (const other of results.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
     });
-    if (runCompletions.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(runCompletions));
+    const count = runs.reduce((sum, [, rows]) => sum + rows.length, 0);
+    this.awaitedCount += count;
+    try {
+      if (count > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(runCompletions));
+    } finally {
+      this.awaitedCount -= count;
+    }
     // Copy the rows, so that transfers that complete after the deadline don't modify the result.
     const finalOutcomes = Buffer.from(outcomes);
     for (const { first, size } of transactions) {

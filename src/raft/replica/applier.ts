@@ -15,8 +15,10 @@ interface IndexWaiter {
 const SLICE_MS = 8;
 const READ_BYTES = 1 << 20;
 
-/** The longest time for which applying a committed batch is postponed when no caller is waiting for the batch. */
+/** The usual time for which applying a committed batch is postponed when no caller is waiting for the batch. */
 const COALESCE_MS = 10;
+/** The longest time for which applying is postponed while the node has more urgent work. */
+const MAX_POSTPONE_MS = 100;
 
 /** Applying resumes if no snapshot chunk has arrived for this long, since the transfer may have failed. */
 const SNAPSHOT_IDLE_TIMEOUT_MS = 2_000;
@@ -81,11 +83,16 @@ export class Applier {
    * Like `committed`, but delays applying briefly to collect more batches. Small batches are applied faster together,
    * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
    * waiting for a batch to be applied.
+   * @param shouldKeepWaiting extends the delay, up to MAX_POSTPONE_MS, for as long as it returns true
    */
-  coalesce(index: number): boolean {
+  coalesce(index: number, shouldKeepWaiting?: () => boolean): boolean {
     if (this.hasWaiters || this.stopError) return false;
     this.commit = Math.max(this.commit, index);
-    this.stopCoalescing ??= this.scheduler.every(COALESCE_MS, () => this.run());
+    if (this.stopCoalescing) return true;
+    const deadline = this.clock.monotonicMs() + MAX_POSTPONE_MS;
+    this.stopCoalescing = this.scheduler.every(COALESCE_MS, () => {
+      if (shouldKeepWaiting?.() !== true || this.clock.monotonicMs() >= deadline) this.run();
+    });
     return true;
   }
 

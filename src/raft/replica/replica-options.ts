@@ -102,6 +102,11 @@ export interface ReplicaOptions {
   lossRecovered(): Promise<void>;
   /** Whether the disk is too full for new writes. A leader with a full disk refuses its callers' proposals. */
   diskFull?(): boolean;
+  /**
+   * Whether callers are waiting for other work on this node's thread. A follower then briefly postpones applying the
+   * entries that no read is waiting for. It still writes and acknowledges them at once.
+   */
+  readonly hasUrgentWork?: (() => boolean) | undefined;
   /** Detects duplicate writes. If omitted, every write is appended. */
   readonly appendCheck?: AppendCheck;
   send(to: NodeId, message: Message): void;

@@ -74,7 +74,7 @@ export class Replica {
     );
     this.loop = new ReadyLoop(this.core, options, {
       committed: (to) => this.onEntriesCommitted(to),
-      coalesce: (to) => this.rounds.isIdle && this.applier.coalesce(to),
+      coalesce: (to) => this.coalesce(to),
       readConfirmed: (context, index) => this.rounds.confirmed(context, index),
       readRefused: (context) => this.rounds.refused(context),
       softStateChanged: (_role, leader) => this.onLeaderChanged(leader),
@@ -313,7 +313,16 @@ export class Replica {
     );
   }
 
+  private coalesce(to: number): boolean {
+    return this.rounds.isIdle && this.applier.coalesce(to, () => this.shouldPostponeApplying());
+  }
+
+  private shouldPostponeApplying(): boolean {
+    return !this.isLeader && this.options.hasUrgentWork?.() === true;
+  }
+
   private onEntriesCommitted(to: number): void {
+    if (this.shouldPostponeApplying() && this.coalesce(to)) return;
     const { clock, recordCommitTime: timesCommits } = this.options;
     if (timesCommits === true) this.committedAt = clock.monotonicMs();
     this.applier.committed(to);
