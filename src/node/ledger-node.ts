@@ -416,8 +416,7 @@ export class LedgerNode {
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
-      wrapWrite: ledgerGroups && ((write) => ledgerGroups.wrapWrite(number, write)),
-      hasUrgentWork: ledgerGroups && (() => ledgerGroups.takesPriorityOver(number)),
+      ...ledgerGroups?.optionsOf(number),
       config: this.config,
       data,
       transport: rpc.transport,

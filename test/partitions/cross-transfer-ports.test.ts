@@ -213,7 +213,7 @@ test.each([
   [32, [1, 2]],
 ])('while %d transfers are awaited, they take priority over following the groups %j', async (count, expected) => {
   let postponedDuringSteps: number[] | undefined;
-  const postponed = (): number[] => [0, 1, 2, 3].filter((group) => groups.takesPriorityOver(group));
+  const postponed = (): number[] => [0, 1, 2, 3].filter((group) => groups.optionsOf(group).hasUrgentWork!());
   const groups: LedgerGroups = new LedgerGroups({
     count: 3,
     group: (partition) => ({ machine: { reader: at(partition).ledger }, replica: { isLeader: true } }) as GroupRuntime,
@@ -227,7 +227,7 @@ test.each([
   });
   driver.stop();
   const starts = Array.from({ length: count }, (_, i) => start(1, { id: `x${i}`, from: 'bank' }));
-  const completing = groups.wrapWrite(0, (request, deadlineMs) => at(0).submit(request, deadlineMs));
+  const completing = groups.optionsOf(0).wrapWrite!((request, deadlineMs) => at(0).submit(request, deadlineMs));
   await completing(requestOf(starts), 60_000);
   expect([postponedDuringSteps, postponed(), at(1).posted('bob')]).toEqual([expected, [], `${count}.00`]);
 });

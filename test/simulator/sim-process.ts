@@ -87,8 +87,7 @@ export class SimProcess {
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
-      wrapWrite: ledgerGroups && ((write) => ledgerGroups.wrapWrite(group, write)),
-      hasUrgentWork: ledgerGroups && (() => ledgerGroups.takesPriorityOver(group)),
+      ...ledgerGroups?.optionsOf(group),
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.first = first;

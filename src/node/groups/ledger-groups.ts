@@ -1,4 +1,4 @@
-import { type GroupRuntime } from '../../group/group-runtime';
+import { type GroupOptions, type GroupRuntime } from '../../group/group-runtime';
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort } from '../../group/node-port';
 import { type LedgerReader } from '../../ledger/reader';
@@ -56,11 +56,16 @@ export class LedgerGroups {
     );
   }
 
+  /** Returns the options that connect a group to this node's cross-partition transfers. */
+  optionsOf(group: number): Pick<GroupOptions, 'wrapWrite' | 'hasUrgentWork'> {
+    return { wrapWrite: (write) => this.wrapWrite(group, write), hasUrgentWork: () => this.takesPriorityOver(group) };
+  }
+
   /**
    * If the group is a ledger partition, wraps the leader's write function so that the function also completes
    * cross-partition transfers.
    */
-  wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
+  private wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
     const { time = systemCrossTransferClock } = this.options;
     const driver = this.drivers[group];
     return driver ? completingWrite(write, driver, time) : write;
@@ -71,7 +76,7 @@ export class LedgerGroups {
    * follower. Each of their three commits would otherwise queue behind that work. Partition 0 is never postponed,
    * because it has the policy and the access keys.
    */
-  takesPriorityOver(group: number): boolean {
+  private takesPriorityOver(group: number): boolean {
     if (group === 0 || group >= this.options.count) return false;
     return this.drivers.some(({ awaitedTransfers }) => awaitedTransfers >= MIN_URGENT_TRANSFERS);
   }
