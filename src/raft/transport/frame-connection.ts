@@ -39,6 +39,9 @@ export class FrameConnection {
   private closed = false;
   private closeCause: Error | undefined;
   private idleForMs = 0;
+  /** Whether frames other than pings and pongs were sent and received in the current ping interval. */
+  private hasSent = false;
+  private hasReceived = false;
   private cancelTimer: () => void = () => undefined;
 
   constructor(
@@ -102,6 +105,7 @@ export class FrameConnection {
    */
   send(type: FrameType, group: number, parts: readonly Buffer[], checkedParts = parts.length): void {
     if (this.closed) return;
+    this.hasSent = true;
     this.corkForThisTurn();
     for (const buffer of encodeFrame(type, group, parts, checkedParts)) this.stream.write(buffer);
   }
@@ -165,6 +169,7 @@ export class FrameConnection {
 
   private handleFrame(frame: Frame, owner: ConnectionOwner): void {
     if (frame.type === FrameType.pong) return;
+    this.hasReceived = true;
     if (frame.type !== FrameType.ping) owner.onFrame(frame);
     else if (this.bufferedBytes < PONG_BACKLOG_BYTES) this.send(FrameType.pong, 0, NO_PARTS);
   }
@@ -178,9 +183,17 @@ export class FrameConnection {
         this.close(new Error(`nothing was heard from the peer for ${this.limits.idleMs} ms`));
         return;
       }
-      // Send no ping while earlier data is still waiting to be sent, because the ping would only queue up behind that
-      // data.
-      if (role === 'dialer' && this.bufferedBytes < PONG_BACKLOG_BYTES) this.send(FrameType.ping, 0, NO_PARTS);
+      if (role === 'dialer') this.pingIfNeeded();
     });
+  }
+
+  /**
+   * Traffic in both directions makes a ping unnecessary. A ping is also left out while earlier data is waiting to be
+   * sent, because it would only queue up behind that data.
+   */
+  private pingIfNeeded(): void {
+    const isInUse = this.hasSent && this.hasReceived;
+    if (!isInUse && this.bufferedBytes < PONG_BACKLOG_BYTES) this.send(FrameType.ping, 0, NO_PARTS);
+    this.hasSent = this.hasReceived = false;
   }
 }
