@@ -1,6 +1,6 @@
 import { InlineWritePolicy } from '../../src/platform/tuning/inline-write-policy';
 
-const SMALL = [Buffer.alloc(20_000), Buffer.alloc(12_000)];
+const SMALL = [Buffer.alloc(100_000), Buffer.alloc(31_000)];
 
 function make() {
   let now = 0;

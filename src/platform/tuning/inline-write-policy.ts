@@ -1,4 +1,4 @@
-const MAX_BYTES = 32 * 1024;
+const MAX_BYTES = 128 * 1024;
 const SLOW_WRITE_MS = 2;
 /**
  * The time budget for slow inline writes. BUDGET_REFILL_PER_MS is the amount by which the budget refills each
