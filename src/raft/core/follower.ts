@@ -22,10 +22,13 @@ export function handleAppend(r: RaftState, m: Append): void {
   const conflictAt = firstConflictPosition(r, m.entries);
   if (conflictAt !== undefined) replaceLog(r, m.entries.slice(conflictAt));
   const lastMatchedIndex = m.prevIndex + m.entries.length;
+  // An append that only announces a commit needs no response, because the entries were acknowledged when they arrived.
+  // If that acknowledgement was lost, the leader asks again after the next heartbeat, and the commit is no longer new.
+  const isAnnouncement = m.entries.length === 0 && m.commit === m.prevIndex && m.commit > log.commit;
   // Commit only up to the last entry of this message. After that entry, this node's log may still hold entries that the
   // leader does not have.
   log.commitTo(Math.min(m.commit, lastMatchedIndex));
-  accept(r, m.from, lastMatchedIndex);
+  if (!isAnnouncement) accept(r, m.from, lastMatchedIndex);
 }
 
 export function handleHeartbeat(r: RaftState, m: Heartbeat): void {

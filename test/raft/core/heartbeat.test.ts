@@ -1,3 +1,4 @@
+import { Cluster } from './cluster';
 import { configuration, id } from './memory-log';
 import { Solo } from './solo';
 
@@ -70,4 +71,20 @@ test('a read gives a learner the commit index that it lacks', () => {
   for (const peer of [4, 2]) solo.hearAccept(peer, solo.log.lastIndex);
   read(solo);
   expect(solo.sent('heartbeat')).toContainEqual(expect.objectContaining({ to: id(4), commit: solo.log.lastIndex }));
+});
+
+test('a commit is announced without a response, and a heartbeat recovers an acknowledgement that was lost', () => {
+  const cluster = new Cluster(3);
+  cluster.makeLeader(1);
+  cluster.converge();
+  const lag = (): number | undefined => cluster.status(1).peers.find((peer) => peer.id === id(3))?.lag;
+  cluster.sent.length = 0;
+  cluster.passes = ({ type, from }) => type !== 'heartbeatResp' && from !== id(3);
+  cluster.propose(1, 'a');
+  cluster.runUntil(() => cluster.applied.get(id(3))?.length === 1, 'the commit is announced');
+  cluster.run(2);
+  const responses = cluster.sent.filter(({ type, from }) => type === 'appendResp' && from === id(3));
+  expect([responses.length, lag()]).toEqual([1, 1]);
+  cluster.passes = () => true;
+  cluster.runUntil(() => lag() === 0, 'the leader knows that the entry has arrived');
 });
