@@ -8,8 +8,19 @@ import type { NodeId } from './types';
 export function tickHeartbeats(r: RaftState): void {
   for (const [id, peer] of r.progress) {
     peer.heartbeatElapsed += 1;
-    if (peer.heartbeatElapsed >= r.options.heartbeatTicks) sendHeartbeat(r, id, peer);
+    if (isHeartbeatDue(r, id, peer)) sendHeartbeat(r, id, peer);
   }
+}
+
+/**
+ * A quiescent learner gets only one heartbeat per quorum check, which shows that it is still active. All nodes are
+ * members of group 0, and their reads keep its leader awake, so most of that leader's messages would otherwise go to
+ * learners.
+ */
+function isHeartbeatDue(r: RaftState, id: NodeId, peer: Progress): boolean {
+  if (peer.heartbeatElapsed < r.options.heartbeatTicks) return false;
+  const isQuiescentLearner = peer.quiescent && !isVoter(r.configuration, id) && mayQuiesce(r, id);
+  return !isQuiescentLearner || peer.heartbeatElapsed >= r.minElectionTicks;
 }
 
 /**
@@ -38,7 +49,7 @@ export function postponeHeartbeat(r: RaftState, peer: Progress): void {
  */
 function sendHeartbeat(r: RaftState, to: NodeId, peer: Progress): void {
   peer.heartbeatElapsed = 0;
-  const asksToQuiesce = mayQuiesce(r);
+  const asksToQuiesce = mayQuiesce(r, to);
   if (!asksToQuiesce) peer.quiescent = false;
   r.outbox.messages.push({
     type: 'heartbeat',

@@ -102,6 +102,7 @@ export class Progress {
   sent(lastIndex: number, bytes: number, entryCount: number, commit: number): void {
     this.sentCommit = Math.max(this.sentCommit, commit);
     this.mustSend = false;
+    this.quiescent = false;
     if (this.state === 'probe') {
       this.probeSent = true;
     } else if (entryCount > 0) {

@@ -16,23 +16,28 @@ import { NO_NODE, type NodeId } from './types';
  * connection.
  */
 
+/** Whether this leader should ask a peer to become quiescent. Only voters have to stay awake to confirm a read. */
+export function mayQuiesce(r: RaftState, peer: NodeId): boolean {
+  return (r.reads.pending === 0 || !isVoter(r.configuration, peer)) && isIdle(r);
+}
+
 /**
- * Whether this leader should ask its followers to become quiescent: the group has been idle for a while, and every
- * reachable member is fully caught up. An unreachable member wakes the group when it reconnects.
+ * Whether this node leads a group that has had no writes for a while, and every reachable member is fully caught up. An
+ * unreachable member wakes the group when it reconnects.
  */
-export function mayQuiesce(r: RaftState): boolean {
+function isIdle(r: RaftState): boolean {
   const { quiescence: rest } = r.options;
   const { log } = r;
   if (rest === undefined || !r.isLeader || r.idleTicks < rest.afterTicks) return false;
   if (log.commit !== log.lastIndex || log.applied !== log.commit || log.durable !== log.lastIndex) return false;
-  if (r.reads.pending > 0 || r.transferee !== NO_NODE || isJoint(r.configuration)) return false;
+  if (r.transferee !== NO_NODE || isJoint(r.configuration)) return false;
   for (const [id, peer] of r.progress) if (rest.isLinked(id) && !isFullyReplicated(r, peer)) return false;
   return voteResult(r.configuration, (id) => id === r.id || rest.isLinked(id)) === 'won';
 }
 
 /** Makes the leader quiescent once all reachable followers are quiescent. */
 export function quiesceIfFollowersAreQuiescent(r: RaftState): void {
-  if (!mayQuiesce(r)) return;
+  if (r.reads.pending > 0 || !isIdle(r)) return;
   const { quiescence: rest } = r.options;
   for (const [id, peer] of r.progress) if (rest?.isLinked(id) === true && !peer.quiescent) return;
   for (const [id, peer] of r.progress) if (rest?.isLinked(id) !== true) peer.markInactive();
@@ -49,14 +54,19 @@ export function acceptQuiesceRequest(r: RaftState, m: Heartbeat): boolean {
   return r.quiescent;
 }
 
-/** Ends quiescence, so that ticks count again. A leader sends the voters heartbeats on the next tick. */
+/**
+ * Ends quiescence, so that ticks count again. A leader sends the voters heartbeats on the next tick. Its learners stay
+ * quiescent until there is something to replicate.
+ */
 export function wake(r: RaftState): void {
   if (!r.quiescent) return;
   r.quiescent = false;
   r.electionElapsed = 0;
   for (const [id, peer] of r.progress) {
-    peer.quiescent = false;
-    if (isVoter(r.configuration, id)) peer.heartbeatElapsed = r.options.heartbeatTicks;
+    if (isVoter(r.configuration, id)) {
+      peer.quiescent = false;
+      peer.heartbeatElapsed = r.options.heartbeatTicks;
+    }
     // Quiescent peers send nothing, so their silence must not fail the next quorum check.
     if (peer.recentActive) peer.heardThisPeriod = true;
   }
@@ -90,6 +100,9 @@ export function requestHeartbeat(r: RaftState): void {
 
 /** Called when the connection to a peer was lost or re-established. */
 export function onLinkChanged(r: RaftState, peer: NodeId): void {
+  const progress = r.progress.get(peer);
+  // The peer may have restarted. It then knows no leader that it could ask for a heartbeat.
+  if (progress) progress.quiescent = false;
   if (r.isLeader ? r.progress.has(peer) : r.leader === peer) wakeFollower(r);
 }
 

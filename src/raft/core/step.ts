@@ -20,13 +20,13 @@ export function step(r: RaftState, m: Message): void {
 }
 
 /**
- * Wakes a quiescent member when a message arrives. The exceptions are a request to become quiescent and the agreement
- * to such a request.
+ * Wakes a quiescent member when a message arrives. The exceptions are a request to become quiescent, the agreement to
+ * such a request, and the leader's answer to a read.
  */
 function wakeOnMessage(r: RaftState, m: Message): void {
   if (!r.quiescent || ('rest' in m && m.rest === true)) return;
-  if (m.from === r.leader) wake(r);
-  else wakeFollower(r);
+  if (m.from !== r.leader) wakeFollower(r);
+  else if (m.type !== 'readIndexResp' || m.term !== r.term) wake(r);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { Cluster } from './cluster';
-import { id } from './memory-log';
+import { configuration, id } from './memory-log';
 
 const QUIET = 30;
 
@@ -139,4 +139,62 @@ test('a follower that has heard its leader since it woke asks for no more heartb
   const { length } = cluster.sent;
   cluster.electLeader();
   expect(cluster.sent.slice(length).filter(({ type, to }) => type === 'heartbeatResp' && to === id(1))).toEqual([]);
+});
+
+describe('a learner', () => {
+  let world: World;
+  let cluster: Cluster;
+  const heartbeatCount = (n: number): number =>
+    cluster.sent.filter(({ type, to }) => type === 'heartbeat' && to === id(n)).length;
+
+  /** Keeps the leader awake. */
+  function readInEveryTick(ticks: number): void {
+    for (let tick = 1; tick <= ticks; tick++) {
+      cluster.call(2, (core) => core.readIndex(tick));
+      cluster.run(1);
+    }
+  }
+
+  beforeEach(() => {
+    world = new World();
+    ({ cluster } = world);
+    cluster.add(4);
+    cluster.change(1, { type: 'addLearner', server: configuration([4]).servers[0]! });
+    world.untilAllRest(1, 2, 3, 4);
+    cluster.sent.length = 0;
+  });
+
+  test("stays quiescent during other members' reads, with one heartbeat per quorum check", () => {
+    readInEveryTick(100);
+    expect([heartbeatCount(4), cluster.node(4).core.isQuiescent]).toEqual([10, true]);
+    expect(cluster.status(1).peers.find((peer) => peer.id === id(4))?.recentActive).toBe(true);
+  });
+
+  test('is not woken by the answer to its own read, which the leader would not notice', () => {
+    cluster.passes = ({ type }) => type !== 'readIndexResp';
+    cluster.call(4, (core) => core.readIndex(7));
+    world.untilAllRest(1, 2, 3, 4);
+    cluster.passes = () => true;
+    cluster.deliver(cluster.sent.find(({ type }) => type === 'readIndexResp')!);
+    cluster.run(QUIET);
+    expect(cluster.readies.flatMap(({ ready }) => ready.readStates).map(({ context }) => context)).toEqual([7]);
+    expect(cluster.node(4).core.isQuiescent).toBe(true);
+  });
+
+  test('finds its leader after a restart', () => {
+    cluster.crash(4);
+    cluster.restart(4);
+    world.find(4);
+    world.untilAllRest(1, 2, 3, 4);
+    expect(cluster.status(4).leader).toBe(id(1));
+  });
+
+  test('gets a write whose first append to it was lost', () => {
+    cluster.passes = ({ to }) => to !== id(4);
+    cluster.propose(1, 'b');
+    cluster.run(3);
+    cluster.passes = () => true;
+    world.untilAllRest(1, 2, 3, 4);
+    expect(cluster.applied.get(id(4))).toEqual(['a', 'b']);
+  });
 });
