@@ -86,7 +86,10 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly resumeTraces?: ResumeTraces | undefined;
   /** A size limit that is shared by the proposal queues of several groups on this node. */
   readonly sharedQueue?: SharedQueue | undefined;
-  /** Schedules the replica's periodic work. Defaults to the environment's scheduler. */
+  /**
+   * Schedules the replica's periodic work. The groups of a node should share one IntervalTimers, so that all their ticks
+   * wake the process once. Defaults to the environment's scheduler.
+   */
   readonly scheduler?: Scheduler | undefined;
   /** Schedules maintenance tasks, which run about once a second. */
   readonly maintenance?: Pick<Scheduler, 'every'> | undefined;

@@ -39,6 +39,7 @@ import { expectProjection, type NodeProjection, startProjection } from './projec
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
 import { StartupError } from '../platform/startup-error';
+import { IntervalTimers } from '../platform/interval-timers';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
@@ -414,9 +415,11 @@ export class LedgerNode {
       pageUrl: (id) => pageUrls.of(id),
     });
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
+    const scheduler = new IntervalTimers();
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
       ...ledgerGroups?.optionsOf(number),
+      scheduler,
       config: this.config,
       data,
       transport: rpc.transport,
@@ -495,7 +498,7 @@ export class LedgerNode {
       group: (partition) => this.backend.state.runtime(partition),
       port: (partition) => this.backend.state.stepPort(partition),
       emptyReader: this.emptyReader,
-      scheduler: systemScheduler,
+      scheduler: maintenanceTimers,
       events: this.events,
     });
   }

@@ -14,6 +14,7 @@ import { NodeBackend } from '../../src/node/backend/node-backend';
 import { PeerAddresses } from '../../src/node/peers/peer-addresses';
 import { repairPeers } from '../../src/node/peers/repair-peers';
 import type { EventLog } from '../../src/platform/environment';
+import { IntervalTimers } from '../../src/platform/interval-timers';
 import type { Configuration, NodeId } from '../../src/raft/core';
 import { Replica } from '../../src/raft/replica/replica';
 import type { ReplicaOptions } from '../../src/raft/replica/replica-options';
@@ -85,9 +86,11 @@ export class SimProcess {
     await this.enterCluster(data);
     const addresses = new PeerAddresses(machine.id, transport);
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
+    const scheduler = new IntervalTimers(life.scheduler);
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
       ...ledgerGroups?.optionsOf(group),
+      scheduler,
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.first = first;
@@ -230,6 +233,8 @@ export class SimProcess {
       events: this.eventsReporting((error) => machine.unforeseen(error)),
       time: life.timers,
       responseTimeoutMs: SILENCE_MS,
+      // The few simulated clients would never reach the real threshold.
+      minUrgentTransfers: 2,
     });
   }
 

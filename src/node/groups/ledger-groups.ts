@@ -17,15 +17,17 @@ interface LedgerGroupsOptions {
   /** Returns the port of a partition. Throws a NodeError if the node is not currently serving calls. */
   readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
   readonly emptyReader: LedgerReader;
-  readonly scheduler: Scheduler;
+  readonly scheduler: Pick<Scheduler, 'every'>;
   readonly events: EventLog;
   /** Defaults to the system's clock and timers. */
   readonly time?: CrossTransferClock;
   /** See CrossTransferDriver. */
   readonly responseTimeoutMs?: number;
+  /** Defaults to MIN_URGENT_TRANSFERS. */
+  readonly minUrgentTransfers?: number;
 }
 
-const COPY_INTERVAL_MS = 100;
+const COPY_INTERVAL_MS = 250;
 const TIMEOUT_MS = 5_000;
 /** With fewer awaited transfers in a partition, the load is light and followers have no reason to lag. */
 const MIN_URGENT_TRANSFERS = 32;
@@ -77,8 +79,9 @@ export class LedgerGroups {
    * because it has the policy and the access keys.
    */
   private takesPriorityOver(group: number): boolean {
-    if (group === 0 || group >= this.options.count) return false;
-    return this.drivers.some(({ awaitedTransfers }) => awaitedTransfers >= MIN_URGENT_TRANSFERS);
+    const { count, minUrgentTransfers = MIN_URGENT_TRANSFERS } = this.options;
+    if (group === 0 || group >= count) return false;
+    return this.drivers.some(({ awaitedTransfers }) => awaitedTransfers >= minUrgentTransfers);
   }
 
   start(): void {

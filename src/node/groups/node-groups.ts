@@ -59,7 +59,6 @@ export class NodeGroups {
   private readonly ledGroups: LedGroups;
   private readonly catalogWatch: CatalogWatch;
   private readonly environment: GroupEnvironment;
-  private readonly timers: IntervalTimers;
   private readonly maintenanceTimers: IntervalTimers;
   private readonly notifier: GroupNotifier<GroupRuntime>;
   private readonly budgets: GroupBudgets;
@@ -70,7 +69,6 @@ export class NodeGroups {
     const { first, data, alive, canHostStreams, events, environment = systemEnvironment } = options;
     const { scheduler, maintenance: maintenanceTimers } = environment;
     this.environment = environment;
-    this.timers = new IntervalTimers(scheduler);
     this.maintenanceTimers = new IntervalTimers({ ...scheduler, every: (...job) => maintenanceTimers.every(...job) });
     this.notifier = new GroupNotifier(() => this.groupSet.all(), scheduler);
     const catalog = (): CatalogReader => first.machine.reader.catalog;
@@ -382,7 +380,6 @@ export class NodeGroups {
       sharedQueue: budgets.queue,
       events: eventsOf(group, options.events),
       disk: this.options.first.space,
-      scheduler: this.timers,
       maintenance: this.maintenanceTimers,
     });
     this.partitions.onOpen(openedGroup);

@@ -15,8 +15,8 @@ interface IndexWaiter {
 const SLICE_MS = 8;
 const READ_BYTES = 1 << 20;
 
-/** The usual time for which applying a committed batch is postponed when no caller is waiting for the batch. */
-const COALESCE_MS = 10;
+/** If no caller is waiting for a committed batch, applying it is postponed for one tick, but at most for this time. */
+const MAX_COALESCE_MS = 15;
 /** The longest time for which applying is postponed while the node has more urgent work. */
 const MAX_POSTPONE_MS = 100;
 
@@ -83,14 +83,15 @@ export class Applier {
    * Like `committed`, but delays applying briefly to collect more batches. Small batches are applied faster together,
    * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
    * waiting for a batch to be applied.
+   * @param tickMs the replica's tick interval. A delay of the same length shares the timer of the ticks.
    * @param shouldKeepWaiting extends the delay, up to MAX_POSTPONE_MS, for as long as it returns true
    */
-  coalesce(index: number, shouldKeepWaiting?: () => boolean): boolean {
+  coalesce(index: number, tickMs: number, shouldKeepWaiting?: () => boolean): boolean {
     if (this.hasWaiters || this.stopError) return false;
     this.commit = Math.max(this.commit, index);
     if (this.stopCoalescing) return true;
     const deadline = this.clock.monotonicMs() + MAX_POSTPONE_MS;
-    this.stopCoalescing = this.scheduler.every(COALESCE_MS, () => {
+    this.stopCoalescing = this.scheduler.every(Math.min(tickMs, MAX_COALESCE_MS), () => {
       if (shouldKeepWaiting?.() !== true || this.clock.monotonicMs() >= deadline) this.run();
     });
     return true;

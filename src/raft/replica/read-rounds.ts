@@ -105,6 +105,7 @@ export class ReadRounds {
 
   /** Rejects readers past their deadline, and retries a round that was refused or had no answer. */
   tick(): void {
+    if (this.isIdle) return;
     const now = this.now();
     this.waitingReads = this.waitingReads.filter((reader) => !this.rejectIfExpired(reader, now));
     if (!this.round || this.round.isRefused || now - this.round.startedAt >= this.retryMs) this.retry();

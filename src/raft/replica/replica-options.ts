@@ -106,7 +106,7 @@ export interface ReplicaOptions {
    * Whether callers are waiting for other work on this node's thread. A follower then briefly postpones applying the
    * entries that no read is waiting for. It still writes and acknowledges them at once.
    */
-  readonly hasUrgentWork?: (() => boolean) | undefined;
+  readonly hasUrgentWork: (() => boolean) | undefined;
   /** Detects duplicate writes. If omitted, every write is appended. */
   readonly appendCheck?: AppendCheck;
   send(to: NodeId, message: Message): void;

@@ -314,7 +314,8 @@ export class Replica {
   }
 
   private coalesce(to: number): boolean {
-    return this.rounds.isIdle && this.applier.coalesce(to, () => this.shouldPostponeApplying());
+    const { tickMs } = this.options.timing;
+    return this.rounds.isIdle && this.applier.coalesce(to, tickMs, () => this.shouldPostponeApplying());
   }
 
   private shouldPostponeApplying(): boolean {
