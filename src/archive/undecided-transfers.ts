@@ -32,13 +32,17 @@ interface RecentStarts {
  * Transfers that are in flight at the returned time were decided before `limit`, so they may be completed. Rejects with
  * ArchiveError.
  */
-export async function earliestUndecidedStart(partitions: readonly ArchivedGroup[], limit: number): Promise<number> {
+export async function earliestUndecidedStart(
+  partitions: readonly ArchivedGroup[],
+  limit: number,
+  lookbackMicros = MAX_LOOKBACK_MICROS,
+): Promise<number> {
   if (partitions.length === 1 || limit === Infinity) return limit;
   const ends = await consistentEnds(partitions, limit);
   const allStarts: RecentStarts[] = [];
   for (const [partition, group] of partitions.entries()) {
     const starts: RecentStarts = { undecided: new Map(), proposalTimes: new Map() };
-    for await (const entry of entriesSince(group, limit - MAX_LOOKBACK_MICROS, ends[partition] as PartitionEnd))
+    for await (const entry of entriesSince(group, limit - lookbackMicros, ends[partition] as PartitionEnd))
       await trackSteps(entry, starts);
     allStarts.push(starts);
   }

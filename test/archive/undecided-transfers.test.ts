@@ -2,6 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ArchivedLog } from '../../src/archive/archived-log';
+import { chooseCluster, requireHead } from '../../src/archive/restore-source';
+import { earliestUndecidedStart } from '../../src/archive/undecided-transfers';
+import { withArchive } from '../../src/cli/offline/archive-options';
 import { restoreFromArchive } from '../../src/cli/offline/archive-restore';
 import { Printer } from '../../src/cli/offline/printer';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
@@ -96,4 +100,19 @@ test(
     });
   },
   TIMEOUT_MS,
+);
+
+test.each(['transfer', 'multi-payer transaction'])(
+  'a %s that started before the lookback limit does not move the restore point',
+  (name) =>
+    withArchive('--from', archive, {}, async (opened) => {
+      const clusterId = await chooseCluster(opened, undefined);
+      const partitions = await Promise.all([0, 1, 2, 3].map((n) => requireHead(new ArchivedLog(opened, clusterId, n))));
+      const { timestamp } = past.get(name)!;
+      const startedAt = await earliestUndecidedStart(partitions, timestamp);
+      const age = timestamp - startedAt;
+      expect(age).toBeGreaterThan(0);
+      expect(await earliestUndecidedStart(partitions, timestamp, age)).toBe(startedAt);
+      expect(await earliestUndecidedStart(partitions, timestamp, age - 1)).toBeGreaterThan(startedAt);
+    }),
 );
