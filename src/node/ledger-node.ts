@@ -423,15 +423,7 @@ export class LedgerNode {
       config: this.config,
       data,
       transport: rpc.transport,
-      peers: repairPeers({
-        group: number,
-        config: this.config,
-        data,
-        transport: rpc.transport,
-        addresses,
-        gossip: () => gossip.members(),
-        stopSignal: this.stopRequest.signal,
-      }),
+      peers: this.peersForRepair(number, data, rpc, gossip, addresses),
       events: this.events,
       fatal: this.fatal,
       rules: this.rules,
@@ -490,6 +482,24 @@ export class LedgerNode {
       maintenanceTimers.every(PAGE_URL_INTERVAL_MS, () => pageUrls.step()),
     );
     return pageUrls;
+  }
+
+  private peersForRepair(
+    group: number,
+    data: DataDirectory,
+    { transport }: RpcPort,
+    gossip: Gossip,
+    addresses: PeerAddresses,
+  ): GroupOptions['peers'] {
+    return repairPeers({
+      group,
+      config: this.config,
+      data,
+      transport,
+      addresses,
+      gossip: () => gossip.members(),
+      stopSignal: this.stopRequest.signal,
+    });
   }
 
   private ledgerGroups(count: number): LedgerGroups {
