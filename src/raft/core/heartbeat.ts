@@ -18,9 +18,8 @@ export function tickHeartbeats(r: RaftState): void {
  * learners.
  */
 function isHeartbeatDue(r: RaftState, id: NodeId, peer: Progress): boolean {
-  if (peer.heartbeatElapsed < r.options.heartbeatTicks) return false;
-  const isQuiescentLearner = peer.quiescent && !isVoter(r.configuration, id) && mayQuiesce(r, id);
-  return !isQuiescentLearner || peer.heartbeatElapsed >= r.minElectionTicks;
+  const isQuiescentLearner = peer.quiescent && !isVoter(r.configuration, id);
+  return peer.heartbeatElapsed >= (isQuiescentLearner ? r.minElectionTicks : r.options.heartbeatTicks);
 }
 
 /**

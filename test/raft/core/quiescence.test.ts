@@ -141,6 +141,14 @@ test('a follower that has heard its leader since it woke asks for no more heartb
   expect(cluster.sent.slice(length).filter(({ type, to }) => type === 'heartbeatResp' && to === id(1))).toEqual([]);
 });
 
+test('late agreements to quiesce do not stop a leader that has a read to confirm', () => {
+  const { cluster } = new World();
+  const agreements = cluster.sent.filter((m) => m.type === 'heartbeatResp' && m.rest === true);
+  cluster.call(1, (core) => core.readIndex(7));
+  for (const agreement of agreements) cluster.deliver(agreement);
+  expect(cluster.node(1).core.isQuiescent).toBe(false);
+});
+
 describe('a learner', () => {
   let world: World;
   let cluster: Cluster;
@@ -193,6 +201,7 @@ describe('a learner', () => {
     cluster.passes = ({ to }) => to !== id(4);
     cluster.propose(1, 'b');
     cluster.run(3);
+    expect(heartbeatCount(4)).toBeGreaterThan(0);
     cluster.passes = () => true;
     world.untilAllRest(1, 2, 3, 4);
     expect(cluster.applied.get(id(4))).toEqual(['a', 'b']);
