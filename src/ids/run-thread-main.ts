@@ -118,7 +118,7 @@ class RunThreadMain implements RowRequester {
   }
 
   request(reusableBuffer?: Uint32Array): void {
-    if (reusableBuffer) this.send({ type: 'more', used: reusableBuffer }, [reusableBuffer]);
+    if (reusableBuffer) this.send({ type: 'more', used: reusableBuffer });
     else this.send({ type: 'more' });
   }
 

@@ -12,6 +12,7 @@ export type MessageToThread =
   | ({ readonly type: 'write' } & Omit<RunSource, 'unit' | 'chainBefore'> & { readonly chainBefore: Uint8Array })
   /**
    * The requested rows, in order and in whole units of CHAIN_ROWS rows, together with the rows' concatenated extras.
+   * `words` is shared memory, which the main thread leaves unchanged until it comes back as `used`.
    */
   | { readonly type: 'rows'; readonly words: Uint32Array; readonly extras: Uint8Array }
   | { readonly type: 'merge'; readonly names: readonly RunName[] };

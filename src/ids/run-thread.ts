@@ -15,6 +15,7 @@ import type { RunSource } from './run-writer';
 
 /** Number of rows per chunk that is sent to the thread. Copying one chunk takes a quarter of a millisecond. */
 const CHUNK_ROWS = 128 * CHAIN_ROWS;
+const CHUNK_BYTES = CHUNK_ROWS * TRANSFER_WORDS * Uint32Array.BYTES_PER_ELEMENT;
 /** A chunk ends early after about this many bytes of extras. */
 const CHUNK_EXTRAS_BYTES = 512 << 10;
 /**
@@ -120,11 +121,9 @@ export class RunThread implements RunMaker {
     const from = job.next;
     const maxRows = Math.min(CHUNK_ROWS, source.first + source.count - from);
     if (maxRows === 0) return;
-    const wordCount = maxRows * TRANSFER_WORDS;
-    const chunkBuffer =
-      reusableBuffer?.buffer.byteLength === wordCount * 4
-        ? new Uint32Array(reusableBuffer.buffer)
-        : new Uint32Array(wordCount);
+    // The memory is shared instead of transferred. When a thread first transfers an ArrayBuffer, V8 discards all of that
+    // thread's optimised code that uses typed arrays, and compiling it again takes seconds.
+    const chunkBuffer = new Uint32Array(reusableBuffer?.buffer ?? new SharedArrayBuffer(CHUNK_BYTES));
     const unitExtras: Uint8Array[] = [];
     let [rows, bytes] = [0, 0];
     for (; rows < maxRows && bytes < CHUNK_EXTRAS_BYTES; rows += CHAIN_ROWS) {
@@ -138,10 +137,7 @@ export class RunThread implements RunMaker {
     const words = chunkBuffer.subarray(0, rows * TRANSFER_WORDS);
     const extras = new Uint8Array(bytes);
     for (let i = 0, at = 0; i < unitExtras.length; at += unitExtras[i]!.length, i++) extras.set(unitExtras[i]!, at);
-    worker.postMessage({ type: 'rows', words, extras } satisfies MessageToThread, [
-      words.buffer as ArrayBuffer,
-      extras.buffer,
-    ]);
+    worker.postMessage({ type: 'rows', words, extras } satisfies MessageToThread);
   }
 
   private finish(worker: Worker): void {

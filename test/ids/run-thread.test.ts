@@ -12,6 +12,7 @@ import { type WrittenIndex, type RunMaker, InThreadRunMaker } from '../../src/id
 import { RunThread } from '../../src/ids/run-thread';
 import type { RunRows, RunSource } from '../../src/ids/run-writer';
 import { SeededRandom } from '../support/seeded-random';
+import { countTransferredBuffers } from '../support/transferred-buffers';
 
 /** The worker thread runs the compiled code, so this test needs a build. */
 const ENTRY = resolve(__dirname, '../../dist/ids/run-thread-main.js');
@@ -103,6 +104,13 @@ test('a worker thread writes the same bytes and filters as the main thread', asy
     expect(probeResults(b)).toBe(probeResults(a));
   }
   await makers[1]!.close();
+}, 120_000);
+
+test('the main thread transfers no buffer to the worker', async () => {
+  const thread = new RunThread(folder(), ENTRY);
+  const { result, transferred } = await countTransferredBuffers(() => thread.write(source(0, chainStart())));
+  await thread.close();
+  expect({ rows: result.name.count, transferred }).toEqual({ rows: ROWS, transferred: 0 });
 }, 120_000);
 
 test('an error in the worker is reported as usual, and the worker continues', async () => {

@@ -3,7 +3,7 @@ import { NodeError } from '../../errors/node-error';
 import { yieldToEventLoop } from '../../platform/waiting';
 import { type DryRun } from '../node-port';
 import { type AnyDryRunSource, piecesOf } from './dry-run-source';
-import { packFoundRows, transferListOf } from './found-rows';
+import { packFoundRows } from './found-rows';
 import {
   type ArchiveRequest,
   type MessageFromWorker,
@@ -75,7 +75,7 @@ export class DryRunThread implements DryRun {
         );
       }
       this.unreadBytes += bytes.length;
-      this.post({ type: 'state', partition, bytes }, [bytes.buffer as ArrayBuffer]);
+      this.post({ type: 'state', partition, bytes });
       await yieldToEventLoop();
       while (this.unreadBytes > MAX_UNREAD_BYTES && !this.failure) {
         await new Promise<void>((resolve) => (this.wake = resolve));
@@ -85,10 +85,8 @@ export class DryRunThread implements DryRun {
   }
 
   async decide(request: Buffer): Promise<Buffer> {
-    // The buffer is transferred to the worker thread, so it must be a copy that shares no memory with other data from
-    // the socket.
-    const bytes = new Uint8Array(request);
-    const reply = await this.sendAndWait({ type: 'decide', request: bytes }, [bytes.buffer]);
+    // The request may be a view of a larger buffer from the socket, which `postMessage` would send in full.
+    const reply = await this.sendAndWait({ type: 'decide', request: new Uint8Array(request) });
     if (!reply) throw dryRunEndedError('its thread gave no answer');
     return reply;
   }
@@ -115,15 +113,12 @@ export class DryRunThread implements DryRun {
     wake?.();
   }
 
-  private sendAndWait(
-    message: MessageToWorker,
-    transferList: readonly ArrayBuffer[] = [],
-  ): Promise<Buffer | undefined> {
+  private sendAndWait(message: MessageToWorker): Promise<Buffer | undefined> {
     if (this.failure) return Promise.reject(this.failure);
     if (this.pending) return Promise.reject(new Error('A dry run handles one call at a time.'));
     return new Promise((resolve, reject) => {
       this.pending = { resolve, reject };
-      this.post(message, transferList);
+      this.post(message);
     });
   }
 
@@ -155,8 +150,7 @@ export class DryRunThread implements DryRun {
     if (!source) throw new Error(`The dry run has no partition ${partition}.`);
     const { port1 } = this.responses;
     if (request.read === 'ids') {
-      const foundRows = packFoundRows(await source.lookUp(request.ids));
-      port1.postMessage(foundRows, transferListOf(foundRows));
+      port1.postMessage(packFoundRows(await source.lookUp(request.ids)));
     } else {
       // The buffers are copied, because they may be views of large blocks, which `postMessage` would send in full.
       const { read, row } = request;
@@ -179,8 +173,9 @@ export class DryRunThread implements DryRun {
     void this.worker.terminate();
   }
 
-  private post(message: MessageToWorker, transferList: readonly ArrayBuffer[] = []): void {
-    this.worker.postMessage(message, transferList);
+  /** Buffers are copied, because transferring one would make V8 discard most of the main thread's optimised code. */
+  private post(message: MessageToWorker): void {
+    this.worker.postMessage(message);
   }
 }
 

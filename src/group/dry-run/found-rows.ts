@@ -31,11 +31,6 @@ export function packFoundRows(found: readonly ArchivedRow[]): FoundRows {
   return packed;
 }
 
-/** Returns the buffers for the transfer list of `postMessage`, so that the buffers are moved instead of copied. */
-export function transferListOf({ rows, words, lengths, extras }: FoundRows): ArrayBuffer[] {
-  return [rows.buffer, words.buffer, lengths.buffer, extras.buffer];
-}
-
 /** Unpacks rows that came from another thread. A length of 0 means that a row has no extras. */
 export function unpackFoundRows({ rows, words, lengths, extras }: FoundRows): ArchivedRow[] {
   let at = 0;

@@ -1,5 +1,5 @@
 import { TRANSFER_WORDS } from '../../../src/ledger/tables/transfer-row';
-import { transferListOf, packFoundRows, unpackFoundRows } from '../../../src/group/dry-run/found-rows';
+import { packFoundRows, unpackFoundRows } from '../../../src/group/dry-run/found-rows';
 
 const words = (first: number): Uint32Array => Uint32Array.from({ length: TRANSFER_WORDS }, (_, i) => first + i);
 
@@ -11,13 +11,11 @@ test('rows round-trip without carrying other bytes of their blocks', () => {
     { row: 4_000_000_000, words: words(300), extras: block.subarray(9, 10) },
   ];
   const packed = packFoundRows(found);
-  const memory = transferListOf(packed);
+  const memory = [packed.rows, packed.words, packed.lengths, packed.extras].map(({ buffer }) => buffer);
   expect(memory.map(({ byteLength }) => byteLength)).toEqual([12, 12 * TRANSFER_WORDS, 12, 5]);
-  const moved = structuredClone(packed, { transfer: memory });
-  expect(unpackFoundRows(moved)).toEqual(
+  expect(unpackFoundRows(structuredClone(packed))).toEqual(
     found.map((row) => ({ ...row, extras: row.extras && Uint8Array.from(row.extras) })),
   );
-  expect(packed.words).toHaveLength(0);
 });
 
 test('an empty list round-trips', () => expect(unpackFoundRows(packFoundRows([]))).toEqual([]));

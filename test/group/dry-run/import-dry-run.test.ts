@@ -10,6 +10,7 @@ import { DRY_RUN_PROGRAM } from '../../support/single-node-port';
 import { SeededRandom } from '../../support/seeded-random';
 import { NodesInProcess } from '../../node/node-in-process';
 import { testSeed } from '../../support/test-seed';
+import { countTransferredBuffers } from '../../support/transferred-buffers';
 
 const TIMEOUT_MS = 600_000;
 const ACCOUNTS = 60;
@@ -146,7 +147,10 @@ describe.each([
 
       const { machine } = (nodes.node('a') as unknown as NodeInternals).group;
       const foundBefore = machine.ids.archive.counts.found;
-      const said = await run(`--output json import ${path} --row-by-row --dry-run --refused ${path}.dry`);
+      const { result: said, transferred } = await countTransferredBuffers(() =>
+        run(`--output json import ${path} --row-by-row --dry-run --refused ${path}.dry`),
+      );
+      expect(transferred).toBe(0);
       const looked = machine.ids.archive.counts.found - foundBefore;
       expect([said.exitCode, said.stderr]).toEqual([1, expect.stringMatching(/^ledger: rows_refused: /) as string]);
       expect(await hash()).toBe(before);
