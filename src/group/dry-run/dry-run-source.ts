@@ -17,7 +17,7 @@ export interface DryRunSource extends PartitionSetup, Pick<RowArchive, 'readRow'
 
 /** Like DryRunSource, for a state on another node. */
 export interface RemoteDryRunSource extends PartitionSetup, Pick<DryRunSource, 'lookUp' | 'close'> {
-  /** The state, in pieces. No two pieces share a buffer. */
+  /** The state, in pieces. Each has its own buffer, because `postMessage` copies the whole buffer. */
   readonly pieces: AsyncIterable<Uint8Array>;
   readRow(row: number): Promise<Uint32Array>;
   readExtras(row: number): Promise<Uint8Array>;
