@@ -55,6 +55,8 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
   readonly memoryBytes?: number;
   /** If true, this node is the whole cluster, so it bootstraps without searching for other nodes. */
   readonly alone?: boolean;
+  /** If true, the data directory is deleted when the node has stopped. */
+  readonly isTemporary?: boolean;
   readonly dryRuns?: Partial<DryRunOptions>;
   /**
    * The environment from which OpenTelemetry's variables and the archive's credentials are read. A ledger that is
@@ -562,6 +564,7 @@ export class LedgerNode {
       partition === FIRST_GROUP ? this.group : this.groups?.get(partition);
     this.projection = startProjection({
       config: this.config,
+      isTemporary: this.parts.isTemporary === true,
       data,
       group,
       remotePartition: (partition) => this.backend.state.remotePartition(partition),

@@ -54,6 +54,8 @@ interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectio
 
 interface ProjectionParts {
   readonly config: NodeConfig;
+  /** Whether the data directory is deleted when the node has stopped. */
+  readonly isTemporary?: boolean;
   readonly data: Pick<DataDirectory, 'clusterId' | 'partitions'>;
   /** Returns a ledger partition, or undefined while it is not open on this node. */
   readonly group: (partition: number) => ProjectedGroup | undefined;
@@ -103,6 +105,12 @@ export class NodeProjection {
           onCrash: (stderr) =>
             events.error({ ...this.logFields(group), stderr }, 'the process of the projection ended'),
           onStatus: (status, partition) => this.onStatus(status, partition),
+          isTemporary: parts.isTemporary === true,
+          onDetach: (projectionPid) =>
+            events.warn(
+              { projectionPid },
+              'the embedded Postgres is still closing; let its process end, or its rows must be rebuilt from the log',
+            ),
         }),
     );
   }

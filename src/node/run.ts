@@ -33,7 +33,8 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
   try {
-    return await runUntilStopped(new LedgerNode(config, log, fatal, { environment: process.env }), log, fillDemo);
+    const node = new LedgerNode(config, log, fatal, { environment: process.env, isTemporary: config.dev });
+    return await runUntilStopped(node, log, fillDemo);
   } finally {
     if (config.dev) await rm(config.dataDir, { recursive: true, force: true });
   }

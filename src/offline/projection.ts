@@ -17,6 +17,7 @@ import { Differences } from '../projection/compare/differences';
 import { EmbeddedDatabase } from '../projection/embedded-database';
 import { EmbeddedFolder } from '../projection/embedded-folder';
 import { PostgresDatabase } from '../projection/postgres-database';
+import { ORPHAN_GRACE_MS } from '../projection/protocol';
 import { NamedSchema } from '../projection/schema/named-schema';
 import { schemaOf } from '../projection/schema/union-schema';
 import type { PartitionLogs } from '../projection/source';
@@ -68,7 +69,7 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
     return await rebuild({
       identity,
       partitions,
-      target: projectionTarget(options),
+      target: await releasedTarget(options),
       source,
       onProgress: () => undefined,
     });
@@ -107,7 +108,7 @@ const LOG_GAP = Symbol('gap');
  */
 export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
   const { clusterId, partitions } = await readIdentity(options.files, options.dataDir);
-  const database = await openProjectionDatabase(projectionTarget(options));
+  const database = await openProjectionDatabase(await releasedTarget(options));
   if (!database) return undefined;
   try {
     const reports: ProjectionReport[] = [];
@@ -218,6 +219,15 @@ async function compareWithLog(
   const { accounts } = reader.counts();
   await compareNameGroups(queries, group, accounts, differences);
   return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
+}
+
+/** Returns the node's database once it is free. The embedded Postgres may still be closing after its node has exited. */
+async function releasedTarget(options: ProjectionOptions): Promise<ProjectionTarget> {
+  const target = projectionTarget(options);
+  if (target.kind === 'postgres') return target;
+  const owner = await EmbeddedFolder.waitForRelease(target.dir, ORPHAN_GRACE_MS);
+  if (owner === undefined) return target;
+  throw new StartupError(`process ${owner} still has ${target.dir} open. Repeat the command when it has ended`, 1);
 }
 
 async function openProjectionDatabase(target: ProjectionTarget): Promise<Database | undefined> {

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { undefinedIfMissing } from '../platform/files';
 
 /**
@@ -19,6 +20,7 @@ import { undefinedIfMissing } from '../platform/files';
  */
 const CLEAN_MARKER = 'closed cleanly, layout 1\n';
 const LOCK_ATTEMPTS = 3;
+const LOCK_POLL_MS = 50;
 
 /**
  * The directory of the embedded Postgres. PGlite neither locks it nor syncs any file, so this class does both.
@@ -52,6 +54,19 @@ export class EmbeddedFolder {
   /** @returns true if {@link open} would keep the existing data, false if it would start with an empty database */
   static async isClean(dir: string): Promise<boolean> {
     return (await readTextIfExists(join(dir, 'clean'))) === CLEAN_MARKER;
+  }
+
+  /**
+   * Waits until no other process has the folder open.
+   * @returns the id of the process that still has it open after `timeoutMs`, if there is one
+   */
+  static async waitForRelease(dir: string, timeoutMs: number): Promise<number | undefined> {
+    const deadline = performance.now() + timeoutMs;
+    for (;;) {
+      const owner = await lockOwner(dir);
+      if (owner === undefined || performance.now() >= deadline) return owner;
+      await delay(LOCK_POLL_MS);
+    }
   }
 
   /**
@@ -113,14 +128,18 @@ async function lock(dir: string): Promise<void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
-    const [pid, start] = ((await readTextIfExists(path)) ?? '').trim().split(' ');
-    if (isAlive(Number(pid), start ?? '')) {
-      throw inUseError(dir, Number(pid));
-    }
+    const owner = await lockOwner(dir);
+    if (owner !== undefined) throw inUseError(dir, owner);
     // The lock is stale: the process that created it was killed.
     await rm(path, { force: true });
   }
   throw new Error(`The lock of ${dir} could not be acquired: another process keeps acquiring and releasing it.`);
+}
+
+/** Returns the id of the other process that holds the lock, or undefined if the lock is missing or stale. */
+async function lockOwner(dir: string): Promise<number | undefined> {
+  const [pid, start] = ((await readTextIfExists(join(dir, 'lock'))) ?? '').trim().split(' ');
+  return isAlive(Number(pid), start ?? '') ? Number(pid) : undefined;
 }
 
 function inUseError(dir: string, pid: number): Error {

@@ -3,8 +3,7 @@
  * communicates only with the node and the database, and exits when the node is gone.
  */
 import { setMaxListeners } from 'node:events';
-import { readdirSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
+import { constants } from 'node:os';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
 import { type Database } from './database';
@@ -16,10 +15,11 @@ import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
 import { exitWithNode } from './orphan-watch';
 import { PostgresDatabase } from './postgres-database';
+import { trySetPriority } from './process-priority';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
 import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
-import { projectedPartitions, type ProjectionConfig } from './protocol';
+import { ORPHAN_GRACE_MS, projectedPartitions, type ProjectionConfig } from './protocol';
 import { NamedSchema } from './schema/named-schema';
 import { DatabaseMultiplexer } from './schema/database-multiplexer';
 import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/union-schema';
@@ -29,11 +29,6 @@ import { sourceOf } from './source';
 /** Bounds of the backoff between projector retries. */
 const MIN_RETRY_MS = 250;
 const MAX_RETRY_MS = 15_000;
-/**
- * Time allowed for closing the database after the node has exited. A new node has to wait at most this long before it
- * can open the database.
- */
-const ORPHAN_GRACE_MS = 30_000;
 
 /** Opens a connection that does not rewrite schema names. */
 type Connect = () => Promise<Database>;
@@ -92,10 +87,11 @@ async function projectAll(
 ): Promise<void> {
   const groups = projectedPartitions(config);
   const startingGroups = new Set(groups);
-  // Creating a database takes several seconds of processor time. At a low priority on a busy machine, the first query
-  // would have to wait for minutes.
+  // A low priority lets consensus come first on a busy machine. The start is exempt, because creating a database takes
+  // several seconds of processor time, and the first query would have to wait for minutes.
   const onStarted = (group: number): void => {
-    if (startingGroups.delete(group) && startingGroups.size === 0) lowerPriority();
+    const isLast = startingGroups.delete(group) && startingGroups.size === 0;
+    if (isLast && !signal.aborted) trySetPriority(process.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   };
   const projections = new Map(
     groups.map((group) => [group, partitionProjection({ ...config, group }, link, connect, () => onStarted(group))]),
@@ -169,17 +165,6 @@ function unionViewSteps(connect: Connect, partitions: number): MigrationSteps {
     before: () => withConnection(dropOutdatedUnionViews),
     after: () => withConnection((database) => createUnionViews(database, partitions)),
   };
-}
-
-/**
- * Lowers the process priority so that consensus comes first on a busy machine. On Linux each thread has its own
- * priority, and V8 has already started some threads.
- */
-function lowerPriority(): void {
-  const lowPriority = constants.priority.PRIORITY_BELOW_NORMAL;
-  setPriority(lowPriority);
-  if (process.platform !== 'linux') return;
-  for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), lowPriority);
 }
 
 main().catch((error: unknown) => {

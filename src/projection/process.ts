@@ -1,15 +1,19 @@
 import { type ChildProcess, fork } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { type Writable } from 'node:stream';
 import { Backoff } from '../platform/backoff';
 import { ChangeSignal } from '../platform/change-signal';
 import { systemRandom } from '../platform/environment';
 import { extractCrashMessage } from '../platform/error-text';
+import { waitAtMost } from '../platform/waiting';
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../ledger/history';
 import { PendingHistoryQueries } from './history/pending-history-queries';
 import { HistoryRefusal } from './history/history-service';
 import { FetchPacer } from './pause';
 import { PendingReads } from './pending-reads';
+import { trySetPriority } from './process-priority';
 import {
   type FromChild,
   HEARTBEAT_INTERVAL_MS,
@@ -30,8 +34,12 @@ interface ProjectionProcessOptions {
   readonly onCrash?: (stderr: string) => void;
   /** Path of the process's entry point. Defaults to main.js next to this file. */
   readonly entry?: string;
-  /** How long `stop` waits for the process to close the database. After that, `stop` kills the process. */
+  /** How long `stop` waits for the process to close the database. */
   readonly stopTimeoutMs?: number;
+  /** Whether the database is deleted after `stop`, so that its rows need not be kept. */
+  readonly isTemporary?: boolean;
+  /** Called if `stop` leaves the process running, because it is still closing the embedded Postgres. */
+  readonly onDetach?: (pid: number | undefined) => void;
 }
 
 /** Bounds of the backoff between restarts after the process has exited unexpectedly. */
@@ -71,8 +79,8 @@ const NOT_STARTED_STATUS: ProjectionStatus = {
 };
 
 /**
- * Child processes that were told to stop. If the node exits before the stop timeout expires, the node kills these
- * processes.
+ * Child processes that were told to stop and have no rows to lose. If the node exits before the stop timeout expires,
+ * the node kills these processes.
  */
 const stoppingChildren = new Set<ChildProcess>();
 process.once('exit', () => {
@@ -88,6 +96,7 @@ export class ProjectionProcess {
   private controlPipe: Writable | undefined;
   private exited: Promise<void> = Promise.resolve();
   private shouldRun = false;
+  private hadEmbeddedFolder = false;
   private restartTimer: NodeJS.Timeout | undefined;
   private heartbeatTimer: NodeJS.Timeout | undefined;
   private lastMessageAt = 0;
@@ -173,29 +182,52 @@ export class ProjectionProcess {
   start(): void {
     if (this.shouldRun) return;
     this.shouldRun = true;
+    const { target } = this.options.config;
+    this.hadEmbeddedFolder = target.kind === 'embedded' && existsSync(target.dir);
     this.spawn();
   }
 
   /**
-   * Stops the process and resolves when it has exited. The process gets time to close its database, and is killed after
-   * the stop timeout.
+   * Stops the process, and waits until it has closed its database and exited. After the stop timeout, the process is
+   * killed, unless that would lose rows. In that case it is detached and finishes by itself.
    */
   async stop(): Promise<void> {
     this.shouldRun = false;
     clearTimeout(this.restartTimer);
     this.pacer.suspendPacing();
-    const { child } = this;
-    if (child) {
-      // A running statement would keep the embedded database from closing in time.
-      this.reads.failAll('The node is stopping.');
-      this.send(child, { type: 'stop' });
-      stoppingChildren.add(child);
-      const killTimer = setTimeout(() => child.kill('SIGKILL'), this.options.stopTimeoutMs ?? STOP_TIMEOUT_MS);
-      await this.exited;
-      clearTimeout(killTimer);
-      stoppingChildren.delete(child);
-    }
+    if (this.child) await this.stopChild(this.child);
     this.setStateOfAll('paused', 'it was stopped');
+  }
+
+  private async stopChild(child: ChildProcess): Promise<void> {
+    // A running statement, or a low priority on a busy machine, would keep the database from closing in time.
+    this.reads.failAll('The node is stopping.');
+    if (child.pid !== undefined) trySetPriority(child.pid, getPriority());
+    this.send(child, { type: 'stop' });
+    const canKill = !this.hasRowsToLose();
+    if (canKill) stoppingChildren.add(child);
+    await waitAtMost(this.exited, this.options.stopTimeoutMs ?? STOP_TIMEOUT_MS);
+    stoppingChildren.delete(child);
+    if (this.child !== child) return;
+    if (!canKill) return this.detach(child);
+    child.kill('SIGKILL');
+    await this.exited;
+  }
+
+  /** An embedded Postgres that was killed starts empty, and its rows cannot be rebuilt from a trimmed log. */
+  private hasRowsToLose(): boolean {
+    if (this.options.config.target.kind !== 'embedded' || this.options.isTemporary) return false;
+    return this.hadEmbeddedFolder || [...this.statuses.values()].some(({ checkpointIndex }) => checkpointIndex > 0);
+  }
+
+  /** Closes all pipes, as the exit of the node would. The process then kills itself if it exceeds its grace period. */
+  private detach(child: ChildProcess): void {
+    child.removeAllListeners('message').removeAllListeners('close').unref();
+    child.channel?.unref();
+    if (child.connected) child.disconnect();
+    for (const pipe of child.stdio) pipe?.destroy();
+    this.ended('the node has stopped');
+    this.options.onDetach?.(child.pid);
   }
 
   private async indexInDatabase(timeoutMs: number): Promise<number> {

@@ -80,3 +80,8 @@ export type FromChild =
 
 /** Interval between heartbeats from the projection process. */
 export const HEARTBEAT_INTERVAL_MS = 5_000;
+/**
+ * Time allowed for closing the database after the node has stopped or exited. Another process has to wait at most this
+ * long before it can open the database.
+ */
+export const ORPHAN_GRACE_MS = 30_000;

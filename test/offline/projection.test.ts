@@ -1,8 +1,10 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeFiles } from '../../src/platform/node-files';
+import { EmbeddedFolder } from '../../src/projection/embedded-folder';
 import { PostgresDatabase } from '../../src/projection/postgres-database';
 import { checkProjection, rebuildProjection } from '../../src/offline/projection';
+import { until } from '../projection/until';
 import { start, type TestPostgres } from '../support/postgres';
 import { filesBelow, flipBit, WrittenDirectory } from './written-directory';
 
@@ -105,13 +107,28 @@ describe('the rows of a stopped node', () => {
   );
 
   test(
-    'are rebuilt from its log in the embedded Postgres, and verified against it',
+    'are rebuilt from its log in the embedded Postgres, and verified once that is closed',
     async () => {
       const dataDir = written.copy();
       expect(await checkProjection(options(dataDir))).toBeUndefined();
       const { index } = await rebuildProjection(options(dataDir));
       expect(existsSync(join(dataDir, 'projection.rebuild'))).toBe(false);
-      expect(await checkProjection(options(dataDir))).toMatchObject({ index, differences: [] });
+
+      // The folder looks like this while the process of a stopped node is still closing it.
+      const [clean, lock] = ['clean', 'lock'].map((name) => join(dataDir, 'projection', name)) as [string, string];
+      renameSync(clean, `${clean}.new`);
+      writeFileSync(lock, `${process.ppid}\n`);
+      const waitForRelease = EmbeddedFolder.waitForRelease.bind(EmbeddedFolder);
+      const waits = jest
+        .spyOn(EmbeddedFolder, 'waitForRelease')
+        .mockImplementationOnce((dir) => waitForRelease(dir, 0));
+      await expect(rebuildProjection(options(dataDir))).rejects.toThrow(`process ${process.ppid} still has`);
+      const report = checkProjection(options(dataDir));
+      await until('the check waits', () => waits.mock.calls.length === 2);
+      waits.mockRestore();
+      renameSync(`${clean}.new`, clean);
+      rmSync(lock);
+      expect(await report).toMatchObject({ index, differences: [] });
     },
     MINUTES,
   );

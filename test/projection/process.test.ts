@@ -233,7 +233,7 @@ describe('a projection whose node ends', () => {
     writeFileSync(
       entry,
       `require(${JSON.stringify(compiled('orphan-watch'))}).exitWithNode({ controlPipe: Number(process.argv[2]), graceMs: ${graceMs} });
-       process.send({ type: 'status', status: { state: 'running', why: '' } }, () => { for (;;); });`,
+       process.send({ type: 'status', group: 0, status: { state: 'running', why: '' } }, () => { for (;;); });`,
     );
     return entry;
   }
@@ -250,6 +250,63 @@ describe('a projection whose node ends', () => {
   );
 
   test(
+    'keeps its rows if it cannot close them before the node has stopped',
+    async () => {
+      const history = new RandomHistory(6);
+      const target = { kind: 'embedded', dir: join(dir, 'projection') } as const;
+      const detached: unknown[] = [];
+      const running = new ProjectionProcess({
+        config: { ...IDENTITY, partitions: 1, target },
+        source: history,
+        entry: compiled('main'),
+        stopTimeoutMs: 50,
+        onDetach: (pid) => detached.push(pid),
+      });
+      running.start();
+      await until('the rows are written', () => running.status().checkpointIndex === history.lastIndex);
+      const pid = running.pid!;
+      pids.push(pid);
+      process.kill(pid, 'SIGSTOP');
+      await running.stop();
+      expect(detached).toEqual([pid]);
+      if (process.getuid?.() === 0) expect(getPriority(pid)).toBe(getPriority());
+      expect(await EmbeddedFolder.waitForRelease(target.dir, 0)).toBe(pid);
+      process.kill(pid, 'SIGCONT');
+      expect(await EmbeddedFolder.waitForRelease(target.dir, MINUTES)).toBeUndefined();
+      expect(await EmbeddedFolder.isClean(target.dir)).toBe(true);
+    },
+    MINUTES,
+  );
+
+  test.each([
+    ['is detached while it opens an existing database, and killed after the grace period', false, 1],
+    ['is not detached if its database is temporary', true, 0],
+  ])(
+    '%s',
+    async (_name, isTemporary, detachCount) => {
+      const onDetach = jest.fn();
+      const config = { ...IDENTITY, partitions: 1, target: { kind: 'embedded', dir } } as const;
+      const source = new RandomHistory(7);
+      const stuck = new ProjectionProcess({
+        config,
+        source,
+        entry: stuckEntry(50),
+        stopTimeoutMs: 50,
+        isTemporary,
+        onDetach,
+      });
+      stuck.start();
+      const pid = stuck.pid!;
+      pids.push(pid);
+      await until('the process is stuck', () => stuck.status().state === 'running');
+      await stuck.stop();
+      expect(onDetach).toHaveBeenCalledTimes(detachCount);
+      await until('the projection has ended', () => !isAlive(pid));
+    },
+    MINUTES,
+  );
+
+  test(
     'is killed after the grace period if it is stuck in a loop',
     async () => {
       const [node, projection] = await startNode(stuckEntry(50));
@@ -260,7 +317,7 @@ describe('a projection whose node ends', () => {
   );
 
   test(
-    'is killed by a node that exits while it stops',
+    'is killed by a node that exits while it stops, if it has no rows',
     async () => {
       const [node, projection] = await startNode(stuckEntry(2 * MINUTES));
       node.kill('SIGTERM');
