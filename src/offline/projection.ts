@@ -221,7 +221,7 @@ async function compareWithLog(
   return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
 }
 
-/** Returns the node's database once it is free. The embedded Postgres may still be closing after its node has exited. */
+/** Returns the node's database once it is free. The embedded Postgres may still be closing after its node exits. */
 async function releasedTarget(options: ProjectionOptions): Promise<ProjectionTarget> {
   const target = projectionTarget(options);
   if (target.kind === 'postgres') return target;

@@ -58,13 +58,13 @@ export class EmbeddedFolder {
 
   /**
    * Waits until no other process has the folder open.
-   * @returns the id of the process that still has it open after `timeoutMs`, if there is one
+   * @returns the id of the process that still has it open after `timeoutMs` or when `signal` is aborted, if any
    */
-  static async waitForRelease(dir: string, timeoutMs: number): Promise<number | undefined> {
+  static async waitForRelease(dir: string, timeoutMs: number, signal?: AbortSignal): Promise<number | undefined> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const owner = await lockOwner(dir);
-      if (owner === undefined || performance.now() >= deadline) return owner;
+      if (owner === undefined || signal?.aborted || performance.now() >= deadline) return owner;
       await delay(LOCK_POLL_MS);
     }
   }

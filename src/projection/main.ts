@@ -57,6 +57,10 @@ async function main(): Promise<void> {
   }
 
   const config = await link.configuration;
+  if (config.target.kind === 'embedded') {
+    // The process from the node's last run may still be closing the database. If it takes too long, opening fails.
+    await EmbeddedFolder.waitForRelease(config.target.dir, ORPHAN_GRACE_MS, stopController.signal);
+  }
   if (stopController.signal.aborted) {
     link.close();
   } else if (config.target.kind === 'embedded' && !(await EmbeddedFolder.isClean(config.target.dir))) {

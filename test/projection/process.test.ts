@@ -278,6 +278,36 @@ describe('a projection whose node ends', () => {
     MINUTES,
   );
 
+  test(
+    'is awaited by the projection of the restarted node, which can be stopped meanwhile',
+    async () => {
+      writeFileSync(join(dir, 'lock'), `${process.pid}\n`);
+      const [onCrash, onDetach] = [jest.fn(), jest.fn()];
+      const config = { ...IDENTITY, partitions: 1, target: { kind: 'embedded', dir } } as const;
+      const source = new RandomHistory(8);
+      const next = new ProjectionProcess({
+        config,
+        source,
+        entry: compiled('main'),
+        stopTimeoutMs: 25_000,
+        onCrash,
+        onDetach,
+      });
+      next.start();
+      try {
+        // Each read is a round trip. A process that did not wait would crash after the first few.
+        for (let i = 0; i < 200; i++) {
+          const read = next.read({ sql: 'SELECT 1', parameters: [], maxRows: 1, timeoutMs: MINUTES });
+          await expect(read).rejects.toThrow('The projection is being started');
+        }
+      } finally {
+        await next.stop();
+      }
+      expect([onCrash.mock.calls, onDetach.mock.calls]).toEqual([[], []]);
+    },
+    MINUTES,
+  );
+
   test.each([
     ['is detached while it opens an existing database, and killed after the grace period', false, 1],
     ['is not detached if its database is temporary', true, 0],
