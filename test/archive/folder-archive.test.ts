@@ -62,7 +62,8 @@ beforeAll(async () => {
     mkdirSync(archive);
     await untilTrimmed(client, 12);
 
-    expect((await client.status())[0]?.status?.archive).toBe('running');
+    // The stream retries its upload on its own schedule, which can be later than that of partition 0.
+    await eventually('all uploads to work', async () => (await client.status())[0]?.status?.archive === 'running');
     expect(await firstRecords(client)).toEqual(oldRecords);
     expect((await client.logRange()).firstOffset).toBe(0);
     await pay(client, 'good', '7');
