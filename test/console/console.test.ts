@@ -430,6 +430,27 @@ function everyPage(): void {
   });
 }
 
+function slowNode(): void {
+  test('the console stays on a node that answers late, and leaves it only if that continues', async () => {
+    const status = `${urlOf(0)}api/v1/cluster`;
+    const notice = page.getByText('node-1 does not answer any more');
+    await visit('cluster');
+    for (const name of [/^node-2.*Up to date/, /^node-3.*Up to date/]) await row(name).waitFor();
+    await visit('');
+    let unansweredPolls = 0;
+    await page.route(status, () => void unansweredPolls++);
+    try {
+      await page.waitForRequest((request) => !request.url().startsWith(urlOf(0)) && /transfers/.test(request.url()));
+      expect(unansweredPolls).toBeGreaterThan(2);
+      await notice.waitFor();
+    } finally {
+      await page.unroute(status);
+    }
+    await notice.waitFor({ state: 'detached' });
+    await untilLoaded(page);
+  });
+}
+
 function failuresAndTenants(): void {
   test('the console continues on another node if its own is lost, even without a projection', async () => {
     const home = urlOf(1);
@@ -477,7 +498,9 @@ function failuresAndTenants(): void {
     await table('Accounts')
       .getByRole('row', { name: /^sellers:b:payable.* 3.00 EUR/ })
       .waitFor();
-    expect([await page.locator('.failure').count(), await accessibilityViolations(page)]).toEqual([0, []]);
+    await untilLoaded(page);
+    expect(await page.locator('.failure').allTextContents()).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await link('Books').click();
     await page.getByText('You do not have the permission').waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
@@ -490,6 +513,6 @@ else {
     beforeAll(startAll);
     afterAll(stopAll);
     const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation];
-    for (const define of [...work, lists, navigation, operations, everyPage, failuresAndTenants]) define();
+    for (const define of [...work, lists, navigation, operations, everyPage, slowNode, failuresAndTenants]) define();
   });
 }

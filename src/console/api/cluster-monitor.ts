@@ -15,6 +15,11 @@ const TIMEOUT_MS = 900;
 const ONLY_NODE_TIMEOUT_MS = 10_000;
 /** A node that this browser has never reached is no longer polled after this many attempts. */
 const MAX_ATTEMPTS = 3;
+/**
+ * The console stays on the node that served the page for this many consecutive polls in which that node answers late or
+ * knows no leader. On another node the console is read-only, and that node may have no projection.
+ */
+const MAX_TOLERATED_POLLS = 5;
 
 export interface NodeStatus {
   readonly url: string;
@@ -34,6 +39,8 @@ export interface ClusterState {
    * The newest known leader, the time when it took over (milliseconds since the Unix epoch), and the previous leader.
    */
   readonly leader?: { readonly name: string; readonly since: number; readonly before: string | undefined } | undefined;
+  /** The number of consecutive polls after which the console stayed on its node, although another one was better. */
+  readonly toleratedPolls?: number;
   /** Set if no node answered. */
   readonly error?: CallError;
 }
@@ -64,12 +71,22 @@ async function poll(before: ClusterState): Promise<ClusterState> {
   const chosenNode = preferredNode(nodeStatuses);
   if (!chosenNode) return { ...before, nodes, error: errorOf(answers) };
   const { url, cluster } = chosenNode;
+  const { toleratedPolls = 0, homeName } = before;
+  const wouldLeaveHome = url !== HOME_NODE_URL && currentNode() === HOME_NODE_URL;
+  if (wouldLeaveHome && before.cluster && toleratedPolls < MAX_TOLERATED_POLLS && mayRecoverSoon(answers[0]!)) {
+    return { cluster: before.cluster, nodes, leader: before.leader, homeName, toleratedPolls: toleratedPolls + 1 };
+  }
   if (url === HOME_NODE_URL) updateReachableNodes(urlsOf(cluster));
   if (url !== currentNode()) nodeUrl.set(url);
   const name = cluster.leader;
   const isNewLeader = name !== null && name !== before.leader?.name;
   const leader = isNewLeader ? { name, since: Date.now(), before: before.leader?.name } : before.leader;
-  return { cluster, nodes, leader, homeName: url === HOME_NODE_URL ? cluster.node.name : before.homeName };
+  return { cluster, nodes, leader, homeName: url === HOME_NODE_URL ? cluster.node.name : homeName };
+}
+
+/** A node that refuses the connection or answers with an error is not just busy. */
+function mayRecoverSoon(answer: PromiseSettledResult<NodeStatus>): boolean {
+  return answer.status === 'fulfilled' || (answer.reason as CallError).isTimeout;
 }
 
 function otherUrls({ cluster, homeName }: ClusterState): string[] {

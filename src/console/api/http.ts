@@ -22,9 +22,14 @@ export class CallError extends Error {
     return this.status === 401 || this.status === 403;
   }
 
+  /** Whether the browser stopped waiting for the response. */
+  get isTimeout(): boolean {
+    return this.code === 'no_answer_in_time';
+  }
+
   /** Whether a write that failed with this error may still have been applied. */
   get isOutcomeUnknown(): boolean {
-    return this.code === 'no_answer' || this.status >= 500;
+    return this.code === 'no_answer' || this.isTimeout || this.status >= 500;
   }
 }
 
@@ -110,7 +115,7 @@ export async function getFrom<T>(node: string, path: string, timeoutMs: number):
 
 function throwAsTimeout(error: unknown): never {
   if (error instanceof CallError) throw error;
-  throw new CallError('This node does not answer in time.', 0, 'no_answer');
+  throw new CallError('This node does not answer in time.', 0, 'no_answer_in_time');
 }
 
 /**
