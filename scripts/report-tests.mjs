@@ -7,15 +7,16 @@
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { parseArgs } from 'node:util';
+import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { isUnitTest, nameOf } from '../test/support/tiers.cjs';
 
 const SLOWEST_SHOWN = 10;
+const MAX_CAUSE_LENGTH = 400;
 /** Maximum total duration of the unit tests in the quick tier. With three workers, they take two and a half minutes. */
 const QUICK_BUDGET_SECONDS = 450;
 
 /**
- * @typedef {{ name: string, status: string, startTime: number, endTime: number,
+ * @typedef {{ name: string, status: string, message: string, startTime: number, endTime: number,
  *   assertionResults: { status: string, fullName: string }[] }} FileResult
  * @typedef {{ title: string, status: number, files: FileResult[] }} Run
  */
@@ -53,6 +54,20 @@ function outcomesOf({ title, status, files }) {
   }
   if (status !== 0 && outcomes.failed.length === 0) outcomes.failed.push(`${title}: jest ended with status ${status}`);
   return outcomes;
+}
+
+/**
+ * Repeats the start of each failed file's first error, because CI services keep only the end of a long log.
+ * @param {FileResult[]} files
+ */
+function printCauses(files) {
+  for (const { name, message } of files.filter(({ status }) => status === 'failed')) {
+    const cause = stripVTControlCharacters(message)
+      .replace(/^\s*●.*/, '')
+      .replace(/\s+/g, ' ')
+      .trim();
+    console.log(`first error in ${relative('.', name)}: ${cause.slice(0, MAX_CAUSE_LENGTH)}`);
+  }
 }
 
 /** @param {FileResult[]} files */
@@ -101,5 +116,6 @@ printSlowest(runs[0]?.files ?? []);
 if (values['record-slow-files'] && runs[0]?.files.length) recordSlowFiles(runs[0].files);
 for (const test of skipped) console.log(`skipped: ${test}`);
 for (const test of failed) console.log(`failed: ${test}`);
+printCauses(runs.flatMap((run) => run.files));
 console.log(`${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`);
 process.exitCode = failed.length === 0 ? 0 : 1;

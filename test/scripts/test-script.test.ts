@@ -47,6 +47,7 @@ test('as CI calls it, it adds up all runs, and counts a failed check, a broken f
     'failed: the step "lint"',
     'failed: --fail-on-skip allows no skipped test',
   ]);
+  expect(stdout).toMatch(/^first error in test\/integration\/broken.test.ts: It cannot be loaded\./m);
 });
 
 test('--record-slow-files lists no file if all fit into the quick tier', () => {
