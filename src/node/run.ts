@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
+import { disablePretenuring, reduceFullCollections } from '../platform/tuning/heap-settings';
 import type { NodeConfig } from './config/node-config';
 import { nodeLogger } from './event-log';
 import { LedgerNode } from './ledger-node';
@@ -18,6 +18,7 @@ type FillDemo = (address: string) => Promise<void>;
  */
 export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): Promise<number> {
   reduceFullCollections();
+  disablePretenuring();
   const config = initialConfig.dev
     ? { ...initialConfig, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) }
     : initialConfig;
@@ -98,20 +99,4 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
     // the effect of nohup.
     if (process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY) process.on('SIGHUP', stop);
   });
-}
-
-/**
- * How much the heap may grow before a full garbage collection, as a percentage of the live data after the previous full
- * collection.
- */
-const HEAP_GROWTH_PERCENT = 400;
-
-/**
- * Makes full garbage collections less frequent. The live heap is only about 25 MB, because tables, batches and outcomes
- * are stored outside the heap. By default, V8 treats short-lived batches as growth of this small heap and runs a full
- * collection every few batches, which uses a quarter of the CPU time of a fully loaded node. With this setting, full
- * collections are five times less frequent, and peak memory stays the same.
- */
-function reduceFullCollections(): void {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
 }
