@@ -18,6 +18,11 @@ const SHARED = [
 ];
 /** Modules that stay outside the bundle because only some nodes load them. */
 const ON_DEMAND = ['security/issuer-tokens', 'archive/store/s3-store'];
+/**
+ * The global `Buffer` is a getter. V8 calls that getter on every use, and then has to look up the static method too.
+ * A constant in the bundle has neither cost.
+ */
+const INTRO = "const { Buffer } = require('node:buffer');";
 
 export async function bundleNode(root) {
   const source = join(root, 'src');
@@ -53,7 +58,14 @@ export async function bundleNode(root) {
       },
     ],
   });
-  // The sources are modules, which are strict. Without the option, the bundle would run in sloppy mode.
-  await bundle.write({ file: join(output, 'run.js'), format: 'cjs', strict: true, sourcemap: true, keepNames: true });
+  await bundle.write({
+    file: join(output, 'run.js'),
+    format: 'cjs',
+    // The sources are modules, which are strict. Without the option, the bundle would run in sloppy mode.
+    strict: true,
+    intro: INTRO,
+    sourcemap: true,
+    keepNames: true,
+  });
   await bundle.close();
 }
