@@ -107,6 +107,25 @@ test('many callers whose batches go out in rounds are each paid once, also when 
   for (const spy of spies) spy.mockRestore();
 });
 
+test('cross-partition batches form rounds only once most transfers cross partitions', async () => {
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const before = (await posted(near)) + (await posted(shop));
+  const spies = (['sent', 'settled'] as const).map((name) => jest.spyOn(BatchRounds.prototype, name));
+  const partitionsInRounds = () => spies.map(({ mock }) => new Set(mock.calls.map(([partition]) => partition)).size);
+  const transferAt = (i: number) => (i % 2 === 0 ? pay(bank, shop) : pay(other, near));
+  const payAll = (length: number) => Promise.all(Array.from({ length }, (_, i) => routing.transfer(transferAt(i))));
+  await payAll(140);
+  const atFirst = partitionsInRounds();
+  const paid = await payAll(300);
+  const retried = await Promise.all(paid.map(({ id }, i) => routing.transfer({ ...transferAt(i), id })));
+  const atLast = partitionsInRounds();
+  await routing.close();
+  for (const spy of spies) spy.mockRestore();
+  expect({ atFirst, atLast }).toEqual({ atFirst: [0, 0], atLast: [2, 2] });
+  expect(new Set(retried.map(({ result, replayed }) => `${result} ${replayed}`))).toEqual(new Set(['ok true']));
+  expect((await posted(near)) + (await posted(shop))).toBe(before + 440);
+});
+
 test('holds, reversals, labels and packed rows', async () => {
   const before = await posted(shop);
   const hold = await client.hold(pay(bank, shop, '5'));

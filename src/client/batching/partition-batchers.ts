@@ -88,11 +88,15 @@ export class PartitionBatchers {
     if (partition === undefined) return this.main;
     const crosses = payeePartition(transfer, placement) !== partition;
     this.crossShare += (Number(crosses) - this.crossShare) / SHARE_WINDOW;
-    const kind = crosses || this.crossShare > MAX_SHARE_FOR_SEPARATE_BATCHES ? 'cross' : 'local';
+    const kind = crosses || this.mergesBatches ? 'cross' : 'local';
     const batchers = kind === 'cross' ? this.crossBatchers : this.localBatchers;
     let batcher = batchers.get(partition);
     if (!batcher) batchers.set(partition, (batcher = this.open(partition, kind)));
     return batcher;
+  }
+
+  private get mergesBatches(): boolean {
+    return this.crossShare > MAX_SHARE_FOR_SEPARATE_BATCHES;
   }
 
   private all(): readonly PartitionBatcher[] {
@@ -104,9 +108,14 @@ export class PartitionBatchers {
     const { maxInFlight = kind === 'main' ? MAIN_BATCHES_IN_FLIGHT : PARTITION_BATCHES_IN_FLIGHT } = options;
     // A program that asks for several batches in flight prefers pipelining to large batches.
     const usesRounds = kind !== 'main' && maxInFlight === 1;
-    // Cross-partition batches take several commits, so no round waits for them. They are sent first, which lets the
-    // leader put them into one entry with the local batch.
-    const isAwaited = usesRounds && kind === 'local';
+    // Cross-partition batches take several commits, so a round of local batches does not wait for them. They are sent
+    // first, which lets the leader put them into one entry with the local batch. Without local batches, they form the
+    // rounds themselves, so that all partitions take the same step at the same time.
+    let isAwaited = false;
+    const onSend = (transfers: number): void => {
+      isAwaited = kind === 'local' || this.mergesBatches;
+      if (isAwaited) rounds.sent(partition, transfers);
+    };
     const pipe: BatchPipe = new BatchPipe({
       ...options,
       partition,
@@ -120,8 +129,7 @@ export class PartitionBatchers {
       ...options,
       pipe,
       placement: () => options.directory.placement,
-      ...(usesRounds && { schedule: (flush) => rounds.schedule(partition, flush, kind === 'cross') }),
-      ...(isAwaited && { onSend: (transfers) => rounds.sent(partition, transfers) }),
+      ...(usesRounds && { onSend, schedule: (flush) => rounds.schedule(partition, flush, kind === 'cross') }),
     });
     return { pipe, batcher };
   }
