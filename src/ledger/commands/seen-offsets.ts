@@ -17,10 +17,10 @@ export function withSeenOffsets(record: Buffer, seenOffsets: readonly SeenOffset
   const out = new WireWriter();
   out.raw(record);
   for (const { partition, nextOffset } of seenOffsets) {
-    const message = new WireWriter();
-    message.uint(1, partition);
-    message.uint(2, nextOffset);
-    out.message(LogRecordField.SEEN, message.finish());
+    const start = out.beginNested(LogRecordField.SEEN);
+    out.uint(1, partition);
+    out.uint(2, nextOffset);
+    out.endNested(start);
   }
   return out.finish();
 }
