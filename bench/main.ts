@@ -122,6 +122,7 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .description('what partitions cost, compared with one partition on three nodes; takes about ten minutes')
     .option('--partitions <n>', 'partitions on three nodes', '4')
     .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '9')
+    .option('--wide-heartbeat <ms>', 'heartbeat interval of both clusters in that comparison', '75')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '3')
     .action(actionFor(partitionCosts));
@@ -263,12 +264,13 @@ async function partitioned(options: Options, counts: string, signal: AbortSignal
 }
 
 function partitionCosts(
-  options: Record<'partitions' | 'wide' | 'rounds' | 'seconds', string>,
+  options: Record<'partitions' | 'wide' | 'wideHeartbeat' | 'rounds' | 'seconds', string>,
   signal: AbortSignal,
 ): Promise<string> {
   return measurePartitionCosts({
     partitions: parseInteger('--partitions', options.partitions, 2, MAX_TOKEN_POSITIONS),
     wideNodes: parseInteger('--wide', options.wide, 0, 9),
+    wideHeartbeatMs: parseInteger('--wide-heartbeat', options.wideHeartbeat, 5, 2_500),
     rounds: parseInteger('--rounds', options.rounds, 1, 100),
     seconds: parseSeconds('--seconds', options.seconds),
     signal,

@@ -9,6 +9,11 @@ export interface PartitionCostOptions extends Rounds {
    * Size of the larger cluster, which has as many partitions as nodes, each on three of them. With 0, it is left out.
    */
   readonly wideNodes: number;
+  /**
+   * The heartbeat interval of the larger cluster and of the cluster that it is compared with. A node that gets only a
+   * fraction of a core makes fewer transfers between two ticks or heartbeats, so each transfer bears more of their cost.
+   */
+  readonly wideHeartbeatMs: number;
 }
 
 const ACCOUNTS = 1_000;
@@ -52,7 +57,7 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
     const comparisons = [
       () => compareOnThreeNodes(one, true, options),
       () => compareOnThreeNodes(one, false, options),
-      ...(options.wideNodes > 0 ? [() => compareWide(one, options)] : []),
+      ...(options.wideNodes > 0 ? [() => compareWide(options)] : []),
     ];
     const parts: Rows[] = [];
     for (const compare of comparisons) {
@@ -120,15 +125,17 @@ function rateRows(name: string, inFlight: number, [base = [], few = [], most = [
   };
 }
 
-async function compareWide(one: PartitionedCluster, options: PartitionCostOptions): Promise<Rows> {
-  const { wideNodes } = options;
-  const name = `${wideNodes} partitions on ${wideNodes} nodes, 10 % cross-partition`;
+async function compareWide(options: PartitionCostOptions): Promise<Rows> {
+  const { wideNodes, wideHeartbeatMs: heartbeatMs } = options;
+  const name = `${wideNodes} partitions on ${wideNodes} nodes, heartbeat ${heartbeatMs} ms, 10 % cross-partition`;
   onStep(name);
   const mixes = WIDE_IN_FLIGHT.map((inFlight) => ({ ...FEW_CROSS, inFlight }));
-  const results = await PartitionedCluster.use(shapeOf(wideNodes, wideNodes, true), (cluster) =>
-    alternate(
-      mixes.flatMap((mix) => [[one, mix] as const, [cluster, mix, WIDE_ROUND_FACTOR] as const]),
-      options,
+  const results = await PartitionedCluster.use({ ...shapeOf(3, 1, false), heartbeatMs }, (one) =>
+    PartitionedCluster.use({ ...shapeOf(wideNodes, wideNodes, true), heartbeatMs }, (cluster) =>
+      alternate(
+        mixes.flatMap((mix) => [[one, mix] as const, [cluster, mix, WIDE_ROUND_FACTOR] as const]),
+        options,
+      ),
     ),
   );
   const pairs = mixes.map(({ inFlight }, i) => {
@@ -136,7 +143,10 @@ async function compareWide(one: PartitionedCluster, options: PartitionCostOption
     const ratioOf = (cost: keyof NodeCost): number => busiest(wide, cost) / busiest(narrow, cost);
     const load = `${inFlight.toLocaleString('en')} in flight`;
     return {
-      measured: [measuredRow(`1 partition on 3 nodes, ${load}`, narrow), measuredRow(`${name}, ${load}`, wide)],
+      measured: [
+        measuredRow(`1 partition on 3 nodes, heartbeat ${heartbeatMs} ms, ${load}`, narrow),
+        measuredRow(`${name}, ${load}`, wide),
+      ],
       ratios: [
         ratioRow(`${name}, ${load}: CPU time of the busiest node`, ratioOf('cpuMicros'), 'at most 0.5'),
         ratioRow(`${name}, ${load}: disk bytes of the busiest node`, ratioOf('diskBytes'), 'at most 0.5'),

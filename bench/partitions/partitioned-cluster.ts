@@ -13,6 +13,8 @@ export interface ClusterShape {
   readonly accounts: number;
   /** Whether each partition is on three nodes. Partition 0 then has no accounts. */
   readonly isSpread?: boolean;
+  /** Overrides the default heartbeat interval. */
+  readonly heartbeatMs?: number;
 }
 
 export interface Mix {
@@ -50,8 +52,10 @@ export class PartitionedCluster {
   /** Starts a cluster, passes it to `measure`, and stops it. */
   static async use<T>(shape: ClusterShape, measure: (cluster: PartitionedCluster) => Promise<T>): Promise<T> {
     const flags = ['--log-level', 'warn', '--partitions', String(shape.partitions)];
+    if (shape.isSpread) flags.push('--partition-replicas', '3');
+    if (shape.heartbeatMs) flags.push('--heartbeat-interval', `${shape.heartbeatMs}ms`);
     // Many nodes on a few cores answer each other late, which must not cause elections during the measurement.
-    if (shape.isSpread) flags.push('--partition-replicas', '3', '--election-timeout', '5s-10s');
+    if (shape.isSpread || shape.heartbeatMs) flags.push('--election-timeout', '5s-10s');
     const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
     let client: LedgerClient | undefined;
     try {
