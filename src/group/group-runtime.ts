@@ -77,6 +77,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
   readonly hasUrgentWork?: ReplicaOptions['hasUrgentWork'];
+  /** Overrides MIN_BULK_ENTRY_BYTES. */
+  readonly minBulkEntryBytes?: number;
   /**
    * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
    * no archive is configured.
@@ -104,6 +106,13 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
  * would take more processor time than the steps themselves.
  */
 const PARTITION_LIMITS = { smallBatchBytes: 32 << 10 };
+/**
+ * Partitions divide a heavy load into entries of these sizes. Smaller entries indicate a light load, and the fixed cost
+ * of an append is a small part of the cost of a larger entry.
+ */
+const MIN_BULK_ENTRY_BYTES = 8 << 10;
+const MAX_BULK_ENTRY_BYTES = 256 << 10;
+const MAX_BULK_DELAY_MS = 400;
 const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
 const QUERY_TIMEOUT_MS = 2_000;
@@ -425,6 +434,7 @@ export class GroupRuntime {
         sharedQueue: this.options.sharedQueue,
       },
       timing: timingOf(config),
+      bulk: bulkOptionsOf(this.options),
       hasUrgentWork: this.options.hasUrgentWork,
       events,
       listener: this.replicaListener(),
@@ -606,6 +616,17 @@ function timingOf({ heartbeatInterval, electionTimeout }: GroupOptions['config']
     heartbeatTicks: HEARTBEAT_TICKS,
     quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMs),
     electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMs))],
+  };
+}
+
+/** Partition 0 is never delayed, because it has the policy and the access keys. */
+function bulkOptionsOf(options: GroupOptions): ReplicaOptions['bulk'] {
+  if (options.group === 0 || !isOneOfSeveralPartitions(options)) return undefined;
+  const maxTicks = Math.floor(MAX_BULK_DELAY_MS / timingOf(options.config).tickMs);
+  return {
+    minEntryBytes: options.minBulkEntryBytes ?? MIN_BULK_ENTRY_BYTES,
+    maxEntryBytes: MAX_BULK_ENTRY_BYTES,
+    delayTicks: Math.min(HEARTBEAT_TICKS - 1, maxTicks),
   };
 }
 

@@ -90,6 +90,8 @@ export class SimProcess {
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
       ...ledgerGroups?.optionsOf(group),
+      // The entries of the few simulated clients would never reach the real threshold.
+      minBulkEntryBytes: 400,
       scheduler,
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));

@@ -1,3 +1,4 @@
+import { delayAfterAppend, delaysEntries, endDelay } from './bulk-replication';
 import { invariant } from './errors';
 import { postponeHeartbeat } from './heartbeat';
 import type { Progress } from './progress';
@@ -12,9 +13,7 @@ const MAX_ENTRIES_PER_MESSAGE = 1024;
  */
 const ELECTION_TIMEOUTS_PER_RETRY = 10;
 
-/**
- * Larger entries are not deferred for a spare peer, because the fixed cost of an append is a small part of their cost.
- */
+/** Larger entries do not wait for an announcement, because too few of them arrive in that time to share an append. */
 const MAX_DEFERRED_ENTRY_BYTES = 4096;
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
@@ -35,7 +34,10 @@ export function flushAppends(r: RaftState): void {
 /** Makes the next flush send the commit index, and the entries that were deferred for spare peers. */
 export function announce(r: RaftState, commit: number): void {
   r.announced = Math.max(r.announced, commit);
-  for (const peer of r.progress.values()) peer.isDeferred = false;
+  for (const peer of r.progress.values()) {
+    peer.isDeferred = false;
+    endDelay(r, peer);
+  }
 }
 
 /** Sends a peer the entries that were loaded for Ready.reads. Returns false if the peer no longer needs the entries. */
@@ -74,7 +76,10 @@ export function onLoadingEnded(r: RaftState, id: NodeId): void {
  */
 export function onPeerUnreachable(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
-  if (peer?.state === 'replicate') peer.becomeProbe();
+  if (peer?.state !== 'replicate') return;
+  peer.becomeProbe();
+  // The majority may now need a spare peer.
+  for (const other of r.progress.values()) endDelay(r, other);
 }
 
 /**
@@ -115,7 +120,7 @@ function flushToPeer(r: RaftState, id: NodeId, peer: Progress): void {
     if (!peer.probeSent) sendNext(r, id, peer);
     return;
   }
-  if (peer.isDeferred && !peer.mustSend) return;
+  if ((peer.isDeferred || delaysEntries(r, peer)) && !peer.mustSend) return;
   const { log } = r;
   while (peer.next <= log.lastIndex && !peer.inflights.full) {
     if (!sendNext(r, id, peer)) return;
@@ -177,4 +182,5 @@ function sendAppend(r: RaftState, to: NodeId, peer: Progress, prevTerm: number, 
   const last = entries.at(-1);
   peer.isDeferred =
     peer.isSpare && last !== undefined && last.index > commit && last.data.length <= MAX_DEFERRED_ENTRY_BYTES;
+  delayAfterAppend(r, to, peer, last);
 }

@@ -91,7 +91,8 @@ export class Applier {
     this.commit = Math.max(this.commit, index);
     if (this.stopCoalescing) return true;
     const deadline = this.clock.monotonicMs() + MAX_POSTPONE_MS;
-    this.stopCoalescing = this.scheduler.every(Math.min(tickMs, MAX_COALESCE_MS), () => {
+    const maxDelayMs = shouldKeepWaiting?.() === true ? MAX_POSTPONE_MS : MAX_COALESCE_MS;
+    this.stopCoalescing = this.scheduler.every(Math.min(tickMs, maxDelayMs), () => {
       if (shouldKeepWaiting?.() !== true || this.clock.monotonicMs() >= deadline) this.run();
     });
     return true;

@@ -1,6 +1,6 @@
 import type { BatchHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
-import type { Configuration, HardState, LogPosition, Message, NodeId, SnapshotMeta } from '../core';
+import type { Configuration, CoreOptions, HardState, LogPosition, Message, NodeId, SnapshotMeta } from '../core';
 import type { AppendCheck } from './append-check';
 import type { IndexedConfiguration } from './entries';
 import type { Clock, EventLog, Random, Scheduler } from '../../platform/environment';
@@ -120,6 +120,7 @@ export interface ReplicaOptions {
   readonly random: Random;
   readonly limits: ReplicaLimits;
   readonly timing: ReplicaTiming;
+  readonly bulk?: CoreOptions['bulk'];
   readonly events: EventLog;
   readonly listener: ReplicaListener;
   /** If true, the replica records when entries are committed, for tracing. */

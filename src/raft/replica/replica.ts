@@ -51,6 +51,8 @@ export class Replica {
   private leader: NodeId = NO_NODE;
   private configurationIndex = -1;
   private voters: readonly NodeId[] = [];
+  /** The index for which delayed entries were last requested. Reads that wait for the same index share the request. */
+  private requestedIndex = 0;
   private hasWarnedOfLogAhead = false;
   private lastKnownCurrentAt = Number.NEGATIVE_INFINITY;
 
@@ -158,6 +160,10 @@ export class Replica {
   /** Resolves when the entry at `index` is applied. */
   waitApplied(index: number, deadlineMs: number): Promise<void> {
     if (index > this.appliedIndex) this.wake();
+    if (index > this.applier.committedIndex && index !== this.requestedIndex && !this.stopped) {
+      this.requestedIndex = index;
+      this.loop.update(() => this.core.requestDelayedEntries());
+    }
     return this.applier.waitFor(index, this.options.clock.monotonicMs() + deadlineMs);
   }
 
@@ -372,6 +378,7 @@ function createCore(options: ReplicaOptions, logTime: LogTime): RaftCore {
     maxUncommittedBytes: limits.uncommittedBytes,
     maxMessageBytes: limits.messageBytes,
     waitsToAnnounce: true,
+    bulk: options.bulk,
     seal: (kind, index, term, commit, payload, count) =>
       entryOf(sealer.seal(kind, index, term, commit, payload, count)),
     ...(options.mayHaveLost && { mayHaveLost: options.mayHaveLost }),

@@ -81,6 +81,18 @@ describe('a follower that gets one entry after the other', () => {
     });
   });
 
+  test('asks the leader once for an entry that readers need, if the leader may be delaying it', async () => {
+    await node.stop();
+    node = new LoneReplica([B, C], {}, { bulk: { minEntryBytes: 1, maxEntryBytes: 1_000, delayTicks: 1 } });
+    chain = new BatchChain();
+    for (let i = 0; i < 2; i++) await arrive();
+    const readers = [1, 2, 2].map((index) => node.replica.waitApplied(index, 1_000));
+    expect(node.sentOf('heartbeatResp')).toMatchObject([{ to: B, term: 3, context: 0 }]);
+    await arrive();
+    await Promise.all(readers);
+    expect(node.applied).toEqual([1, 2]);
+  });
+
   test('applies nothing after its stop', async () => {
     await node.stop();
     node.ticks(1);

@@ -1,7 +1,11 @@
 import type { BatchHeader } from '../../../src/log/batch';
 import { encodeValues } from '../../../src/log/chunk';
 import type { Configuration, HardState, Message, NodeId, SnapshotMeta } from '../../../src/raft/core';
-import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../src/raft/replica/replica-options';
+import {
+  DEFAULT_REPLICA_LIMITS,
+  type ReplicaLimits,
+  type ReplicaOptions,
+} from '../../../src/raft/replica/replica-options';
 import type { Applied } from '../../../src/raft/replica/proposal-queue';
 import { Replica } from '../../../src/raft/replica/replica';
 import { recordedEvents } from '../../node/recorded-events';
@@ -68,7 +72,7 @@ export class LoneReplica {
   readonly replica: Replica;
   private readonly timers = new Set<{ readonly millis: number; due: number; readonly task: () => void }>();
 
-  constructor(others: readonly NodeId[], limits: Partial<ReplicaLimits> = {}) {
+  constructor(others: readonly NodeId[], limits: Partial<ReplicaLimits> = {}, overrides: Partial<ReplicaOptions> = {}) {
     const voters = [SELF, ...others];
     const servers = voters.map((id) => ({ id, name: id, rpcAddr: `127.0.0.1:${Number.parseInt(id.slice(-2), 16)}` }));
     const configuration: Configuration = { voters, votersOutgoing: [], learners: [], servers };
@@ -122,6 +126,7 @@ export class LoneReplica {
         configurationChanged: () => undefined,
         fatal: (error) => void this.failures.push(error),
       },
+      ...overrides,
     });
     this.replica.start();
   }
