@@ -2,15 +2,18 @@
 import { type Decimal } from 'decimal.js';
 import { type DateFormat } from '../formats/date-format';
 import { ZERO } from './exact';
+import { isBooked } from './row-status';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
 import { type SummaryRow } from './summary-rows';
+import { type Status, type Vocabulary } from './words';
 
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 
 /** An account's last row that had a running balance, and the sum of the account's later rows. */
 interface BalanceAnchor {
   readonly balance: Decimal;
-  readonly net: Decimal;
+  /** The amounts by which the row may have changed the balance. */
+  readonly effects: readonly Decimal[];
   sumSinceAnchor: Decimal;
 }
 
@@ -28,7 +31,10 @@ export class RowOrder implements StatementObserver {
   private openingCount = 0;
   private lastDate: { readonly text: string; readonly time: number } | undefined;
 
-  constructor(private readonly dates: DateFormat) {}
+  constructor(
+    private readonly dates: DateFormat,
+    private readonly statuses: Vocabulary<Status>,
+  ) {}
 
   get isNewestFirst(): boolean {
     return (this.balanceVotes || (this.openingCount > 1 ? 0 : this.dateVotes)) < 0;
@@ -41,12 +47,17 @@ export class RowOrder implements StatementObserver {
       if (anchor && isCounted) anchor.sumSinceAnchor = anchor.sumSinceAnchor.plus(net);
       return;
     }
+    // Only the balances show whether a row such as a pending one counts, and they show it only once the order is known.
+    const statusAlone = { texts, net, balance: undefined, before: undefined, hasBalances: false };
+    const effects = isBooked(statusAlone, this.statuses) === true ? [net] : [net, ZERO];
     if (anchor) {
       const change = balance.minus(anchor.balance);
-      if (change.equals(anchor.sumSinceAnchor.plus(net))) this.balanceVotes++;
-      if (change.negated().equals(anchor.sumSinceAnchor.plus(anchor.net))) this.balanceVotes--;
+      const explains = (difference: Decimal) => (effect: Decimal) =>
+        difference.equals(anchor.sumSinceAnchor.plus(effect));
+      if (effects.some(explains(change))) this.balanceVotes++;
+      if (anchor.effects.some(explains(change.negated()))) this.balanceVotes--;
     }
-    this.anchors.set(account, { balance, net, sumSinceAnchor: ZERO });
+    this.anchors.set(account, { balance, effects, sumSinceAnchor: ZERO });
   }
 
   summary({ kind }: SummaryRow): void {

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { UsageError } from '../../errors/command-errors';
 import { FileCheck } from '../file-check';
 import { type FilePasses } from '../file-passes';
-import { type TableOptions } from '../formats/table-options';
 import { type ImportProfile } from '../profiles/import-profile';
 import { RowReader } from '../row-reader';
 import { type ScannedFile } from '../scanned-file';
@@ -37,7 +36,8 @@ export async function scanStatement(first: FilePasses, context: StatementContext
   const columns = [...inferredColumns].map(([field, number]) => [field, [`#${number}`]] as const);
   const resolvedTable = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
   let passes = first.with({ ...first.file, table: resolvedTable });
-  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, resolvedTable, profile));
+  const rowOrder = new RowOrder(table.dates, table.statement.statuses);
+  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, rowOrder, profile));
   if (isReversed) passes = passes.with(await withReversedRows(passes.file, passes.records(), join(folder, 'reversed')));
   const errors = new ValidationErrors();
   const check = new FileCheck(passes.reader, errors);
@@ -48,9 +48,8 @@ export async function scanStatement(first: FilePasses, context: StatementContext
   return { passes, skipped: check.skipped, check, errors, notes: [...notes, ...audit.notes], figures: audit.figures };
 }
 
-async function isNewestFirst(passes: FilePasses, table: TableOptions, { order }: ImportProfile): Promise<boolean> {
+async function isNewestFirst(passes: FilePasses, observer: RowOrder, { order }: ImportProfile): Promise<boolean> {
   if (order !== undefined) return order === 'newest-first';
-  const observer = new RowOrder(table.dates);
   const reader = new RowReader(passes.reader, { statement: observer });
   for await (const records of passes.records()) for (const record of records) reader.read(record);
   // Never reverse a file with transactions: a retried transaction must have its rows in the same order.

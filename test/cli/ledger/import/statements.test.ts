@@ -203,6 +203,21 @@ describe('PayPal', () => {
     expect(node.posted(own)).toBe('19.00');
   });
 
+  describe.each(['oldest', 'newest'])('rows of one second, with the %s first', (order) => {
+    const PAYMENT = 'Payment,Completed,USD,8.00,0.00,8.00,ID-a,8.00';
+    test.each([
+      ['a pending row', [PAYMENT, 'Authorization,Pending,USD,-3.00,0.00,-3.00,ID-b,8.00'], '8.00'],
+      ['a denied row', [PAYMENT, 'Payment,Denied,USD,5.00,0.00,5.00,ID-b,8.00'], '8.00'],
+      ['a pending row that counts', [PAYMENT, 'Bank Deposit,Pending,USD,5.00,0.00,5.00,ID-b,13.00'], '13.00'],
+    ])('the balances give the order if the later one is %s', async (_name, rows, posted) => {
+      const own = node.newName();
+      const lines = (order === 'newest' ? [...rows].reverse() : rows).map((row) => `10/19/2025,09:00:00,PDT,${row}`);
+      const result = await paypal(own, [PENDING.split('|')[0], ...lines].join('|'));
+      expect([result.exitCode, /the newest row comes first/.test(result.stderr)]).toEqual([0, order === 'newest']);
+      expect(node.posted(own)).toBe(posted);
+    });
+  });
+
   test('a German report, with a memo under the id of its payment', async () => {
     const own = node.newName();
     const report =
