@@ -90,10 +90,11 @@ export class Applier {
     if (this.hasWaiters || this.stopError) return false;
     this.commit = Math.max(this.commit, index);
     if (this.stopCoalescing) return true;
-    const deadline = this.clock.monotonicMs() + MAX_POSTPONE_MS;
-    const maxDelayMs = shouldKeepWaiting?.() === true ? MAX_POSTPONE_MS : MAX_COALESCE_MS;
-    this.stopCoalescing = this.scheduler.every(Math.min(tickMs, maxDelayMs), () => {
-      if (shouldKeepWaiting?.() !== true || this.clock.monotonicMs() >= deadline) this.run();
+    const intervalMs = Math.min(tickMs, shouldKeepWaiting?.() === true ? MAX_POSTPONE_MS : MAX_COALESCE_MS);
+    // After this time, waiting for another interval would exceed MAX_POSTPONE_MS.
+    const lastWaitAt = this.clock.monotonicMs() + MAX_POSTPONE_MS - intervalMs;
+    this.stopCoalescing = this.scheduler.every(intervalMs, () => {
+      if (shouldKeepWaiting?.() !== true || this.clock.monotonicMs() > lastWaitAt) this.run();
     });
     return true;
   }

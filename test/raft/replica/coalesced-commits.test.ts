@@ -81,6 +81,18 @@ describe('a follower that gets one entry after the other', () => {
     });
   });
 
+  test.each([40, 90, 100, 400])('postpones them for at most 100 ms if a tick takes %i ms', async (tickMs) => {
+    await node.stop();
+    node = new LoneReplica([B, C], {}, { timing: { tickMs, electionTicks: [10, 20], heartbeatTicks: 2 } });
+    node.hasUrgentWork = true;
+    chain = new BatchChain();
+    for (let i = 0; i < 2; i++) await arrive(20_000);
+    node.ticks(7);
+    expect(node.applied).toEqual([]);
+    node.ticks(3);
+    expect(node.applied).toEqual([1]);
+  });
+
   test('asks the leader once for an entry that readers need, if the leader may be delaying it', async () => {
     await node.stop();
     node = new LoneReplica([B, C], {}, { bulk: { minEntryBytes: 1, maxEntryBytes: 1_000, delayTicks: 1 } });
