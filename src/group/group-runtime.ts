@@ -10,13 +10,7 @@ import { CatchUpThrottle } from '../raft/replica/catch-up-throttle';
 import { ensureReserveFile } from '../platform/reserve-file';
 import type { Scheduler } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
-import {
-  DEFAULT_REPLICA_LIMITS,
-  type ReplicaListener,
-  type ReplicaOptions,
-  type ReplicaTiming,
-  type SharedQueue,
-} from '../raft/replica/replica-options';
+import type { ReplicaListener, ReplicaOptions, SharedQueue } from '../raft/replica/replica-options';
 import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
@@ -46,6 +40,7 @@ import { ProjectionFeed } from './projection-feed';
 import type { Quarantine } from './integrity/quarantine';
 import { ReadBarrier } from './read-barrier';
 import { RecordReader } from './storage/record-reader';
+import { replicaSettingsOf } from './replica-settings';
 import { RulesUpgrade } from './rules-upgrade';
 import { serveSnapshots, snapshotTransfer } from './peers/snapshot-calls';
 import { StateMonitor } from './integrity/state-monitor';
@@ -77,7 +72,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
   readonly hasUrgentWork?: ReplicaOptions['hasUrgentWork'];
-  /** Overrides MIN_BULK_ENTRY_BYTES. */
+  /** Overrides MIN_BULK_ENTRY_BYTES in replica-settings.ts. */
   readonly minBulkEntryBytes?: number;
   /**
    * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
@@ -101,18 +96,6 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly createReplica?: ((options: ReplicaOptions, storage: GroupStorage) => Replica) | undefined;
 }
 
-/**
- * The other partitions send a partition many small chunks of cross-partition steps. A batch for each of those chunks
- * would take more processor time than the steps themselves.
- */
-const PARTITION_LIMITS = { smallBatchBytes: 32 << 10 };
-/**
- * Partitions divide a heavy load into entries of these sizes. Smaller entries indicate a light load, and the fixed cost
- * of an append is a small part of the cost of a larger entry.
- */
-const MIN_BULK_ENTRY_BYTES = 8 << 10;
-const MAX_BULK_ENTRY_BYTES = 256 << 10;
-const MAX_BULK_DELAY_MS = 400;
 const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
 const QUERY_TIMEOUT_MS = 2_000;
@@ -121,12 +104,6 @@ const QUERY_TIMEOUT_MS = 2_000;
  * diverged also tries to transfer leadership at this interval.
  */
 const MAINTENANCE_INTERVAL_MS = 1_000;
-const HEARTBEAT_TICKS = 5;
-/**
- * Idle time after which a group becomes quiescent. Waking up has a cost, so a short gap between calls should not make
- * the group quiescent.
- */
-const QUIESCE_AFTER_MS = 3_000;
 /** Maximum interval between maintenance runs of a quiescent group. */
 const QUIESCENT_MAINTENANCE_INTERVAL_MS = 10_000;
 
@@ -427,14 +404,7 @@ export class GroupRuntime {
       clock: this.environment.clock,
       scheduler: this.scheduler,
       random: this.environment.random,
-      limits: {
-        ...DEFAULT_REPLICA_LIMITS,
-        ...(isOneOfSeveralPartitions(this.options) && PARTITION_LIMITS),
-        catchUpBytes: config.catchUpBytes,
-        sharedQueue: this.options.sharedQueue,
-      },
-      timing: timingOf(config),
-      bulk: bulkOptionsOf(this.options),
+      ...replicaSettingsOf(this.options),
       hasUrgentWork: this.options.hasUrgentWork,
       events,
       listener: this.replicaListener(),
@@ -604,32 +574,4 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
     },
     onMeasureError: (error) => events.warn({ err: error, directory }, 'the free space of the disk could not be read'),
   });
-}
-
-/** Converts the configured intervals to ticks. A heartbeat interval is HEARTBEAT_TICKS ticks. */
-function timingOf({ heartbeatInterval, electionTimeout }: GroupOptions['config']): ReplicaTiming {
-  const tickMs = heartbeatInterval / HEARTBEAT_TICKS;
-  const [low, high] = electionTimeout;
-  const minTicks = Math.max(HEARTBEAT_TICKS + 1, Math.round(low / tickMs));
-  return {
-    tickMs,
-    heartbeatTicks: HEARTBEAT_TICKS,
-    quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMs),
-    electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMs))],
-  };
-}
-
-/** Partition 0 is never delayed, because it has the policy and the access keys. */
-function bulkOptionsOf(options: GroupOptions): ReplicaOptions['bulk'] {
-  if (options.group === 0 || !isOneOfSeveralPartitions(options)) return undefined;
-  const maxTicks = Math.floor(MAX_BULK_DELAY_MS / timingOf(options.config).tickMs);
-  return {
-    minEntryBytes: options.minBulkEntryBytes ?? MIN_BULK_ENTRY_BYTES,
-    maxEntryBytes: MAX_BULK_ENTRY_BYTES,
-    delayTicks: Math.min(HEARTBEAT_TICKS - 1, maxTicks),
-  };
-}
-
-function isOneOfSeveralPartitions({ group, data }: GroupOptions): boolean {
-  return data.partitions > 1 && group < FIRST_STREAM_GROUP;
 }
