@@ -33,9 +33,10 @@ async function round(seed: number, onFile: (path: string) => void): Promise<void
     const wrong = damaged(random, statement);
     const done = await imported(wrong, ...(layout.checksItself ? [] : ['--check-balance']));
     if (done.exitCode === 0) {
-      // A running balance cannot reveal that the newest row is missing, because the file then looks like an earlier
-      // export.
-      const last = wrong.payments.at(-1)?.balance ?? opening;
+      // A running balance cannot reveal that the newest booked row is missing, because the file then looks like an
+      // earlier export. The account must then have the last balance that the file states.
+      const withBalance = wrong.payments.filter(({ isBooked }) => isBooked || layout.pendingRowsHaveBalance);
+      const last = withBalance.at(-1)?.balance ?? opening;
       expect([layout.checksItself, node.posted(own)]).toEqual([false, decimal(last)]);
       return;
     }

@@ -9,6 +9,7 @@ import { writeWorkbook } from './workbook-file';
 export interface Layout {
   readonly fees: boolean;
   readonly pending: boolean;
+  readonly pendingRowsHaveBalance?: boolean;
   /** Whether the file and the opening balance together determine the closing balance. */
   readonly statesBalance: boolean;
   /** Whether a wrong row can be detected from the file alone. */
@@ -131,6 +132,7 @@ function paypal(random: SeededRandom): Layout {
   return {
     fees: true,
     pending: true,
+    pendingRowsHaveBalance: true,
     statesBalance: true,
     checksItself: false,
     options: ['--profile', 'paypal'],
