@@ -379,7 +379,7 @@ export class GroupRuntime {
   }
 
   private makeReplica(): Replica {
-    const { group, config, data, transport, events } = this.options;
+    const { group, data, transport, events } = this.options;
     const { storage, appliedSignal } = this;
     const options: ReplicaOptions = {
       group,
