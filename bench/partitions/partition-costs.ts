@@ -18,8 +18,8 @@ export interface PartitionCostOptions extends Rounds {
 
 const ACCOUNTS = 1_000;
 /**
- * V8 is still optimizing the code of a node until about this many transfers have been made for each node of its
- * cluster.
+ * V8 is still optimizing the code that runs for every transfer until about this many transfers have been made for each
+ * node of the cluster. The code that runs once per log entry takes several times as long to be optimized.
  */
 const WARM_UP_TRANSFERS_PER_NODE = 400_000;
 const MAX_WARM_UP_ROUNDS = 30;
