@@ -100,7 +100,9 @@ describe('an import that stops', () => {
     const path = big();
     const stop = new AbortController();
     cluster.api(0).beforeWrite = () => stop.abort();
-    await run(`import ${path} --row-by-row`, { signal: stop.signal });
+    // The input is compared only as far as it was imported, so the checks below need the first chunk to be saved.
+    const stopped = await run(`import ${path} --row-by-row`, { signal: stop.signal });
+    expect(stopped.stderr).toMatch(/interrupted: stopped after 8190 rows/);
     cluster.api(0).beforeWrite = () => undefined;
     const text = readFileSync(path, 'utf8');
     writeFileSync(path, text.replace('0.01', '0.02'));
