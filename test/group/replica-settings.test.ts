@@ -27,3 +27,7 @@ test.each([
   const { timing, bulk } = settingsOf(1, 4, heartbeatInterval);
   expect(bulk!.delayTicks * timing.tickMs).toBe(delayMs);
 });
+
+test('messages are delayed after entries of 8 to 256 KiB', () => {
+  expect(settingsOf(1, 4).bulk).toMatchObject({ minEntryBytes: 8 * 1024, maxEntryBytes: 256 * 1024 });
+});
