@@ -13,6 +13,8 @@ export abstract class DuplexSession<Request, Response> {
   /** Set once no more requests are accepted: the caller half-closed, an error occurred, or the server is closing. */
   private endReason: { readonly error: Error | undefined } | undefined;
   private wake: (() => void) | undefined;
+  /** Whether a request, the end or a disconnect has arrived since the queue was last checked. */
+  private isNotified = false;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
 
   /**
@@ -111,7 +113,9 @@ export abstract class DuplexSession<Request, Response> {
     this.call.sendMetadata(this.api.leaderMetadata());
     for (;;) {
       this.throwIfDisconnected();
-      if (await this.answerNext()) continue;
+      this.isNotified = false;
+      // A request can arrive after `answerNext` has found the queue empty, and before this function continues.
+      if ((await this.answerNext()) || this.isNotified) continue;
       if (this.endReason !== undefined) return;
       await new Promise<void>((resolve) => (this.wake = resolve));
     }
@@ -141,6 +145,7 @@ export abstract class DuplexSession<Request, Response> {
   }
 
   private notify(): void {
+    this.isNotified = true;
     this.wake?.();
     this.wake = undefined;
   }
