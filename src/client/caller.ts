@@ -255,6 +255,7 @@ export class Caller {
     const excludedAddresses = new Set<string>();
     // How often each server's projection has run out of time. Such a server will soon be able to answer.
     const projectionTimeouts = new Map<string, number>();
+    let hasTriedNewToken = false;
     for (let tries = 0; ; tries++) {
       let failedAttempt = tries === 0 ? first : undefined;
       if (failedAttempt === undefined) {
@@ -278,6 +279,10 @@ export class Caller {
       // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
       if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
       outcome.isUnknown ||= plan.kind !== 'read' && mayHaveBeenApplied(lastError);
+      if (!hasTriedNewToken && connection.hasNewTokenAfter?.(lastError)) {
+        hasTriedNewToken = true;
+        continue;
+      }
       if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && outcome.isUnknown)) throw lastError;
       if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
       if (lastError.reason === CATCHING_UP_REASON)

@@ -130,6 +130,11 @@ export class Connection {
     return this.readyClient().makeServerStreamRequest(path, requestSerialize, responseDeserialize, request);
   }
 
+  /** Whether a call that failed with `error` should be repeated once, because the client has a new access token. */
+  hasNewTokenAfter(error: LedgerError): boolean {
+    return this.credentials.hasNewTokenAfter(error);
+  }
+
   /** Closes the connection. Calls already in flight may still get their responses. */
   close(): void {
     this.closed = true;
@@ -191,10 +196,12 @@ class Link {
   readonly handshake: Promise<void>;
   clusterId = '';
   private state: 'connecting' | 'handshake' | 'up' | 'closed' = 'connecting';
+  private readonly stopWatchingToken: () => void;
 
   constructor(address: string, credentials: ClientCredentials) {
     const security = credentials.channel(address);
     this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options });
+    this.stopWatchingToken = credentials.watchToken(() => this.presentToken(address));
     this.watch(connectivityState.IDLE);
     this.handshake = this.performHandshake(address);
     // Avoid an unhandled rejection if all callers have timed out. Callers that still await the handshake get the error.
@@ -212,9 +219,22 @@ class Link {
   close(): void {
     if (this.state === 'closed') return;
     this.state = 'closed';
+    this.stopWatchingToken();
     // The channel cannot be closed from its own state callback. Deferring is safe, because the channel does not
     // reconnect before the next event loop iteration.
     process.nextTick(() => this.client.close());
+  }
+
+  /**
+   * Makes a call with the new access token, so that the server extends this client's open streams. Resolves to whether
+   * the call succeeded. If no such call succeeds in time, the streams themselves report that their token has expired.
+   */
+  private presentToken(address: string): Promise<boolean> {
+    const deadline = Date.now() + HANDSHAKE_TIMEOUT_MS;
+    return unary(this.client, address, STATUS_METHOD, { state_hash: false }, { deadline }).then(
+      () => true,
+      () => false,
+    );
   }
 
   private async performHandshake(address: string): Promise<void> {

@@ -1,11 +1,13 @@
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, InterceptingCall, type Interceptor } from '@grpc/grpc-js';
 import { redactSecrets } from '../platform/redact';
+import { SESSION_METADATA_KEY } from '../proto/metadata-keys';
 import { insecureKeyMode } from '../security/key-file-mode';
 import { withTrustAnchors } from '../security/trust-anchors';
-import { invalidArgument } from './errors';
+import { invalidArgument, type LedgerError } from './errors';
 import { type CredentialOptions } from './types';
 import { messageOf } from '../platform/error-text';
 
@@ -13,7 +15,7 @@ const SYSTEM_CA = 'system';
 /** Sent as the TLS server name (SNI) when the host is an IP address, because SNI does not allow IP addresses. */
 const FALLBACK_SERVER_NAME = 'ledger-node';
 /** Interval at which the access token file is reread, because an identity provider may replace it. */
-const TOKEN_RELOAD_INTERVAL_MS = 10_000;
+const TOKEN_RELOAD_INTERVAL_MS = 1_000;
 
 interface TlsMaterial {
   /** The CA certificates, or null to use those that Node.js trusts by default. */
@@ -32,6 +34,8 @@ export class ClientCredentials {
   private tls: TlsMaterial | undefined;
   private token: string | undefined;
   private tokenReadAt = 0;
+  private hasTokenChanged = false;
+  private readonly sessionId = randomUUID();
 
   /** Throws a LedgerError (INVALID_ARGUMENT) if options conflict or a file cannot be used. */
   constructor(private readonly options: CredentialOptions) {
@@ -82,23 +86,51 @@ export class ClientCredentials {
     new InterceptingCall(nextCall(options), {
       start: (metadata, listener, next) => {
         metadata.set('authorization', `Bearer ${this.currentToken()}`);
+        if (this.options.accessTokenFile !== undefined) metadata.set(SESSION_METADATA_KEY, this.sessionId);
         next(metadata, listener);
       },
     });
 
+  /**
+   * Calls `present` whenever the file has a new access token, and repeats the call until it resolves to true.
+   * @returns a function that stops watching the file
+   */
+  watchToken(present: () => Promise<boolean>): () => void {
+    if (this.options.accessTokenFile === undefined) return () => undefined;
+    let presentedToken = this.currentToken();
+    const check = async (): Promise<void> => {
+      const token = this.currentToken();
+      if (token !== presentedToken && (await present())) presentedToken = token;
+    };
+    const timer = setInterval(() => void check(), TOKEN_RELOAD_INTERVAL_MS).unref();
+    return () => clearInterval(timer);
+  }
+
+  /** Whether `error` may concern an access token that the file has since replaced, so that one retry can help. */
+  hasNewTokenAfter(error: LedgerError): boolean {
+    if (error.reason !== 'CREDENTIALS_INVALID') return false;
+    this.reloadToken();
+    return this.hasTokenChanged;
+  }
+
   private currentToken(): string {
-    const { accessTokenFile } = this.options;
-    const now = performance.now();
-    if (accessTokenFile !== undefined && now - this.tokenReadAt >= TOKEN_RELOAD_INTERVAL_MS) {
-      this.tokenReadAt = now;
-      try {
-        this.token = readToken(accessTokenFile);
-      } catch {
-        // The file may be missing briefly while it is replaced. Keep the old access token; the server rejects it if it
-        // has expired.
-      }
-    }
+    if (performance.now() - this.tokenReadAt >= TOKEN_RELOAD_INTERVAL_MS) this.reloadToken();
     return this.token ?? '';
+  }
+
+  private reloadToken(): void {
+    const { accessTokenFile } = this.options;
+    if (accessTokenFile === undefined) return;
+    this.tokenReadAt = performance.now();
+    try {
+      const token = readToken(accessTokenFile);
+      checkToken(token);
+      this.hasTokenChanged ||= token !== this.token;
+      this.token = token;
+    } catch {
+      // The file may be missing or empty briefly while it is replaced. Keep the old access token; the server rejects it
+      // if it has expired.
+    }
   }
 }
 

@@ -20,9 +20,10 @@ export interface Timers {
 export type ServerConnection = Pick<
   Connection,
   'address' | 'isReady' | 'clusterId' | 'unary' | 'openTypedDuplex' | 'openServerStream' | 'untilReady' | 'close'
-> & {
-  openDuplex(path: string): BytesDuplex;
-};
+> &
+  Partial<Pick<Connection, 'hasNewTokenAfter'>> & {
+    openDuplex(path: string): BytesDuplex;
+  };
 
 /** The subset of a bidirectional stream that the client uses. No events follow `error` or `end`. */
 export interface BytesDuplex {

@@ -11,6 +11,7 @@ import { EVERYTHING } from './permissions/objects';
 import { Policy, PolicyError } from './permissions/policy';
 import { NO_POLICY, type PolicySource } from './permissions/policy-source';
 import { ALL_GRANTS, type Grants } from './permissions/permissions';
+import { TokenSessions } from './token-sessions';
 
 export interface AdmissionOptions {
   readonly authentication: Authentication;
@@ -34,6 +35,7 @@ export function unrestrictedAdmission(options: Pick<AdmissionOptions, 'clock' | 
 }
 
 export class Admission {
+  readonly sessions = new TokenSessions();
   private readonly warnings: LogRateLimiter;
   private readonly refusalCounts = new Map<string, number>();
 

@@ -4,12 +4,15 @@ import { type Caller, ANONYMOUS } from './caller';
 import { type ConnectionCaller } from './connection-caller';
 import { type IssuerTokens } from './issuer-tokens';
 import { RefusedError } from './refused';
+import { type TokenSession } from './token-sessions';
 
 export interface Credentials {
   /** The caller according to the connection's client certificate. */
   readonly connection: ConnectionCaller;
   /** The `Authorization` header, if there is one. */
   readonly authorization: string | undefined;
+  /** The client's session, if the call names one. */
+  readonly session?: TokenSession | undefined;
 }
 
 export interface AuthenticatedCaller {
@@ -46,7 +49,11 @@ export class Authentication {
    * Identifies the caller. A bearer token takes precedence over the certificate, so that a proxy with its own
    * certificate can forward the caller's identity.
    */
-  authenticate({ authorization, connection }: Credentials): AuthenticatedCaller | Promise<AuthenticatedCaller> {
+  authenticate({
+    authorization,
+    connection,
+    session,
+  }: Credentials): AuthenticatedCaller | Promise<AuthenticatedCaller> {
     const token = authorization === undefined ? undefined : BEARER_PATTERN.exec(authorization)?.[1];
     // Authorization schemes other than Bearer are ignored, because they are meant for an intermediate proxy.
     if (token === undefined) {
@@ -56,7 +63,7 @@ export class Authentication {
       return { caller: { by, subject }, revalidate };
     }
     const { tokens, keys, isRequired } = this.options;
-    if (tokens && JWT_PATTERN.test(token)) return authenticateJwt(tokens, token);
+    if (tokens && JWT_PATTERN.test(token)) return authenticateJwt(tokens, token, session);
     const findKeyCaller = (): Caller => {
       const caller = keys?.find(token);
       if (caller) return caller;
@@ -80,17 +87,19 @@ export class Authentication {
   }
 }
 
-function authenticateJwt(tokens: IssuerTokens, token: string): AuthenticatedCaller | Promise<AuthenticatedCaller> {
-  const toAuthenticated = ({
-    caller,
-    expiresAt,
-  }: Awaited<ReturnType<IssuerTokens['verify']>>): AuthenticatedCaller => ({
-    caller,
-    revalidate: () => {
-      if (Date.now() < expiresAt) return;
+function authenticateJwt(
+  tokens: IssuerTokens,
+  token: string,
+  session: TokenSession | undefined,
+): AuthenticatedCaller | Promise<AuthenticatedCaller> {
+  const toAuthenticated = (holder: Awaited<ReturnType<IssuerTokens['verify']>>): AuthenticatedCaller => {
+    const validity = session?.accept(holder) ?? holder;
+    const revalidate = (): void => {
+      if (Date.now() < validity.expiresAt) return;
       throw new RefusedError('CREDENTIALS_INVALID', 'The token is not accepted: it has expired.');
-    },
-  });
+    };
+    return { caller: holder.caller, revalidate };
+  };
   const cached = tokens.findCached(token);
   return cached ? toAuthenticated(cached) : tokens.verify(token).then(toAuthenticated);
 }

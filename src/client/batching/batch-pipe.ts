@@ -68,6 +68,7 @@ interface InFlightBatch {
   /** True if an earlier attempt may have succeeded even though no response arrived. */
   unknown: boolean;
   lastError: LedgerError | undefined;
+  hasTriedNewToken?: boolean;
 }
 
 export class BatchPipe {
@@ -164,10 +165,9 @@ export class BatchPipe {
   private handleBatchError(entry: InFlightBatch, error: LedgerError): void {
     entry.lastError = error;
     entry.unknown ||= mayHaveBeenApplied(error);
-    entry.stream = undefined;
+    const canRetry = this.prepareRetry(entry, error);
     const { deadline, timeoutMs } = entry.batch;
-    if (retryStrategyOf(error) === 'none' || shouldReportDiskFull(error, deadline - this.options.now(), timeoutMs))
-      this.giveUp(entry, error);
+    if (!canRetry || shouldReportDiskFull(error, deadline - this.options.now(), timeoutMs)) this.giveUp(entry, error);
     else this.scheduleRecovery(error);
   }
 
@@ -178,12 +178,26 @@ export class BatchPipe {
     const isRefused = isAuthError(error);
     if (!isRefused) this.options.directory.failed(stream.connection);
     for (const entry of affectedBatches) {
-      entry.stream = undefined;
       entry.unknown ||= stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
       entry.lastError = error;
-      if (retryStrategyOf(error) === 'none') this.giveUp(entry, error);
+      if (!this.prepareRetry(entry, error)) this.giveUp(entry, error);
     }
     this.scheduleRecovery(error);
+  }
+
+  /** Detaches a failed batch from its stream, and returns whether another attempt can help. */
+  private prepareRetry(entry: InFlightBatch, error: LedgerError): boolean {
+    const { stream } = entry;
+    entry.stream = undefined;
+    if (entry.hasTriedNewToken || !stream?.connection.hasNewTokenAfter?.(error))
+      return retryStrategyOf(error) !== 'none';
+    entry.hasTriedNewToken = true;
+    // Only a new stream carries the new access token.
+    if (this.stream === stream) {
+      stream.finish();
+      this.stream = undefined;
+    }
+    return true;
   }
 
   private scheduleRecovery(error: LedgerError): void {

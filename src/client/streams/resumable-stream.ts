@@ -38,9 +38,11 @@ export async function* resumableStream<T>(
 ): AsyncGenerator<T, void, undefined> {
   let failingSince: number | undefined;
   let failures = 0;
+  let hasTriedNewToken = false;
   const markHealthy = (): void => {
     failingSince = undefined;
     failures = 0;
+    hasTriedNewToken = false;
   };
   while (!signal.aborted) {
     const connection = directory.forRead();
@@ -56,6 +58,10 @@ export async function* resumableStream<T>(
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
       if (signal.aborted) return;
+      if (!hasTriedNewToken && connection.hasNewTokenAfter?.(error)) {
+        hasTriedNewToken = true;
+        continue;
+      }
       failingSince ??= environment.now();
       const hasTimedOut = environment.now() - failingSince > timeoutMs;
       if (retryStrategyOf(error) === 'none' || hasTimedOut) throw error;

@@ -9,7 +9,9 @@ import {
   type ServerInterceptingCallInterface,
   type status,
 } from '@grpc/grpc-js';
+import { SESSION_METADATA_KEY } from '../../../proto/metadata-keys';
 import { type Access } from '../../../security/access';
+import { type TokenSession } from '../../../security/token-sessions';
 import { ApiError } from '../../../service/errors';
 import { type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../../../service/limits/lease';
 import { type Limiter, mayUseReserve } from '../../../service/limits/limiter';
@@ -48,6 +50,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   private readonly client: ClientConnection | undefined;
   private listener: Listener | undefined;
   private access: Access | undefined;
+  private session: TokenSession | undefined;
   private canUseReserve: boolean | undefined;
   private lease: Lease | undefined;
   private reader: RequestReader | undefined;
@@ -160,7 +163,10 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
     try {
       const headerBytes = checkedMetadataBytes(metadata);
       const authorization = metadata.get('authorization')[0]?.toString();
-      const access = api.admission.admit(method.name, { connection: client.caller, authorization });
+      const sessionId = metadata.get(SESSION_METADATA_KEY)[0]?.toString();
+      if (sessionId && !this.isFinished) this.session = api.admission.sessions.enter(sessionId);
+      const credentials = { connection: client.caller, authorization, session: this.session };
+      const access = api.admission.admit(method.name, credentials);
       if (access instanceof Promise) {
         limiter
           .whileAdmitting(access, { connection: client.connection, headerBytes, holder: this })
@@ -190,6 +196,8 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   private onFinished(): void {
     const { stream, lease, reader } = this;
     this.isFinished = true;
+    if (this.session) this.environment.api.admission.sessions.leave(this.session);
+    this.session = undefined;
     reader?.stop();
     this.listener?.onCancel();
     // Cancelling a call must not free its quota at once, because work in progress still uses memory.
