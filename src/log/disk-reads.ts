@@ -7,6 +7,9 @@ import { SegmentReader } from './segment-reader';
 import { type Scan, scanSegment } from './segment-scan';
 
 const MAX_OPEN_FILES = 16;
+/** While all logs together have more files open for reading, each log keeps only one unused file open. */
+const MAX_SHARED_OPEN_FILES = 64;
+const openCounts = new WeakMap<FileSystem, number>();
 
 /** Maximum size of a single read. */
 const MAX_READ_BYTES = 16 * 1024 * 1024;
@@ -208,7 +211,7 @@ export class OpenFiles {
       users: 0,
       dropped: false,
     };
-    this.openFiles.delete(segment);
+    if (!this.openFiles.delete(segment)) this.addToOpenCount(1);
     this.openFiles.set(segment, entry);
     entry.users += 1;
     try {
@@ -238,7 +241,8 @@ export class OpenFiles {
   }
 
   private async closeIdle(): Promise<void> {
-    const excessFileCount = this.openFiles.size - this.maxIdle;
+    const maxIdle = (openCounts.get(this.files) ?? 0) > MAX_SHARED_OPEN_FILES ? 1 : this.maxIdle;
+    const excessFileCount = this.openFiles.size - maxIdle;
     if (excessFileCount <= 0) return;
     const idleFiles = [...this.openFiles].filter(([, entry]) => entry.users === 0).slice(0, excessFileCount);
     for (const [segment] of idleFiles) await this.drop(segment);
@@ -246,7 +250,13 @@ export class OpenFiles {
 
   private forget(segment: Segment, entry: OpenFileEntry): void {
     entry.dropped = true;
-    if (this.openFiles.get(segment) === entry) this.openFiles.delete(segment);
+    if (this.openFiles.get(segment) !== entry) return;
+    this.openFiles.delete(segment);
+    this.addToOpenCount(-1);
+  }
+
+  private addToOpenCount(change: number): void {
+    openCounts.set(this.files, (openCounts.get(this.files) ?? 0) + change);
   }
 
   private async closeIfUnused(entry: OpenFileEntry): Promise<void> {

@@ -2,6 +2,8 @@ import type { CallTracer } from '../service/call-trace';
 import { createGrpcServer, type GrpcServer } from '../api/grpc/server';
 import { createHttpServer, type HttpServer } from '../api/http/server';
 import { Limiter } from '../service/limits/limiter';
+import { DEFAULT_QUOTAS, OPERATOR_RESERVE, type QuotaOverrides } from '../service/limits/quotas';
+import { descriptorBudget } from '../platform/descriptor-budget';
 import type { NodeBackend } from './backend/node-backend';
 import { RefusalQuota } from '../service/ledger/refusal-quota';
 import type { EventLog } from '../platform/environment';
@@ -23,7 +25,7 @@ export class ApiServers {
     private readonly tracer: CallTracer | undefined,
   ) {
     this.quota = new RefusalQuota(config.refusalQuota);
-    this.limiter = new Limiter({ quotas: config.quotas, log: events });
+    this.limiter = new Limiter({ quotas: withinOpenFileLimit(config.quotas, events), log: events });
   }
 
   /**
@@ -74,6 +76,20 @@ export class ApiServers {
   private readonly logUnexpectedError = (error: unknown, location: string): void => {
     this.events.error({ err: error, where: location }, 'unexpected error; the caller got INTERNAL');
   };
+}
+
+/** Lowers the connection quotas if they would let callers use the file descriptors that storage needs. */
+function withinOpenFileLimit(quotas: QuotaOverrides, events: EventLog): QuotaOverrides {
+  const { limit, callerSockets } = descriptorBudget();
+  const connections = Math.floor(callerSockets / (1 + OPERATOR_RESERVE));
+  if ((quotas.node?.connections ?? DEFAULT_QUOTAS.node.connections) <= connections) return quotas;
+  const configured = quotas.caller?.connections ?? DEFAULT_QUOTAS.caller.connections;
+  const perCaller = configured === Infinity ? configured : Math.min(configured, Math.ceil(connections / 2));
+  events.info(
+    { connections, perCaller },
+    `the limit of ${limit} open files allows ${connections} client connections; raise ulimit -Hn to allow more`,
+  );
+  return { node: { ...quotas.node, connections }, caller: { ...quotas.caller, connections: perCaller } };
 }
 
 /** Returns the advertised host names, which are allowed in the Host header of HTTP requests. */

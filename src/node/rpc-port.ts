@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { descriptorBudget } from '../platform/descriptor-budget';
 import { systemClock, systemRandom, type EventLog } from '../platform/environment';
 import {
   PeerTransport,
@@ -10,6 +11,7 @@ import {
   type Identity,
   type PeerTransportOptions,
 } from '../raft/transport';
+import { DEFAULT_LIMITS } from '../raft/transport/environment';
 import type { LiveCertificates } from '../security/live-certificates';
 import { admitPeer, securePeer } from '../security/peer-tls';
 import { TlsAcceptor } from '../security/tls-acceptor';
@@ -58,6 +60,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       },
       identity: options.identity,
     },
+    limits: { maxInboundConnections: Math.min(DEFAULT_LIMITS.maxInboundConnections, descriptorBudget().peerSockets) },
     onMessage: options.onMessage,
     onUnreachable: options.onUnreachable,
     onGone: options.onGone,

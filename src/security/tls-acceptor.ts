@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
+import { descriptorBudget } from '../platform/descriptor-budget';
 import { systemClock } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
 import type { LiveCertificates } from './live-certificates';
@@ -9,7 +10,6 @@ import { tlsOptionsOf } from './tls-material';
 /** First byte of a TLS handshake record. */
 const TLS_HANDSHAKE_BYTE = 0x16;
 const DEFAULT_HANDSHAKE_MS = 10_000;
-const MAX_HANDSHAKES = 512;
 
 export interface TlsAcceptorOptions {
   /** The certificates. New connections always use the latest ones. */
@@ -63,7 +63,7 @@ export class TlsAcceptor {
   /** Takes over a connection. Any bytes that were already read from it must have been put back with `unshift`. */
   accept(socket: Socket): void {
     const remote = remoteOf(socket);
-    if (this.pendingHandshakes.size >= MAX_HANDSHAKES) this.dropOldest();
+    if (this.pendingHandshakes.size >= descriptorBudget().pendingSockets) this.dropOldest();
     const timer = setTimeout(() => socket.destroy(), this.options.handshakeMs ?? DEFAULT_HANDSHAKE_MS);
     const settle = (): void => {
       clearTimeout(timer);

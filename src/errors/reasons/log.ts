@@ -40,8 +40,8 @@ export const LOG_REASONS = {
   ],
   TOO_MANY_PARTITIONS: [
     'FAILED_PRECONDITION',
-    'A cluster can have at most 10,000 streams and 16,384 partitions in total.',
-    'Delete unused streams.',
+    'A cluster can have at most 10,000 streams and 16,384 partitions in total, or fewer if its nodes may open few files.',
+    'Delete unused streams, or raise the limit on open files.',
   ],
   OFFSET_BEYOND_END: [
     'OUT_OF_RANGE',

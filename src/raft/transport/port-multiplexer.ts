@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { descriptorBudget } from '../../platform/descriptor-budget';
 import type { Clock, EventLog } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
 import type { Timers } from './environment';
@@ -23,7 +24,6 @@ export interface PortMultiplexerOptions {
 }
 
 const DEFAULT_FIRST_BYTE_MS = 10_000;
-const DEFAULT_MAX_SILENT_SOCKETS = 512;
 
 /**
  * Shares one port between peers and clients. The first byte distinguishes them, since neither HTTP/2 nor TLS begins
@@ -74,7 +74,7 @@ export class PortMultiplexer {
     });
     // Without a listener, an error event before the socket has an owner would crash the process.
     socket.on('error', () => undefined);
-    if (this.silentSockets.size >= (this.options.maxSilent ?? DEFAULT_MAX_SILENT_SOCKETS)) this.dropOldest();
+    if (this.silentSockets.size >= (this.options.maxSilent ?? descriptorBudget().pendingSockets)) this.dropOldest();
     const cancel = this.options.timers.after(this.options.firstByteMs ?? DEFAULT_FIRST_BYTE_MS, () => socket.destroy());
     this.silentSockets.set(socket, cancel);
     socket.once('readable', () => this.onReadable(socket));

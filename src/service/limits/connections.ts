@@ -5,6 +5,7 @@
  * when a newer connection needs the slot.
  */
 import { type Socket } from 'node:net';
+import { descriptorBudget } from '../../platform/descriptor-budget';
 import { OPERATOR_RESERVE, type Quotas } from './quotas';
 import { type Usage } from './usage';
 
@@ -12,7 +13,7 @@ import { type Usage } from './usage';
  * Number of unclaimed connections that are allowed beyond the limits. They let the node answer health checks and tell
  * callers why they are refused.
  */
-export const SPARE_CONNECTIONS = 256;
+export const SPARE_CONNECTIONS = Math.min(256, descriptorBudget().pendingSockets);
 
 export interface Connection {
   /** The client's IP address. */

@@ -12,6 +12,7 @@ import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { catchUp } from '../ledger/reads';
+import { withPartitionCapacity } from './partition-capacity';
 import { type Partitions, streamNotFound } from './partitions';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
@@ -79,7 +80,8 @@ export async function createStream(
     throw invalid('partitions', 'PARTITIONS_INVALID', message);
   }
   requireRulesVersion(node, STREAMS_VERSION, 'streams');
-  const { result } = await changeSystem(node, { kind: 'create_stream', name, partitions: partitions || 1 }, context);
+  const command = { kind: 'create_stream', name, partitions: partitions || 1 } as const;
+  const { result } = await withPartitionCapacity(node, command, () => changeSystem(node, command, context));
   if (result === MetadataResult.NAME_TAKEN) {
     const count = node.ledger.reader.catalog.stream(name)?.partitions.length ?? 0;
     const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
