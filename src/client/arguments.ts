@@ -2,6 +2,7 @@
  * Validators for the client's arguments. They only ensure that nothing the caller passed is silently ignored or
  * altered. All other validation is left to the ledger.
  */
+import { isProcessingTimeout } from '../proto/processing-timeout';
 import { types } from 'node:util';
 import { isPlausibleMicros } from '../ledger/commands/time-numbers';
 import { isFieldOfReturnedPosition, isFieldOfReturnedAccount, isFieldOfReturnedTransfer } from './returned-fields';
@@ -436,6 +437,11 @@ export const resetTarget = plain<'earliest' | 'latest' | number>(
 );
 export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
   ...COMMON_OPTION_FIELDS,
+  processingTimeoutMs: plain<number>(
+    'a whole number of milliseconds from one second to one day',
+    (given) => typeof given === 'number' && isProcessingTimeout(given),
+  ),
+  onStalled: plain<() => void>('a function', (given) => typeof given === 'function'),
   onAssigned: plain<NonNullable<JoinOptions['onAssigned']>>('a function', (given) => typeof given === 'function'),
 });
 export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions>({

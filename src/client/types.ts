@@ -768,6 +768,14 @@ export interface StreamConsumeOptions extends ConsumeOptions {
 export interface JoinOptions extends CallOptions {
   /** Called with the full list of this member's partitions whenever the assignment changes. */
   readonly onAssigned?: (partitions: readonly AssignedPartition[]) => void;
+  /**
+   * How long the loop may take for one record or batch, from one second to one day. After that, other members take this
+   * member's partitions, and it rejoins when the loop continues. The default is 30 seconds for `join` and five minutes
+   * for `joinInBatches`, and doubles each time it is exceeded.
+   */
+  readonly processingTimeoutMs?: number;
+  /** Called as soon as the processing timeout has cost this member its partitions, so that it can cancel its work. */
+  readonly onStalled?: () => void;
 }
 
 export interface StatusOptions extends CallOptions {

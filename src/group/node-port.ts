@@ -385,6 +385,13 @@ export interface ConsumerMembership {
    * second.
    */
   done(partition: number, nextOffset: number): void;
+  /**
+   * Keeps the partition from other members, even after it has left the assignment, until the returned function is
+   * called. Leaving the consumer or losing contact with the cluster also gives the partition up.
+   */
+  retain(assignment: AssignedPartition): () => void;
+  /** Whether the consumer had no other member at the last heartbeat. */
+  readonly isAlone: boolean;
   /** Commits the processed positions, and releases the partitions to other members. Never rejects. */
   leave(): Promise<void>;
 }

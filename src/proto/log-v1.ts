@@ -173,24 +173,32 @@ export interface JoinConsumerRequest<N = string> {
   consumer: string;
   stream: string;
   done: PartitionPosition<N>[];
+  processing_timeout_ms: number;
+  confirms_assignments: boolean;
+  confirmed_assignment: number;
 }
 
 export interface JoinConsumerRequestOut {
   consumer?: string;
   stream?: string;
   done?: PartitionPositionOut[];
+  processing_timeout_ms?: number;
+  confirms_assignments?: boolean;
+  confirmed_assignment?: number;
 }
 
 export interface JoinConsumerResponse<N = string> {
   record: Record<N> | null;
   partition: number;
   assigned: PartitionPosition<N>[];
+  assignment_number: number;
 }
 
 export interface JoinConsumerResponseOut {
   record?: RecordOut | null;
   partition?: number;
   assigned?: PartitionPositionOut[];
+  assignment_number?: number;
 }
 
 export type ListStreamsRequest = object;

@@ -52,7 +52,12 @@ const HEARTBEAT_SCHEMA = z.object({
   gaveBack: POSITIONS_SCHEMA,
   leaves: z.boolean().default(false),
 });
-const HEARTBEAT_RESPONSE_SCHEMA = z.object({ createdAt: z.int(), partitions: POSITIONS_SCHEMA, againMillis: z.int() });
+const HEARTBEAT_RESPONSE_SCHEMA = z.object({
+  createdAt: z.int(),
+  partitions: POSITIONS_SCHEMA,
+  againMillis: z.int(),
+  isAlone: z.boolean().default(false),
+});
 const MEMBERS_SCHEMA = z.object({ beats: z.array(HEARTBEAT_SCHEMA) });
 
 /**

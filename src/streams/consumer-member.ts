@@ -33,7 +33,11 @@ const NON_RETRYABLE_CODES: ReadonlySet<string> = new Set<NodeError['code']>([
 
 /** A member of a named consumer, on the node that its client is connected to. It sends heartbeats until it leaves. */
 export class ConsumerMember implements ConsumerMembership {
+  isAlone = false;
   private heldPartitions: readonly AssignedPartition[] = [];
+  /** Partitions that have left the assignment. Heartbeats list them as held for as long as they are retained. */
+  private revoked: readonly AssignedPartition[] = [];
+  private readonly retained = new Set<AssignedPartition>();
   /** Partitions that this member has stopped reading, but has not yet reported to the leader as released. */
   private gaveBack: readonly AssignedPartition[] = [];
   /** For each assigned partition, the offset up to which (exclusive) all records have been processed. */
@@ -90,7 +94,7 @@ export class ConsumerMember implements ConsumerMembership {
       createdAt,
       member,
       round,
-      holds: this.positionsOf(this.heldPartitions),
+      holds: this.positionsOf([...this.heldPartitions, ...this.revoked]),
       gaveBack: [],
       leaves: false,
     };
@@ -109,10 +113,15 @@ export class ConsumerMember implements ConsumerMembership {
   }
 
   done(partition: number, nextOffset: number): void {
-    const assigned = [...this.heldPartitions, ...this.gaveBack].find(
+    const assigned = [...this.heldPartitions, ...this.revoked, ...this.gaveBack].find(
       (assignment) => assignment.partition === partition,
     );
     if (assigned) this.processedOffsets.set(assigned, Math.max(this.processedOffsetOf(assigned), nextOffset));
+  }
+
+  retain(assignment: AssignedPartition): () => void {
+    this.retained.add(assignment);
+    return () => void this.retained.delete(assignment);
   }
 
   async leave(): Promise<void> {
@@ -120,6 +129,7 @@ export class ConsumerMember implements ConsumerMembership {
     this.leaveSignal.notify();
     await this.heartbeatLoop;
     if (this.endError !== undefined) return;
+    this.retained.clear();
     this.releaseAll();
     try {
       await this.heartbeat(HEARTBEAT_DEADLINE_MS);
@@ -133,7 +143,8 @@ export class ConsumerMember implements ConsumerMembership {
   /** Sends heartbeats until the member leaves or is ended by an error. */
   private async runHeartbeatLoop(): Promise<void> {
     while (!this.isLeaving && this.endError === undefined) {
-      await this.leaveSignal.next(this.gaveBack.length > 0 ? RETRY_DELAY_MS : this.nextHeartbeatDelayMs);
+      const isReleasing = this.revoked.length + this.gaveBack.length > 0;
+      await this.leaveSignal.next(isReleasing ? RETRY_DELAY_MS : this.nextHeartbeatDelayMs);
       if (this.isLeaving) return;
       const remainingMs = this.lastAckedHeartbeatAt + this.options.sessionTimeoutMs - this.options.now();
       try {
@@ -150,13 +161,20 @@ export class ConsumerMember implements ConsumerMembership {
     const leaves = this.isLeaving;
     const sentAt = this.options.now();
     this.round += 1;
+    this.giveBackUnretained();
     const heartbeat = { ...this.report(), gaveBack: this.positionsOf(this.gaveBack), leaves };
     const response = await this.options.heartbeat(heartbeat, deadlineMs);
     this.lastAckedHeartbeatAt = sentAt;
     this.createdAt = response.createdAt;
+    this.isAlone = response.isAlone;
     this.nextHeartbeatDelayMs = response.againMillis;
     this.gaveBack = [];
     if (!leaves) this.applyAssignment(response.partitions);
+  }
+
+  private giveBackUnretained(): void {
+    this.gaveBack = [...this.gaveBack, ...this.revoked.filter((assignment) => !this.retained.has(assignment))];
+    this.revoked = this.revoked.filter((assignment) => this.retained.has(assignment));
   }
 
   private applyAssignment(partitions: readonly PartitionPosition[]): void {
@@ -164,11 +182,12 @@ export class ConsumerMember implements ConsumerMembership {
     const isKept = (assignment: AssignedPartition): boolean =>
       partitions.some(({ partition, epoch }) => partition === assignment.partition && epoch === assignment.epoch);
     const keptPartitions = heldPartitions.filter(isKept);
-    if (keptPartitions.length === heldPartitions.length && keptPartitions.length === partitions.length) return;
-    this.gaveBack = heldPartitions.filter((assignment) => !isKept(assignment));
-    const addedPartitions = partitions.filter(({ partition }) =>
-      keptPartitions.every((assignment) => assignment.partition !== partition),
-    );
+    this.revoked = [...this.revoked, ...heldPartitions.filter((assignment) => !isKept(assignment))];
+    // A new leader may assign a revoked partition to this member again. Reading resumes only after the partition has
+    // been given back, because its position is not final until then.
+    const inUse = new Set([...keptPartitions, ...this.revoked].map(({ partition }) => partition));
+    const addedPartitions = partitions.filter(({ partition }) => !inUse.has(partition));
+    if (keptPartitions.length === heldPartitions.length && addedPartitions.length === 0) return;
     this.setHeldPartitions([...keptPartitions, ...addedPartitions]);
   }
 
@@ -182,7 +201,7 @@ export class ConsumerMember implements ConsumerMembership {
 
   /** Releases all partitions, because the leader may reassign these partitions from now on. */
   private releaseAll(): void {
-    this.gaveBack = [...this.gaveBack, ...this.heldPartitions];
+    this.revoked = [...this.revoked, ...this.heldPartitions];
     this.setHeldPartitions([]);
   }
 

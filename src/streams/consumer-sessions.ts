@@ -19,6 +19,8 @@ export interface HeartbeatResponse {
   readonly partitions: readonly PartitionPosition[];
   /** Milliseconds until the next heartbeat is due. */
   readonly againMillis: number;
+  /** Whether the consumer has no other member. An older leader does not say, which counts as false. */
+  readonly isAlone: boolean;
 }
 
 /** The replica of group 0. */
@@ -240,7 +242,7 @@ export class ConsumerSessions {
     const againMillis =
       sessionTimeoutMs /
       (assignor.isWaiting(heartbeat.member) ? REBALANCE_HEARTBEATS_PER_SESSION : HEARTBEATS_PER_SESSION);
-    return { createdAt, partitions, againMillis: Math.round(againMillis) };
+    return { createdAt, partitions, againMillis: Math.round(againMillis), isAlone: assignor.memberCount === 1 };
   }
 }
 

@@ -88,6 +88,10 @@ export class PartitionAssignor {
     return this.members.size === 0 && this.unconfirmedClaims === 0;
   }
 
+  get memberCount(): number {
+    return this.members.size;
+  }
+
   hasCapacityFor(name: string): boolean {
     return this.members.size < MAX_CONSUMER_MEMBERS || this.members.has(name);
   }

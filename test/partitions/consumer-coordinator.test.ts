@@ -153,6 +153,42 @@ test('members share the partitions, and resume where the others stopped', async 
   expect(world.offsets()).toEqual([10, 11, 12, 13, 99]);
 });
 
+test.each([
+  ['under one leader', 'a', 1],
+  ['across a leader change', 'b', 2],
+])('a retained partition moves only after its release, %s', async (_when, leader, term) => {
+  const world = new World();
+  const first = await world.join(0);
+  expect(first.isAlone).toBe(true);
+  const releases = (await first.assigned(undefined, signal)).map((assignment) => first.retain(assignment));
+  const second = await world.join(1);
+  await world.pass(3);
+  Object.assign(world, { leader, term });
+  await world.pass(20);
+  expect(await world.shares(first, second)).toEqual([[0, 1, 2], []]);
+  expect([first.isAlone, second.isAlone]).toEqual([false, false]);
+  first.done(4, 17);
+  releases[4]!();
+  await world.pass(3);
+  expect(await second.assigned(undefined, signal)).toEqual([{ partition: 4, epoch: 2, nextOffset: 17 }]);
+});
+
+test('a revoked partition that a new leader assigns back resumes at its final position', async () => {
+  const world = new World();
+  const first = await world.join(0);
+  const release = first.retain((await first.assigned(undefined, signal))[4]!);
+  const second = await world.join(1);
+  await world.pass(3);
+  await world.finish(second.leave());
+  Object.assign(world, { leader: 'b', term: 2 });
+  await world.pass(3);
+  expect(await world.shares(first)).toEqual([[0, 1, 2, 3]]);
+  first.done(4, 17);
+  release();
+  await world.pass(3);
+  expect((await first.assigned(undefined, signal))[4]).toMatchObject({ partition: 4, nextOffset: 17 });
+});
+
 test('a member that waits for partitions is woken when it gets them', async () => {
   const world = new World();
   const first = await world.join(0);

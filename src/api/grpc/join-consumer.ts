@@ -4,23 +4,37 @@
  * the call ends.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { NodeError } from '../../errors/node-error';
+import { ChangeSignal } from '../../platform/change-signal';
 import { asError } from '../../platform/error-text';
 import { type JoinConsumerRequest, type JoinConsumerResponseOut } from '../../proto/log-v1';
+import { DEFAULT_PROCESSING_TIMEOUT_MS, isProcessingTimeout } from '../../proto/processing-timeout';
 import { isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid } from '../../service/errors';
 import { recordFeed } from '../../service/follow/record-feed';
+import { MemberProgress } from '../../streams/member-progress';
 import { serveStream } from './calls/subscription-stream';
 import { requireDecoded, type GrpcApi } from './grpc-api';
 import { offsetOf, recordToWire } from './record-codec';
 import { waitForDrain, StreamEnded } from './calls/stream-writer';
+
+/** Interval between checks of the conditions that depend on time. */
+const CHECK_INTERVAL_MS = 250;
+const WAIT_SLICE_MS = 60_000;
 
 /** A partition that is being read. */
 interface Feed {
   /** Offset after the last record that was sent. */
   nextOffset: number;
   readonly stop: AbortController;
+}
+
+/** The caller's membership, once it has joined. */
+interface Joined {
+  readonly member: ConsumerMembership;
+  readonly progress: MemberProgress;
 }
 
 type Call = ServerDuplexStream<JoinConsumerRequest, JoinConsumerResponseOut>;
@@ -33,12 +47,21 @@ export function joinConsumer(api: GrpcApi): (call: Call) => void {
     });
 }
 
+function processingTimeoutOf({ processing_timeout_ms: ms }: JoinConsumerRequest): number {
+  if (ms === 0) return DEFAULT_PROCESSING_TIMEOUT_MS;
+  if (isProcessingTimeout(ms)) return ms;
+  const message = `The processing timeout is ${ms} ms, but it must be between one second and one day.`;
+  throw invalid('processing_timeout_ms', 'PROCESSING_TIMEOUT_INVALID', message);
+}
+
 class ConsumerCall {
   /** Aborted when the call is over, whatever the reason. */
   private readonly finishController = new AbortController();
   private failure: Error | undefined;
   private stream = '';
-  private member: ConsumerMembership | undefined;
+  private assignmentNumber = 0;
+  /** Wakes the feeds that wait until the caller may be sent more records. */
+  private readonly roomSignal = new ChangeSignal();
   /**
    * Offset after the last record sent, by partition. It includes partitions that are no longer assigned to the member.
    */
@@ -57,8 +80,11 @@ class ConsumerCall {
     const end = (): void => this.finishController.abort();
     lifetime.addEventListener('abort', end, { once: true });
     if (lifetime.aborted) end();
+    let member: ConsumerMembership | undefined;
+    let checkTimer: NodeJS.Timeout | undefined;
     try {
-      const { consumer, stream } = requireDecoded(await this.firstRequest());
+      const request = requireDecoded(await this.firstRequest());
+      const { consumer, stream, confirms_assignments: confirmsAssignments } = request;
       this.stream = stream;
       api.accessOf(call).authorize('consume', streamObject(stream));
       if (isConsumerOfWebhook(consumer)) {
@@ -68,18 +94,23 @@ class ConsumerCall {
           'Names that begin with "webhook." are reserved for webhooks.',
         );
       }
-      this.member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
+      const timeoutMs = processingTimeoutOf(request);
+      member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
+      const joined = { member, progress: new MemberProgress({ confirmsAssignments, now: () => api.time.now() }) };
+      checkTimer = setInterval(() => this.checkProgress(joined, timeoutMs), CHECK_INTERVAL_MS);
+      call.on('data', (later: JoinConsumerRequest) => this.receive(joined, later));
       call.sendMetadata(api.leaderMetadata());
       call.resume();
-      await this.watchAssignments(this.member);
+      await this.watchAssignments(joined);
     } finally {
+      clearInterval(checkTimer);
       lifetime.removeEventListener('abort', end);
       this.finishController.abort();
-      await this.member?.leave();
+      await member?.leave();
     }
   }
 
-  /** Resolves to the first request. Later requests go to `handleRequest`. */
+  /** Resolves to the first request, and pauses the call. */
   private firstRequest(): Promise<JoinConsumerRequest> {
     const { call, finishController } = this;
     return new Promise((resolve, reject) => {
@@ -87,7 +118,6 @@ class ConsumerCall {
       call.once('data', (first: JoinConsumerRequest) => {
         // Further requests cannot be handled until the caller has joined the consumer.
         call.pause();
-        call.on('data', (request: JoinConsumerRequest) => this.receive(request));
         resolve(first);
       });
       call.on('end', () => {
@@ -98,22 +128,47 @@ class ConsumerCall {
     });
   }
 
-  private receive(request: JoinConsumerRequest): void {
+  private receive(joined: Joined, request: JoinConsumerRequest): void {
     try {
-      this.handleRequest(requireDecoded(request));
+      this.handleRequest(joined, requireDecoded(request));
     } catch (error) {
       this.fail(error);
     }
   }
 
-  private handleRequest({ done, consumer, stream }: JoinConsumerRequest): void {
+  private handleRequest({ member, progress }: Joined, request: JoinConsumerRequest): void {
+    const { done, consumer, stream, confirmed_assignment: confirmed } = request;
     this.api.accessOf(this.call).revalidate();
     if (consumer !== '' || stream !== '') {
       throw invalid('consumer', 'CONSUMER_CHANGED', 'Only the first message names the consumer and its stream.');
     }
     const positions = done.map(({ partition, next_offset: next }) => ({ partition, next: offsetOf(next) }));
     for (const { partition, next } of positions) this.requireOffsetWasSent(partition, next);
-    for (const { partition, next } of positions) this.member?.done(partition, next);
+    if (confirmed > this.assignmentNumber) {
+      const message = `This call has not sent assignment ${confirmed}, so it cannot be confirmed.`;
+      throw invalid('confirmed_assignment', 'POSITION_INVALID', message);
+    }
+    for (const { partition, next } of positions) {
+      member.done(partition, next);
+      progress.done(partition, next);
+    }
+    progress.confirm(confirmed);
+    this.releaseAndResume(progress);
+  }
+
+  private releaseAndResume(progress: MemberProgress): void {
+    progress.releaseStopped();
+    if (progress.hasRoom()) this.roomSignal.notify();
+  }
+
+  private checkProgress({ member, progress }: Joined, timeoutMs: number): void {
+    this.releaseAndResume(progress);
+    // Removing the only member would help nobody, and would make it process its records again.
+    if (member.isAlone || progress.stalledMs() <= timeoutMs) return;
+    const message =
+      `This member made no progress for ${timeoutMs} ms, so its partitions go to other members. ` +
+      'If its records need more time, raise the processing timeout.';
+    this.fail(new NodeError('CONSUMER_STALLED', message));
   }
 
   /** Rejects an offset beyond the records sent, because committing it would skip records. */
@@ -133,13 +188,13 @@ class ConsumerCall {
     this.sent.set(partition, Math.max(next, this.sent.get(partition) ?? 0));
   }
 
-  private async watchAssignments(member: ConsumerMembership): Promise<void> {
+  private async watchAssignments(joined: Joined): Promise<void> {
     const { signal } = this.finishController;
     let assignedPartitions: readonly AssignedPartition[] | undefined;
     try {
       for (;;) {
-        assignedPartitions = await member.assigned(assignedPartitions, signal);
-        await this.applyAssignment(assignedPartitions);
+        assignedPartitions = await joined.member.assigned(assignedPartitions, signal);
+        await this.applyAssignment(joined, assignedPartitions);
       }
     } catch (error) {
       if (this.failure !== undefined) throw this.failure;
@@ -149,25 +204,33 @@ class ConsumerCall {
     }
   }
 
-  private async applyAssignment(assignedPartitions: readonly AssignedPartition[]): Promise<void> {
-    for (const [partition, feed] of this.feeds) {
-      if (assignedPartitions.includes(partition)) continue;
-      feed.stop.abort();
-      this.feeds.delete(partition);
-    }
+  private async applyAssignment(
+    { member, progress }: Joined,
+    assignedPartitions: readonly AssignedPartition[],
+  ): Promise<void> {
     const addedAssignments = assignedPartitions.filter((assignment) => !this.feeds.has(assignment));
+    const releases = addedAssignments.map((assignment) => member.retain(assignment));
     const startOffsets = await Promise.all(addedAssignments.map((assignment) => this.startOffset(assignment)));
+    this.assignmentNumber += 1;
+    for (const [assignment, feed] of this.feeds) {
+      if (assignedPartitions.includes(assignment)) continue;
+      feed.stop.abort();
+      this.feeds.delete(assignment);
+      progress.revoke(assignment.partition, this.assignmentNumber);
+    }
     for (const [i, assignment] of addedAssignments.entries()) {
+      progress.assign(assignment.partition, startOffsets[i]!, releases[i]!);
       this.markSent(assignment.partition, startOffsets[i]!);
       this.feeds.set(assignment, { nextOffset: startOffsets[i]!, stop: new AbortController() });
     }
     await this.write({
+      assignment_number: this.assignmentNumber,
       assigned: assignedPartitions.map((assignment) => ({
         partition: assignment.partition,
         next_offset: this.feeds.get(assignment)!.nextOffset,
       })),
     });
-    for (const assignment of addedAssignments) this.read(assignment.partition, this.feeds.get(assignment)!);
+    for (const assignment of addedAssignments) this.read(progress, assignment.partition, this.feeds.get(assignment)!);
   }
 
   /**
@@ -181,18 +244,18 @@ class ConsumerCall {
     return Math.max(nextOffset, firstOffset);
   }
 
-  private read(partition: number, feed: Feed): void {
+  private read(progress: MemberProgress, partition: number, feed: Feed): void {
     const { signal } = feed.stop;
     const stop = (): void => feed.stop.abort();
     this.finishController.signal.addEventListener('abort', stop, { once: true });
-    this.send(partition, feed)
+    this.send(progress, partition, feed)
       .catch((error: unknown) => {
         if (!signal.aborted) this.fail(error);
       })
       .finally(() => this.finishController.signal.removeEventListener('abort', stop));
   }
 
-  private async send(partition: number, feed: Feed): Promise<void> {
+  private async send(progress: MemberProgress, partition: number, feed: Feed): Promise<void> {
     const { api, call, stream } = this;
     const { signal } = feed.stop;
     const access = api.accessOf(call);
@@ -200,12 +263,14 @@ class ConsumerCall {
     const port = await api.partitions.find(stream, partition, budget());
     const options = { port, filter: undefined, budget, signal, time: api.time, lease: api.leaseOf(call) };
     for await (const { record } of recordFeed(feed.nextOffset, options)) {
+      while (!signal.aborted && !progress.hasRoom()) await this.roomSignal.next(WAIT_SLICE_MS, signal);
       access.revalidate();
       access.authorize('consume', streamObject(stream));
       signal.throwIfAborted();
       if (!record) continue;
       feed.nextOffset = record.offset + 1;
       this.markSent(partition, record.offset + 1);
+      progress.sent(partition, record.value.length);
       await this.write({ partition, record: recordToWire(record) });
     }
   }

@@ -5,16 +5,12 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../../proto/load';
-import {
-  type Int64,
-  type JoinConsumerRequest,
-  type JoinConsumerResponse,
-  type PartitionPosition,
-} from '../../proto/log-v1';
+import { type Int64, type JoinConsumerRequest, type JoinConsumerResponse } from '../../proto/log-v1';
+import { DEFAULT_PROCESSING_TIMEOUT_MS, MAX_PROCESSING_TIMEOUT_MS } from '../../proto/processing-timeout';
 import { type Timers } from '../environment';
 import { resumableStream, type ResumeOptions, streamError } from './resumable-stream';
-import { recordView } from './record-stream';
-import { type AssignedPartition, type ConsumedRecord } from '../types';
+import { ConsumerInbox } from './consumer-inbox';
+import { type ConsumedRecord, type JoinOptions } from '../types';
 
 const LOG_SERVICE = clientDefinition('log.v1.Log');
 
@@ -24,23 +20,28 @@ type JoinConsumerCall = ClientDuplexStream<Partial<JoinConsumerRequest<Int64>>, 
 const REPORT_INTERVAL_MS = 250;
 /** Time allowed for the final progress report when this member leaves. */
 const LEAVE_TIMEOUT_MS = 3_000;
-/** Size at which a batch is cut off, so that a batch of large records still fits in memory. */
-const MAX_BATCH_BYTES = 4 << 20;
+/** This much progress is reported at once, because the server limits what it sends ahead of the reports. */
+const REPORT_RECORDS = 500;
+const REPORT_BYTES = 1 << 20;
+/** Default processing timeout of a member that takes one record at a time. */
+const RECORD_TIMEOUT_MS = 30_000;
+/** A handler that never waits for I/O would block revocations and reports, so the event loop runs this often. */
+const YIELD_INTERVAL_MS = 10;
 
 export interface ConsumerName {
   readonly consumer: string;
   readonly stream: string;
 }
 
-type OnAssigned = ((partitions: readonly AssignedPartition[]) => void) | undefined;
+type MemberOptions = Pick<JoinOptions, 'onAssigned' | 'onStalled' | 'processingTimeoutMs'>;
 
 /** Like `consumerBatches`, but yields one record at a time. */
 export async function* consumerStream(
   name: ConsumerName,
   resumeOptions: ResumeOptions,
-  onAssigned: OnAssigned,
+  options: MemberOptions,
 ): AsyncGenerator<ConsumedRecord, void, undefined> {
-  for await (const records of consumerBatches(name, resumeOptions, onAssigned, 1)) yield* records;
+  for await (const records of consumerBatches(name, resumeOptions, options, 1)) yield* records;
 }
 
 /**
@@ -51,75 +52,68 @@ export async function* consumerStream(
 export function consumerBatches(
   name: ConsumerName,
   resumeOptions: ResumeOptions,
-  onAssigned: OnAssigned,
+  { onAssigned, onStalled, processingTimeoutMs }: MemberOptions,
   maxRecords: number,
 ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
+  const { environment, signal } = resumeOptions;
+  let defaultTimeoutMs = maxRecords === 1 ? RECORD_TIMEOUT_MS : DEFAULT_PROCESSING_TIMEOUT_MS;
   return resumableStream(resumeOptions, async function* (_open, connection, markHealthy) {
     const call = connection.openTypedDuplex(LOG_SERVICE.JoinConsumer);
     call.once('metadata', markHealthy);
-    call.write(name);
-    const progress = new ProgressReporter(call, resumeOptions.environment.timers);
+    call.write({ ...name, confirms_assignments: true, processing_timeout_ms: processingTimeoutMs ?? defaultTimeoutMs });
+    call.on('error', (error) => {
+      const { reason, message } = streamError(error, connection);
+      if (reason !== 'CONSUMER_STALLED') return;
+      // Otherwise, members whose handlers always need more than the default would repeat the same records forever.
+      defaultTimeoutMs = Math.min(2 * defaultTimeoutMs, MAX_PROCESSING_TIMEOUT_MS);
+      if (onStalled) environment.timers.soon(onStalled);
+      else environment.warn('LEDGER_CONSUMER_STALLED', `Consumer "${name.consumer}": ${message}`);
+    });
+    const inbox = new ConsumerInbox(call);
+    const progress = new ProgressReporter(call, environment.timers);
     // If the signal is aborted while the caller is processing a batch, stay in the consumer until the batch is done, so
     // that the batch can still be reported as processed.
     let isProcessing = false;
     const leave = (): void => void (isProcessing || progress.leave());
-    resumeOptions.signal.addEventListener('abort', leave, { once: true });
-    if (resumeOptions.signal.aborted) leave();
+    signal.addEventListener('abort', leave, { once: true });
+    let yieldedAt = environment.now();
     try {
-      for await (const responses of responseBatches(call, maxRecords)) {
-        for (const { record, assigned } of responses)
-          if (record === null) onAssigned?.(assigned.map(assignedPartitionView));
-        const records = responses.flatMap(({ record, partition }) =>
-          record === null ? [] : [{ ...recordView(record), partition }],
-        );
+      while (!signal.aborted) {
+        if (inbox.isEmpty || environment.now() - yieldedAt >= YIELD_INTERVAL_MS) {
+          await inbox.ready();
+          await yieldToEventLoop();
+          yieldedAt = environment.now();
+        }
+        if (inbox.hasEnded) throw streamError(inbox.error, connection);
+        const assignment = inbox.takeAssignment();
+        if (assignment) {
+          onAssigned?.(assignment.partitions);
+          progress.confirm(assignment.number);
+        }
+        const records = inbox.takeRecords(maxRecords);
         // Records that arrive after the abort are left for the member that takes over the partition.
-        if (records.length === 0 || resumeOptions.signal.aborted) continue;
+        if (records.length === 0 || signal.aborted) continue;
         isProcessing = true;
         yield records;
         isProcessing = false;
-        for (const { partition, offset } of records) progress.done(partition, offset + 1);
-        if (resumeOptions.signal.aborted) leave();
+        progress.done(records);
       }
     } catch (error) {
       throw streamError(error, connection);
     } finally {
-      resumeOptions.signal.removeEventListener('abort', leave);
+      signal.removeEventListener('abort', leave);
+      inbox.close();
       await progress.end();
     }
-    if (!resumeOptions.signal.aborted) throw streamError(undefined, connection);
   });
-}
-
-/** Yields the buffered responses, at most `maxRecords` at a time. Leaves the call open when the iteration ends. */
-async function* responseBatches(
-  call: JoinConsumerCall,
-  maxRecords: number,
-): AsyncGenerator<readonly JoinConsumerResponse[], void, undefined> {
-  let bytes = 0;
-  let bufferedResponses: JoinConsumerResponse[] = [];
-  // By default, leaving the loop would cancel the call before the final progress report is sent.
-  for await (const response of call.iterator({ destroyOnReturn: false }) as AsyncIterable<JoinConsumerResponse>) {
-    bufferedResponses.push(response);
-    bytes += response.record?.value.length ?? 0;
-    const hasCapacity = bufferedResponses.length < maxRecords && bytes < MAX_BATCH_BYTES;
-    // gRPC buffers only a few responses. Yield to the event loop so that gRPC can buffer any further responses that
-    // have arrived.
-    if (hasCapacity && call.readableLength === 0) await yieldToEventLoop();
-    if (hasCapacity && call.readableLength > 0) continue;
-    yield bufferedResponses;
-    bufferedResponses = [];
-    bytes = 0;
-  }
-}
-
-function assignedPartitionView({ partition, next_offset: next }: PartitionPosition): AssignedPartition {
-  return { partition, nextOffset: Number(next) };
 }
 
 /** Periodically reports to the server which records have been processed. */
 class ProgressReporter {
   private readonly positions = new Map<number, number>();
   private readonly stop: () => void;
+  private unreportedRecords = 0;
+  private unreportedBytes = 0;
   private hasLeft = false;
   private readonly callEnded: Promise<void>;
 
@@ -131,8 +125,19 @@ class ProgressReporter {
     this.callEnded = new Promise((resolve) => call.once('status', () => resolve()));
   }
 
-  done(partition: number, nextOffset: number): void {
-    this.positions.set(partition, nextOffset);
+  done(records: readonly ConsumedRecord[]): void {
+    for (const { partition, offset, value } of records) {
+      this.positions.set(partition, offset + 1);
+      this.unreportedBytes += value.length;
+    }
+    this.unreportedRecords += records.length;
+    if (this.unreportedRecords >= REPORT_RECORDS || this.unreportedBytes >= REPORT_BYTES) this.report();
+  }
+
+  /** Lets other members take the partitions that are missing from the assignment with this number. */
+  confirm(assignment: number): void {
+    this.report();
+    if (assignment !== 0 && this.isOpen()) this.call.write({ confirmed_assignment: assignment });
   }
 
   /** Sends the final report and half-closes the call. The servers then commit the positions and end the call. */
@@ -147,16 +152,20 @@ class ProgressReporter {
     this.stop();
     this.leave();
     const cancelTimeout = this.timers.after(LEAVE_TIMEOUT_MS, () => this.call.cancel());
-    // Discard the remaining responses, because the call does not end until all of them have been read.
-    this.call.resume();
     await this.callEnded;
     cancelTimeout();
   }
 
+  private isOpen(): boolean {
+    return !this.call.writableEnded && !this.call.destroyed;
+  }
+
   private report(): void {
-    if (this.positions.size === 0 || this.call.writableEnded || this.call.destroyed) return;
+    if (this.positions.size === 0 || !this.isOpen()) return;
     const done = Array.from(this.positions, ([partition, next]) => ({ partition, next_offset: next }));
     this.positions.clear();
+    this.unreportedRecords = 0;
+    this.unreportedBytes = 0;
     this.call.write({ done });
   }
 }

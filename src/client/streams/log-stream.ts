@@ -105,7 +105,7 @@ export class LogStream {
   join(consumer: string, options: JoinOptions = {}): AsyncGenerator<ConsumedRecord, void, undefined> {
     const timed = this.client.timed(args.joinOptions, options);
     const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
-    return consumerStream(name, this.client.resumeOptions(timed), timed.onAssigned);
+    return consumerStream(name, this.client.resumeOptions(timed), timed);
   }
 
   /**
@@ -121,7 +121,7 @@ export class LogStream {
   ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
     const timed = this.client.timed(args.joinOptions, options);
     const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
-    return consumerBatches(name, this.client.resumeOptions(timed), timed.onAssigned, MAX_BATCH_RECORDS);
+    return consumerBatches(name, this.client.resumeOptions(timed), timed, MAX_BATCH_RECORDS);
   }
 
   /**

@@ -8,7 +8,7 @@ export const CONSUMER_REASONS = {
   ],
   POSITION_INVALID: [
     'INVALID_ARGUMENT',
-    'The consumer acknowledged records that were not delivered on this call.',
+    'The consumer acknowledged records or assignments that were not delivered on this call.',
     'Report the partition of a record that you received, and the offset that follows that record.',
   ],
   CONSUMER_NAME_INVALID: [
@@ -21,6 +21,16 @@ export const CONSUMER_REASONS = {
     'FAILED_PRECONDITION',
     'A consumer cannot be reset or deleted while it has members.',
     'Stop the members, or pause the webhook that uses the consumer, and try again.',
+  ],
+  CONSUMER_STALLED: [
+    'UNAVAILABLE',
+    'The member exceeded its processing timeout and lost its partitions.',
+    'Join again, with a longer timeout if necessary.',
+  ],
+  PROCESSING_TIMEOUT_INVALID: [
+    'INVALID_ARGUMENT',
+    'A processing timeout must be between one second and one day.',
+    FIX_REQUEST_ADVICE,
   ],
   RESET_INVALID: [
     'INVALID_ARGUMENT',

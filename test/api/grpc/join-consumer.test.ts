@@ -100,6 +100,30 @@ test('reports where a member resumes in a partition that it keeps', async () => 
   }
 });
 
+test('moves the partition of a caller that does not confirm assignments after its last report', async () => {
+  await call(log, LOG.CreateStream, { name: 'parcels', partitions: 2 });
+  await call(log, LOG.Produce, { record: { value: Buffer.from('a') }, stream: 'parcels', partition: 1 });
+  const member = join('billing', 'parcels');
+  await member.first(2);
+  const other = join('billing', 'parcels');
+  await member.first(3);
+  member.call.write({ done: [{ partition: 1, next_offset: 1 }] });
+  expect((await other.first(2))[1]).toMatchObject({ assigned: [{ partition: 1, next_offset: '1' }] });
+  for (const leaving of [member, other]) {
+    leaving.call.end();
+    expect(await leaving.ending()).toBe('OK');
+  }
+});
+
+test('refuses a processing timeout that is out of range, and an assignment that was not sent', async () => {
+  const hasty = openStream(log, LOG.JoinConsumer);
+  hasty.call.write({ consumer: 'billing', stream: 'orders', processing_timeout_ms: 999 });
+  expect(await hasty.ending()).toMatchObject({ reason: 'PROCESSING_TIMEOUT_INVALID' });
+  const member = join();
+  member.call.write({ confirmed_assignment: 2 });
+  expect(await member.ending()).toMatchObject({ reason: 'POSITION_INVALID' });
+});
+
 test('tells its members when the server stops', async () => {
   const member = join();
   await member.first(3);

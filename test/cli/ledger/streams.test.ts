@@ -73,7 +73,7 @@ test('a member also exits when another member has all partitions', async () => {
 
 test('the log of the ledger has consumers, too', async () => {
   await run('produce a');
-  expect((await run('consume --group billing')).stdout).toBe('a\n');
+  expect((await run('consume --group billing --processing-timeout 1h')).stdout).toBe('a\n');
   await run('produce b');
   const { stdout } = await run('stream describe');
   expect(stdout).toMatch(/\n0 .* 2\n/);
@@ -83,6 +83,8 @@ test('the log of the ledger has consumers, too', async () => {
 test.each([
   ['produce - --id x', 'all lines would get the same id'],
   ['consume --group billing --from 3', 'leave out --from'],
+  ['consume --processing-timeout 5s', 'name a --group too'],
+  ['consume --group billing --processing-timeout 30', 'from 1s to 1d'],
   ['produce x --partition 1', 'name a --stream too'],
   ['consume --stream orders --from 3', 'name a --partition too'],
   ['stream create orders --partitions 0', 'not a whole number from 1 to 1024'],

@@ -14,6 +14,7 @@ import { wholeNumberParser } from '../arguments';
 import { LEDGER_RECORD_TYPE, recordJson } from '../../record-json';
 import { ConsumerEndWatcher } from '../consumer-end-watcher';
 import { linesOf } from '../line-splitter';
+import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-filter';
@@ -36,6 +37,7 @@ interface ConsumeFlags extends RecordFilterFlags {
   readonly partition?: number;
   /** Name of the consumer to join. */
   readonly group?: string;
+  readonly processingTimeout?: number;
   readonly from?: number;
   readonly follow: boolean;
 }
@@ -65,6 +67,11 @@ export function addRecordCommands(program: Command, session: () => Session): voi
       'join this named consumer: share the partitions with its other members and resume from its saved position',
     )
     .option(
+      '--processing-timeout <duration>',
+      'with --group: other members take over if the output is blocked for this long (default: 30s)',
+      parseProcessingTimeout,
+    )
+    .option(
       '--from <offset>',
       'first offset (default: the oldest retained offset)',
       wholeNumberParser('--from', 0, 2 ** 53 - 1),
@@ -78,6 +85,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     )
     .action((options: ConsumeFlags) => {
       if (options.group !== undefined) return consumeInGroup(session(), options.group, options);
+      if (options.processingTimeout !== undefined) throw new UsageError('--processing-timeout: name a --group too');
       const isDefaultLog = options.stream === undefined && options.partition === undefined;
       return (isDefaultLog ? consume : consumeNamedStream)(session(), options);
     });
@@ -175,9 +183,10 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
     const endWatcher = follow ? undefined : await ConsumerEndWatcher.find(group, () => client.describeStream(name));
     const signal = endWatcher ? AbortSignal.any([terminal.signal, endWatcher.signal]) : terminal.signal;
     const onAssigned = (partitions: readonly AssignedPartition[]): void => endWatcher?.onAssigned(partitions);
+    const joinOptions = { signal, onAssigned, ...definedFields({ processingTimeoutMs: options.processingTimeout }) };
     const read = async (): Promise<void> => {
       let count = 0;
-      for await (const record of client.stream(name).join(group, { signal, onAssigned })) {
+      for await (const record of client.stream(name).join(group, joinOptions)) {
         print(session, record, record.partition);
         session.reportPrinted(++count, 'records');
         endWatcher?.onPrinted(record);

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { withTrustAnchors } from '../../../security/trust-anchors';
+import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
 import { relay } from '../relay/relay';
 import { oneOf, type Session } from '../session';
@@ -9,6 +10,7 @@ import { UsageError } from '../terminal';
 
 const SASL_MECHANISMS: readonly BrokerSettings['sasl'][] = ['plain', 'scram-sha-256', 'scram-sha-512'];
 const DESTINATION_ENV_VARIABLE = 'LEDGER_RELAY_TO';
+const DEFAULT_BATCH_TIMEOUT_MS = 60_000;
 
 interface RelayFlags {
   readonly to?: string;
@@ -16,6 +18,7 @@ interface RelayFlags {
   readonly subject?: string;
   readonly group: string;
   readonly stream?: string;
+  readonly processingTimeout?: number;
   readonly toCa?: string;
   readonly toCert?: string;
   readonly toKey?: string;
@@ -38,6 +41,11 @@ export function addRelayCommand(program: Command, session: () => Session): void 
       'named consumer that stores the position of the relay; use a different one for each destination',
     )
     .option('--stream <name>', 'stream to forward (default: the ledger log)')
+    .option(
+      '--processing-timeout <duration>',
+      'other relays of the group take over if a batch is not accepted for this long (default: 1m)',
+      parseProcessingTimeout,
+    )
     .option('--to-ca <file|system>', 'CA certificate of the brokers; enables TLS')
     .option('--to-cert <file>', 'client certificate to present to the brokers')
     .option('--to-key <file>', 'private key for --to-cert')
@@ -54,7 +62,7 @@ export function addRelayCommand(program: Command, session: () => Session): void 
 async function run(session: Session, flags: RelayFlags): Promise<void> {
   const { output, terminal } = session;
   const { signal } = terminal;
-  const { group, stream } = flags;
+  const { group, stream, processingTimeout: processingTimeoutMs = DEFAULT_BATCH_TIMEOUT_MS } = flags;
   const connectToBroker = brokerConnectorFor(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
   const { progress } = session;
   let sentCount = 0;
@@ -64,7 +72,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
     const broker = await connectToBroker();
     try {
       await relay({
-        join: () => client.stream(stream).joinInBatches(group, { signal }),
+        join: (onStalled) => client.stream(stream).joinInBatches(group, { signal, processingTimeoutMs, onStalled }),
         broker,
         stream: stream ?? '',
         signal,

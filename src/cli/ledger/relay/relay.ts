@@ -11,7 +11,7 @@ const MAX_BACKOFF_MS = 30_000;
 
 export interface RelayOptions {
   /** Joins the named consumer. Requesting the next batch acknowledges the previous one. */
-  readonly join: () => AsyncIterable<readonly ConsumedRecord[]>;
+  readonly join: (onStalled: () => void) => AsyncIterable<readonly ConsumedRecord[]>;
   readonly broker: Broker;
   /** Empty for the default stream. */
   readonly stream: string;
@@ -27,11 +27,15 @@ export async function relay(options: RelayOptions): Promise<void> {
   const backoff = new Backoff(systemRandom, MIN_BACKOFF_MS, MAX_BACKOFF_MS, 0);
   while (!signal.aborted) {
     try {
-      for await (const records of join()) {
-        if (!(await sendAll(records, options))) return;
+      const stalled = new AbortController();
+      // After the processing timeout, another relay sends these records and later ones, so a retry would reorder them.
+      const sendOptions = { ...options, signal: AbortSignal.any([signal, stalled.signal]) };
+      for await (const records of join(() => stalled.abort())) {
+        if (!(await sendAll(records, sendOptions))) break;
         backoff.reset();
       }
-      return;
+      if (!stalled.signal.aborted) return;
+      onRetry('a batch exceeded --processing-timeout, so other relays took over; joining the group again');
     } catch (error) {
       const isTransient =
         error instanceof LedgerError && (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED');
