@@ -249,7 +249,7 @@ export async function readProjection(
   try {
     await projection.waitForPositions(positions, deadlineMs);
     const timeoutMs = Math.max(1, deadline - performance.now());
-    return await projection.read({ sql, parameters, maxRows, timeoutMs }, signal);
+    return await projection.read({ sql, parameters, maxRows, timeoutMs, positions }, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
     throw new NodeError(READ_ERRORS[error.reason], error.message, { cause: error });

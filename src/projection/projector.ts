@@ -108,7 +108,7 @@ export class Projector {
       }
       behindSince = undefined;
       if (fetched.batches.length > 0) await this.writeBacklog(session, feed, fetched, signal);
-      else await session.renewLease();
+      else await session.checkWhileIdle();
       this.updateStatus({ state: 'running', why: '', ...this.measureThroughput(0) });
     }
   }

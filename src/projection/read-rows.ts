@@ -10,6 +10,8 @@ export interface ReadRequest {
   readonly maxRows: number;
   /** The statement is cancelled after this time. */
   readonly timeoutMs: number;
+  /** The Raft index that the rows of each listed partition must have reached. */
+  readonly positions?: readonly { readonly group: number; readonly index: number }[] | undefined;
 }
 
 /** The result of a read. Values are text as Postgres prints them. */
@@ -105,7 +107,7 @@ class RollbackWithResult extends Error {
 
 async function executeRead(
   transaction: Transaction,
-  { sql, parameters, maxRows, timeoutMs }: ReadRequest,
+  { sql, parameters, maxRows, timeoutMs, positions }: ReadRequest,
   { deadline, signal, isOnServer }: ReadLimits,
 ): Promise<ReadResult> {
   // Use a single snapshot, so that the reported checkpoint matches the rows.
@@ -113,7 +115,7 @@ async function executeRead(
   // With this timeout a server stops the statement even if this process dies. The embedded Postgres has no timers.
   if (isOnServer) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
-  const checkpoint = await readCheckpoints(transaction);
+  const checkpoint = await readCheckpoints(transaction, positions);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);
   const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR_NAME;
@@ -124,14 +126,24 @@ async function executeRead(
   };
 }
 
-async function readCheckpoints(transaction: Transaction): Promise<Pick<ReadResult, 'offset' | 'index' | 'offsets'>> {
+async function readCheckpoints(
+  transaction: Transaction,
+  required: ReadRequest['positions'] = [],
+): Promise<Pick<ReadResult, 'offset' | 'index' | 'offsets'>> {
   const { rows } = await transaction.query(`SELECT to_regclass('ledger.checkpoint')::text AS there`);
   if (typeof rows[0]?.['there'] !== 'string') {
     throw new ReadRefusedError('unavailable', 'The tables of the projection are not there yet; try again soon.');
   }
   const { rows: checkpoints } = await transaction.query(
-    'SELECT log_offset, raft_index FROM ledger.checkpoint ORDER BY partition',
+    'SELECT partition, log_offset, raft_index FROM ledger.checkpoint ORDER BY partition',
   );
+  const indexes = new Map(checkpoints.map((row) => [Number(row['partition']), Number(row['raft_index'])]));
+  if (required.some(({ group, index }) => (indexes.get(group) ?? 0) < index)) {
+    throw new ReadRefusedError(
+      'unavailable',
+      'The database has lost rows, which are being written again; try again soon.',
+    );
+  }
   const offsets = checkpoints.map((checkpoint) => Number(checkpoint['log_offset']));
   return { offset: offsets[0] ?? -1, index: Number(checkpoints[0]?.['raft_index'] ?? 0), offsets };
 }

@@ -26,7 +26,7 @@ import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/ch
 
 /** Interval between attempts to acquire the projector lock. */
 const STANDBY_POLL_MS = 1_000;
-/** Interval between lease renewals for a projector behind a connection pooler. */
+/** Interval at which an idle projector checks its checkpoint, and renews its lease if it is behind a pooler. */
 const RENEW_INTERVAL_MS = 2_500;
 /** The embedded database is vacuumed after this many transactions or balance updates. */
 const TRANSACTIONS_PER_MAINTENANCE = 20_000;
@@ -213,10 +213,18 @@ export class ProjectionSession {
     await this.indexer?.waitUntilIdle();
   }
 
-  /** Renews the projector's lease. Call this every few seconds while there is nothing to write. */
-  async renewLease(): Promise<void> {
-    if (!this.database.isPooled || performance.now() - this.renewedAt < RENEW_INTERVAL_MS) return;
-    await renewLease(this.database, this.group, this.epoch);
+  /**
+   * Rejects if the database has lost rows, and renews the projector's lease. Call this every few seconds while there is
+   * nothing to write.
+   */
+  async checkWhileIdle(): Promise<void> {
+    // The embedded database can lose rows only when this process ends.
+    if (this.database.persistence === 'UNLOGGED' || performance.now() - this.renewedAt < RENEW_INTERVAL_MS) return;
+    if (this.database.isPooled) await renewLease(this.database, this.group, this.epoch);
+    const storedIndex = (await readCheckpoint(this.database, this.group))?.index ?? 0;
+    if (storedIndex < this.checkpoint.index) {
+      throw new Error(`The database has lost its rows after Raft index ${storedIndex}; they are being written again.`);
+    }
     this.renewedAt = performance.now();
   }
 

@@ -7,6 +7,15 @@ export interface HistoryStatement {
   readonly sql: string;
 }
 
+export type RunStatement = HistoryDatabase['rows'];
+
+/** Checks that run on the same connection as each statement. */
+export interface StatementGuard {
+  /** @param session is the same object only for statements that certainly reach the same server process */
+  before(session: object, rows: RunStatement): Promise<void>;
+  after(rows: readonly TextRow[]): void;
+}
+
 export interface HistoryDatabase {
   /** Maximum number of statements that may run concurrently. */
   readonly maxConcurrency: number;
@@ -20,10 +29,12 @@ export interface HistoryDatabase {
    * for its actual parameters.
    */
   scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
+  /** Returns a view that calls `guard` for each statement. A database that cannot lose rows while open has none. */
+  guardedBy?(guard: StatementGuard): HistoryDatabase;
   close(): Promise<void>;
 }
 
-/** Thrown if the database or its schema does not exist yet, because the projector has not created it yet. */
+/** Thrown if the projector has yet to create the database, its schema or the rows that a query needs. */
 export class HistoryNotReadyError extends Error {
   override readonly name = 'HistoryNotReadyError';
 }

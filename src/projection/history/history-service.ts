@@ -13,6 +13,7 @@ import { type ProjectionStatus, STANDBY_REASON } from '../source';
 import { queryBalance } from './balance-query';
 import { readProjectedPosition } from './query-range';
 import { type HistoryDatabase, HistoryNotReadyError } from './history-database';
+import { PositionCheck } from './position-check';
 import { queryTransfers } from './transfer-page';
 
 /**
@@ -93,7 +94,9 @@ export class HistoryService {
     };
     for (;;) {
       await this.waitFor(required, deadline);
-      const queryResult = await this.slots.run(deadlineSignal, () => this.queryResult(query, isLate).catch(onFailure));
+      const queryResult = await this.slots.run(deadlineSignal, () =>
+        this.queryResult(query, required, isLate).catch(onFailure),
+      );
       if (queryResult) return queryResult as HistoryResultOf<Q>;
       this.projectedPosition = { index: 0, offset: -1 };
       if (this.monotonic() >= deadline) throw this.behindError(required);
@@ -103,9 +106,10 @@ export class HistoryService {
 
   private async queryResult(
     query: HistoryQuery,
+    required: AsOf,
     isLate: () => boolean,
   ): Promise<HistoryResultOf<HistoryQuery> | undefined> {
-    const { database } = this;
+    const database = this.database.guardedBy?.(new PositionCheck(this.owner, required)) ?? this.database;
     const { group } = this.owner;
     if (query.kind === 'activity') return queryActivity(database, group, query);
     if (query.kind === 'search') return querySearch(database, group, query);

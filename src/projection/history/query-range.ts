@@ -11,7 +11,7 @@ export const CHECKPOINT_QUERY: HistoryStatement = {
 
 /** Returns the checkpoint, or undefined if this cluster has not projected anything for this partition yet. */
 export async function readProjectedPosition(
-  database: HistoryDatabase,
+  database: Pick<HistoryDatabase, 'rows'>,
   group: number,
   clusterId: string,
 ): Promise<AsOf | undefined> {

@@ -1,7 +1,14 @@
 import { type TextRow } from '../database';
+import { type PostgresDatabase } from '../postgres-database';
 import { PostgresPool } from '../postgres-pool';
 import { inSchema } from '../schema/named-schema';
-import { classifyError, type HistoryDatabase, type HistoryStatement } from './history-database';
+import {
+  classifyError,
+  type HistoryDatabase,
+  type HistoryStatement,
+  type RunStatement,
+  type StatementGuard,
+} from './history-database';
 
 /** Number of connections for history queries, in addition to the projector's own connection. */
 const MAX_CONNECTIONS = 4;
@@ -26,6 +33,8 @@ const SETTINGS = {
   statement_timeout: `${STATEMENT_TIMEOUT_MS}ms`,
 };
 
+/** Postgres plans a statement with an empty name again each time. */
+const UNPREPARED = '';
 const SCAN_TIMEOUT_MS = 60_000;
 /** Session settings for large scans. With this `work_mem`, the joins over a million accounts do not spill to disk. */
 const SCAN_SETTINGS = { jit: 'off', work_mem: '64MB', statement_timeout: `${SCAN_TIMEOUT_MS}ms` };
@@ -59,18 +68,48 @@ export class ServerHistory implements HistoryDatabase {
     });
   }
 
-  async rows({ name, sql }: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
-    try {
-      const statement = inSchema(sql, this.schema);
-      return (await this.pool.use((database) => database.prepared(name, statement, parameters))).rows;
-    } catch (error) {
-      throw classifyError(error);
-    }
+  rows(
+    statement: HistoryStatement,
+    parameters: readonly (string | null)[],
+    guard?: StatementGuard,
+  ): Promise<readonly TextRow[]> {
+    return this.run(this.pool, statement, parameters, guard);
   }
 
-  async scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]> {
+  scan(sql: string, parameters: readonly string[], guard?: StatementGuard): Promise<readonly TextRow[]> {
+    return this.run(this.scanPool, { name: UNPREPARED, sql }, parameters, guard);
+  }
+
+  guardedBy(guard: StatementGuard): HistoryDatabase {
+    return {
+      maxConcurrency: this.maxConcurrency,
+      rows: (statement, parameters) => this.rows(statement, parameters, guard),
+      scan: (sql, parameters) => this.scan(sql, parameters, guard),
+      close: () => this.close(),
+    };
+  }
+
+  private async run(
+    pool: PostgresPool,
+    statement: HistoryStatement,
+    parameters: readonly (string | null)[],
+    guard: StatementGuard | undefined,
+  ): Promise<readonly TextRow[]> {
+    const runIn = async (session: object, query: PostgresDatabase['prepared']): Promise<readonly TextRow[]> => {
+      const rowsOf: RunStatement = async ({ name, sql }, values) =>
+        (await query(name, inSchema(sql, this.schema), values)).rows;
+      await guard?.before(session, rowsOf);
+      const rows = await rowsOf(statement, parameters);
+      guard?.after(rows);
+      return rows;
+    };
     try {
-      return (await this.scanPool.use((database) => database.query(inSchema(sql, this.schema), parameters))).rows;
+      // A connection pooler can send each transaction to another server.
+      return await pool.use((database) =>
+        database.isPooled
+          ? database.transaction((transaction) => runIn({}, (_name, sql, values) => transaction.query(sql, values)))
+          : runIn(database, (name, sql, values) => database.prepared(name, sql, values)),
+      );
     } catch (error) {
       throw classifyError(error);
     }
