@@ -173,3 +173,19 @@ test('records report only their own effect on a hold', async () => {
   expect(Object.keys(seed.fields).filter((name) => /group|pending|reverses|time/.test(name))).toEqual([]);
   expect(Object.keys(seed.outcome!).filter((name) => /hold|held|released/.test(name))).toEqual([]);
 });
+
+test('decoded records show labels, label changes and refused sends', async () => {
+  const { nextOffset } = await client.logRange();
+  await client.createLedgers([{ code: 'LBL', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+  const payment = { debitAccount: 'payer', creditAccount: 'payee', ledger: 'LBL', amount: '1' };
+  await client.transfer({ ...payment, id: 'labelled', labels: { order: '7' } });
+  await client.labelTransfer('labelled', { invoice: '9', order: null });
+  await client.send({ id: 'refused', amount: '5', from: [{ account: 'payer', max: '1' }], to: [{ account: 'payee' }] });
+  const records = [];
+  for (let i = 1; i <= 3; i++) records.push(decodeLedgerRecord((await client.consume(nextOffset + i)).value));
+  expect(records).toMatchObject([
+    { command: 'transfer', labels: { order: '7' } },
+    { command: 'label_transfer', fields: { id: 'labelled' }, labels: { invoice: '9' }, deletedLabels: ['order'] },
+    { command: 'split', fields: { id: 'refused', amount: '5' }, outcome: { result: 'insufficient_funds' } },
+  ]);
+});

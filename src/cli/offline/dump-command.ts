@@ -135,8 +135,9 @@ function producedJson({ producer, idempotencyKey }: NonNullable<DumpedRecord['pr
   };
 }
 
-function ledgerText({ command, fields, outcome }: LedgerRecord): string {
-  return `${command} ${formatFields(fields)}${outcome ? `  →  ${formatFields(outcome)}` : ''}`;
+function ledgerText({ command, fields, outcome, ...labels }: LedgerRecord): string {
+  const labelText = Object.entries(labels).map(([name, value]) => ` ${name}=${JSON.stringify(value)}`);
+  return `${command} ${formatFields(fields)}${labelText.join('')}${outcome ? `  →  ${formatFields(outcome)}` : ''}`;
 }
 
 /** Formats fields as `name=value`. Omits empty fields, because most transfers use only a few. */

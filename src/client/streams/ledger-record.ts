@@ -7,51 +7,60 @@ import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 import { publishedPackage } from '../../proto/load';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
-import { type Outcome } from '../../proto/ledger-v1';
+import { type LabelChange, type Labels, type LogRecord, type Outcome } from '../../proto/ledger-v1';
 
 type WireFields = Readonly<Record<string, unknown>>;
 
-const COMMANDS = [
-  'create_ledger',
-  'open_account',
-  'update_account',
-  'transfer',
-  'expire_hold',
-  'set_dedup_age',
-  'use_placement_keys',
-  'create_access_key',
-  'revoke_access_key',
-  'set_access_policy',
-  'claim_id',
-  'create_stream',
-  'delete_stream',
-  'place_group',
-  'set_replication',
-  'commit_positions',
-  'create_webhook',
-  'delete_webhook',
-  'report_webhook',
-  'rotate_webhook_secret',
-  'delete_consumer',
-  'set_chart',
-  'close_period',
-  'seal_period',
-  'start_crossing',
-  'reserve_crossing',
-  'decide_crossing',
-  'settle_crossing',
-  'finish_crossings',
-  'check_crossing',
-  'resolve_crossing',
-] as const;
+type Command = Exclude<keyof LogRecord, 'outcome' | 'seen' | 'undecodable'>;
+
+/** The compiler refuses this list if it lacks a command of the published definitions. */
+const COMMANDS = Object.keys({
+  create_ledger: true,
+  open_account: true,
+  update_account: true,
+  transfer: true,
+  expire_hold: true,
+  set_dedup_age: true,
+  use_placement_keys: true,
+  create_access_key: true,
+  revoke_access_key: true,
+  set_access_policy: true,
+  claim_id: true,
+  create_stream: true,
+  delete_stream: true,
+  place_group: true,
+  set_replication: true,
+  commit_positions: true,
+  create_webhook: true,
+  delete_webhook: true,
+  report_webhook: true,
+  rotate_webhook_secret: true,
+  delete_consumer: true,
+  set_chart: true,
+  close_period: true,
+  seal_period: true,
+  start_crossing: true,
+  reserve_crossing: true,
+  decide_crossing: true,
+  settle_crossing: true,
+  finish_crossings: true,
+  check_crossing: true,
+  resolve_crossing: true,
+  split: true,
+  label_transfer: true,
+} satisfies Record<Command, true>) as Command[];
 
 type PlainFields = Record<string, string | number | boolean>;
 
 /** A decoded ledger record. Field names match the published proto, and empty optional fields are omitted. */
 export interface LedgerRecord {
-  readonly command: (typeof COMMANDS)[number] | 'undecodable';
+  readonly command: Command | 'undecodable';
   /** The fields of the request. */
   readonly fields: Readonly<PlainFields>;
+  /** The labels that the record sets, including inherited ones. Omitted if there are none. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** The keys of the labels that the record deletes. Omitted if there are none. */
+  readonly deletedLabels?: readonly string[];
   /** The ledger's decision. Undefined if the record has none. */
   readonly outcome: Readonly<PlainFields> | undefined;
 }
@@ -77,7 +86,7 @@ export function decodeLedgerRecord(value: Buffer): LedgerRecord {
   const outcome = record.outcome ? outcomeFields(record.outcome) : undefined;
   for (const command of COMMANDS) {
     const fields = record[command];
-    if (fields) return { command, fields: commandFields({ ...fields }), outcome };
+    if (fields) return { command, fields: commandFields({ ...fields }), ...labelsOf({ ...fields }), outcome };
   }
   const bytes = record.undecodable ?? Buffer.alloc(0);
   return { command: 'undecodable', fields: { bytes: bytes.toString('base64') }, outcome };
@@ -85,14 +94,31 @@ export function decodeLedgerRecord(value: Buffer): LedgerRecord {
 
 /**
  * Flattens the fields of a command. A cross-partition step embeds its transfer, whose fields are moved to the top level
- * so that they look like those of any other transfer.
+ * so that they look like those of any other transfer. The same applies to the request of a send, so `id` is the
+ * id that the caller chose.
  */
-function commandFields({ transfer, starts, result, ...fields }: WireFields): PlainFields {
+function commandFields({ transfer, request, starts, result, ...fields }: WireFields): PlainFields {
   return {
     ...(transfer ? plainFields(transfer as WireFields) : {}),
     ...plainFields(fields),
+    ...(request ? plainFields(request as WireFields) : {}),
     ...(Array.isArray(starts) ? { starts: starts.join(' ') } : {}),
     ...(typeof result === 'number' ? { result: resultName(result) } : {}),
+  };
+}
+
+function labelsOf(command: WireFields): Pick<LedgerRecord, 'labels' | 'deletedLabels'> {
+  const { labels, change } = (command['transfer'] ?? command['request'] ?? command) as WireFields;
+  const {
+    inherited = [],
+    own = [],
+    set = [],
+    deleted = [],
+  } = (labels ?? change ?? {}) as Partial<Labels & LabelChange>;
+  const pairs = [...inherited, ...own, ...set].map(({ key, value }) => [key, value] as const);
+  return {
+    ...(pairs.length > 0 && { labels: Object.fromEntries(pairs) }),
+    ...(deleted.length > 0 && { deletedLabels: deleted.map(({ key }) => key) }),
   };
 }
 
