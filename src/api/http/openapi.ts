@@ -5,6 +5,7 @@ import { type Responses, type Route } from './route';
 import { ErrorBodySchema, EXAMPLE_ID, NAMED_SCHEMAS } from './schemas';
 
 const STRING_SCHEMA = { type: 'string' };
+const FILE_SCHEMA = { type: 'string', format: 'binary' };
 const COMMON_ERROR = { $ref: '#/components/responses/Error' };
 const REPLAYED_HEADER = {
   'Idempotency-Replayed': {
@@ -22,7 +23,7 @@ const PATH_EXAMPLES: Readonly<Record<string, string>> = {
   webhooks: 'shop',
 };
 
-const JSON_SCHEMA_OPTIONS = { io: 'input', unrepresentable: 'any', override: removeImpliedBounds } as const;
+const JSON_SCHEMA_OPTIONS = { io: 'input', unrepresentable: 'any', override: describeIntegerRange } as const;
 
 export function openApiDocument(routes: readonly Route[], version: string): object {
   const paths: Record<string, Record<string, object>> = {};
@@ -48,7 +49,7 @@ function componentSchemas(): object {
     ...JSON_SCHEMA_OPTIONS,
     uri: (id) => `#/components/schemas/${id}`,
     override: (context) => {
-      removeImpliedBounds(context);
+      describeIntegerRange(context);
       describeDefault(context.jsonSchema);
     },
   });
@@ -63,7 +64,10 @@ function jsonSchemaOf(schema: z.ZodType): z.core.JSONSchema.BaseSchema {
   return rest;
 }
 
-function removeImpliedBounds({ jsonSchema }: { jsonSchema: z.core.JSONSchema.BaseSchema }): void {
+/** Generators give an integer without a format 32 bits, which is too few for times and offsets. */
+function describeIntegerRange({ jsonSchema }: { jsonSchema: z.core.JSONSchema.BaseSchema }): void {
+  const types = [jsonSchema.type].flat();
+  if (types.includes('integer') && !types.includes('number')) jsonSchema.format = 'int64';
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
 }
@@ -102,7 +106,11 @@ function operationOf(route: Route): object {
     description,
     ...(parameters.length > 0 && { parameters }),
     requestBody: file
-      ? { required: true, description: file.description, content: { 'application/octet-stream': {} } }
+      ? {
+          required: true,
+          description: file.description,
+          content: { 'application/octet-stream': { schema: FILE_SCHEMA } },
+        }
       : requestBody,
     responses,
   };

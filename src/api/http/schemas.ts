@@ -78,3 +78,11 @@ export const ErrorBodySchema = namedSchema(
     detail: Text.optional().describe('Which field is wrong, if the JSON is not as expected.'),
   }),
 );
+
+/**
+ * Documents a balance limit in a request as text only. The server also accepts null, which removes the limit. The document
+ * must not offer that, because some generated clients send null for every nullable field that the caller left out.
+ */
+export function limitMeta(description: string): z.GlobalMeta {
+  return { type: 'string', anyOf: undefined, description };
+}

@@ -166,3 +166,31 @@ test("the server's responses match the documented schemas", async () => {
     expect(problems(await answer.json(), described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
   }
 });
+
+test('requests offer no null for a limit, and every integer has 64 bits', () => {
+  const { schemas } = document.components;
+  const limits = ['AccountRequest', 'AccountUpdate', 'ChartEntryRequest'].flatMap((name) => [
+    schemas[name]!.properties!['min_balance'],
+    schemas[name]!.properties!['max_balance'],
+  ]);
+  for (const limit of [...limits, schemas['LedgerRequest']!.properties!['default_min_balance']]) {
+    expect(limit).toMatchObject({ type: 'string' });
+    expect(JSON.stringify(limit)).not.toContain('null');
+  }
+  JSON.stringify(document, (_key, value) => {
+    if ([value?.type].flat()[0] === 'integer') expect(value).toHaveProperty('format', 'int64');
+    return value;
+  });
+});
+
+test.each(['min_balance', 'max_balance'])('both the flag and null remove %s', async (name) => {
+  const call = async (method: string, path: string, body: object) =>
+    (await fetch(`${api.url}/api/v1/accounts${path}`, { method, body: JSON.stringify(body) })).json();
+  const flag = { [`no_${name}`]: true };
+  expect(await call('POST', '', { name, ...flag })).toHaveProperty(name, null);
+  for (const removal of [flag, { [name]: null }]) {
+    expect(await call('PATCH', `/${name}`, { [name]: '0' })).toHaveProperty(name, '0.00');
+    expect(await call('PATCH', `/${name}`, removal)).toHaveProperty(name, null);
+  }
+  expect(JSON.stringify(await call('PATCH', `/${name}`, { [name]: '0', ...flag }))).toContain('not both');
+});

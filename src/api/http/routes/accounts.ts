@@ -28,12 +28,22 @@ import {
 import { ok, replayHeaders, type Reply } from '../reply';
 import { failWith, requestBody } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
-import { type Json, namedSchema, NextPageToken, POSITION_FIELDS } from '../schemas';
+import { type Json, limitMeta, namedSchema, NextPageToken, POSITION_FIELDS } from '../schemas';
 import { labelFilterOf } from '../../../service/ledger/label-items';
 import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
 
+/** Combines a limit with the flag that removes it. Returns null for no limit. */
+function limitOf(name: string, limit: string | null | undefined, isRemoved: boolean): string | null | undefined {
+  if (isRemoved && typeof limit === 'string')
+    throw invalid(name, 'JSON_INVALID', `Give either ${name} or no_${name}, not both.`);
+  return isRemoved ? null : limit;
+}
+
 const initialLimitField = (bound: string): z.ZodOptional<z.ZodNullable<z.ZodString>> =>
-  field.text().nullish().describe(`${bound}, or null for no limit. The ledger's default if omitted.`);
+  field
+    .text()
+    .nullish()
+    .meta(limitMeta(`${bound}. The ledger's default if omitted.`));
 
 const AccountRequest = requestBody(
   'AccountRequest',
@@ -41,8 +51,9 @@ const AccountRequest = requestBody(
     name: field.unboundedText().default('').describe('1 to 128 bytes; unique in the cluster.'),
     ledger: field.unboundedText().default(DEFAULT_LEDGER),
     min_balance: initialLimitField('At most zero'),
-    no_min_balance: field.flag.default(false).describe('The same as `min_balance: null`.'),
+    no_min_balance: field.flag.default(false).describe('The account has no minimum.'),
     max_balance: initialLimitField('At least zero'),
+    no_max_balance: field.flag.default(false).describe('The account has no maximum.'),
     user_data: field.userData,
     metadata: field.metadata,
     labels: labelsField,
@@ -58,7 +69,7 @@ const AccountRequest = requestBody(
 const changedLimitField = z
   .string('must be text, such as "-100.00", or null')
   .nullish()
-  .describe("Decimal text, `default` for the ledger's default, or null for no limit. Unchanged if omitted.");
+  .meta(limitMeta("Decimal text, or `default` for the ledger's default. Unchanged if omitted."));
 
 // Null is rejected for `closed`, because it would be unclear whether to close or to reopen the account.
 const NULL_CLOSED_MESSAGE = 'closed must be true or false, not null. Omit it to leave it unchanged.';
@@ -77,8 +88,10 @@ const AccountUpdate = requestBody(
     min_balance: changedLimitField,
     max_balance: changedLimitField,
     labels: labelChangeField,
+    no_min_balance: field.flag.default(false).describe('Removes the minimum.'),
+    no_max_balance: field.flag.default(false).describe('Removes the maximum.'),
   },
-  { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, max_balance: null } },
+  { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, no_max_balance: true } },
 );
 
 const AccountSchema = namedSchema(
@@ -109,7 +122,8 @@ export const ACCOUNT_ROUTES = [
       422: 'There is no such ledger.',
     },
     handle(request, services) {
-      const { min_balance: min, max_balance: max, ...rest } = request.body;
+      const { min_balance: min, max_balance, no_max_balance, ...rest } = request.body;
+      const max = limitOf('max_balance', max_balance, no_max_balance);
       const spec = {
         ...rest,
         labels: labelPairs(rest.labels),
@@ -134,8 +148,8 @@ export const ACCOUNT_ROUTES = [
     async handle(request, services) {
       const { body, params } = request;
       const { ledger } = services.node;
-      const [min_change, min_balance] = limitChangeOf(body.min_balance);
-      const [max_change, max_balance] = limitChangeOf(body.max_balance);
+      const [min_change, min_balance] = limitChangeOf(limitOf('min_balance', body.min_balance, body.no_min_balance));
+      const [max_change, max_balance] = limitChangeOf(limitOf('max_balance', body.max_balance, body.no_max_balance));
       const closed = typeof body.closed === 'boolean' && { closed: body.closed };
       const update = {
         account: params.name,

@@ -8,18 +8,18 @@ import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { namedSchema, POSITION_FIELDS, Text } from '../schemas';
+import { limitMeta, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 
 export const AccountType = z.enum(ACCOUNT_TYPES);
 const LIMIT_DESCRIPTION =
-  'The limit of new accounts: a decimal, or `none` or null for no limit. If omitted, that of the ledger.';
+  'The limit of new accounts: a decimal, or `none` for no limit. If omitted, that of the ledger.';
 
 const ChartEntryRequest = requestBody('ChartEntryRequest', {
   pattern: field.text('sellers:*:payable').describe('An account name in which `*` stands for one segment.'),
   type: field.oneOf(ACCOUNT_TYPES),
   auto_open: field.flag.optional().describe('Accounts are opened on first use. If omitted, as in the ledger.'),
-  min_balance: field.text('0').nullish().describe(LIMIT_DESCRIPTION),
-  max_balance: field.text('100').nullish().describe(LIMIT_DESCRIPTION),
+  min_balance: field.text('0').nullish().meta(limitMeta(LIMIT_DESCRIPTION)),
+  max_balance: field.text('100').nullish().meta(limitMeta(LIMIT_DESCRIPTION)),
 });
 
 const ChartRequest = requestBody(

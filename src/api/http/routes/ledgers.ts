@@ -16,7 +16,7 @@ import * as field from '../fields';
 import { ok, replayHeaders } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { route } from '../route';
-import { Integer, Limit, Microseconds, namedSchema, POSITION_FIELDS, Text, view } from '../schemas';
+import { Integer, Limit, Microseconds, limitMeta, namedSchema, POSITION_FIELDS, Text, view } from '../schemas';
 
 /** Rounding modes, indexed by their number in ledger.proto. */
 const ROUNDINGS = ['reject', 'half_up'];
@@ -28,8 +28,8 @@ const LedgerRequest = requestBody(
     scale: field.wholeNumber.optional().meta({ maximum: 18, description: 'Digits after the decimal point.' }),
     auto_open: field.flag.default(false).describe('Accounts are opened on first use.'),
     rounding: field.text().meta({ enum: ROUNDINGS }).default('reject'),
-    default_min_balance: field.text().nullish().describe('At most zero, or null for no limit. 0 if omitted.'),
-    default_no_min_balance: field.flag.default(false).describe('The same as `default_min_balance: null`.'),
+    default_min_balance: field.text().nullish().meta(limitMeta('At most zero. 0 if omitted.')),
+    default_no_min_balance: field.flag.default(false).describe('New accounts have no minimum.'),
     default_max_balance: field.text().nullish().describe('At least zero. No limit if null or omitted.'),
   },
   {

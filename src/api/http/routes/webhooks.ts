@@ -34,7 +34,7 @@ function filterList(type: 'string' | 'integer'): z.ZodOptional<z.ZodType<readonl
   const notAListFailure = failWith((name) => invalidJson(`filter.${name} must be a list`));
   return z
     .custom<readonly (string | number)[]>((value) => Array.isArray(value) && value.every(isScalar), notAListFailure)
-    .meta({ type: 'array', items: { type } })
+    .meta({ type: 'array', items: { type, ...(type === 'integer' && { format: 'int64' }) } })
     .optional();
 }
 
