@@ -7,7 +7,7 @@
  * corrupt key would produce signatures that cannot be verified.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
-import { open, readFile, rename, stat } from 'node:fs/promises';
+import { chmod, open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { rawPublicKey } from '../../proof/signed-head';
 import { NodeFiles } from '../../platform/node-files';
@@ -17,8 +17,8 @@ import { messageOf } from '../../platform/error-text';
 export const KEY_FILE = 'node.key';
 const OWNER_ONLY_MODE = 0o600;
 const PUBLIC_KEY_HEADER = '-----BEGIN PUBLIC KEY-----';
-/** The permission bits for group and others. */
-const GROUP_AND_OTHER_BITS = 0o077;
+const GROUP_BITS = 0o070;
+const OTHER_BITS = 0o007;
 
 export interface NodeKey {
   readonly privateKey: KeyObject;
@@ -44,18 +44,25 @@ async function loadOrCreatePrivateKey(dataDir: string): Promise<KeyObject> {
   const path = join(dataDir, KEY_FILE);
   const pem = await readIfExists(path);
   if (pem === undefined) return makeKey(dataDir, path);
-  // Windows uses access control lists instead of these bits, and reports every file as world-readable.
-  if (process.platform !== 'win32' && ((await stat(path)).mode & GROUP_AND_OTHER_BITS) !== 0) {
-    throw new StartupError(
-      `${path} can be read by others than its owner, who could sign in this node's name: chmod 600 it`,
-      1,
-    );
-  }
+  await requirePrivateMode(path);
   const key = parsePrivateKey(pem);
   if (key?.asymmetricKeyType !== 'ed25519') throw unusableKeyError(path, 'from byte 0 on, it holds no Ed25519 key');
   const publicKeyStart = pem.indexOf(PUBLIC_KEY_HEADER);
   if (publicKeyStart < 0 || publicPem(key) === pem.slice(publicKeyStart)) return key;
   throw unusableKeyError(path, `the public key from byte ${publicKeyStart} on is not that of the private key before it`);
+}
+
+/** Refuses a key that everybody can read. Kubernetes adds the group's permissions at each mount, so those are removed. */
+async function requirePrivateMode(path: string): Promise<void> {
+  // Windows uses access control lists instead of these bits, and reports every file as world-readable.
+  if (process.platform === 'win32') return;
+  const { mode } = await stat(path);
+  const problem = `${path} can be read by others than its owner, who could sign in this node's name`;
+  if ((mode & OTHER_BITS) !== 0) throw new StartupError(`${problem}: chmod 600 it`, 1);
+  if ((mode & GROUP_BITS) === 0) return;
+  await chmod(path, OWNER_ONLY_MODE).catch((error: unknown) => {
+    throw new StartupError(`${problem} (${messageOf(error)}): make this user its owner, and chmod 600 it`, 1);
+  });
 }
 
 function unusableKeyError(path: string, problem: string): StartupError {

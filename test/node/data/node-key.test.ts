@@ -45,9 +45,16 @@ describe('the key of a node', () => {
     }
   });
 
+  test('is made private again after a volume mount has given the group access', async () => {
+    const { publicKey } = await loadNodeKey(folder);
+    chmodSync(path(), 0o660);
+    expect((await loadNodeKey(folder)).publicKey).toEqual(publicKey);
+    expect(statSync(path()).mode & 0o777).toBe(0o600);
+  });
+
   test('that others may read is refused', async () => {
     await loadNodeKey(folder);
-    chmodSync(path(), 0o640);
+    chmodSync(path(), 0o644);
     await expect(loadNodeKey(folder)).rejects.toThrow('chmod 600');
     await expect(loadNodeKey(folder)).rejects.toBeInstanceOf(StartupError);
   });
