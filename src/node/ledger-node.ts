@@ -199,6 +199,7 @@ export class LedgerNode {
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
     this.backend.state.startServing();
+    this.backend.state.catchUpPartitions().catch(this.fatal);
     grpc.setServing(true);
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);

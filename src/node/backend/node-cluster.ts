@@ -129,8 +129,8 @@ export class NodeCluster implements Cluster {
     const partition = await others?.findPartitionDependingOn(id);
     if (partition !== undefined) {
       return (
-        `Partition ${partition} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
-        'down or is still being replaced. Try again when `ledger partition list` shows three live nodes for it.'
+        `Partition ${partition} of the ledger would have no majority without "${name}", because another of its nodes is ` +
+        'down or is still being replaced. Start the nodes that `ledger partition list` shows for it, and try again.'
       );
     }
     const group = await others?.findGroupWithOnlyVoter(id);
@@ -143,7 +143,9 @@ export class NodeCluster implements Cluster {
   async takeSnapshot(): Promise<number> {
     const { state } = this;
     const { first } = state.running();
-    const others = this.otherPartitions().flatMap((number) => (state.holds(number) ? state.openPartition(number) : []));
+    const others = this.state
+      .otherPartitions()
+      .flatMap((number) => (state.holds(number) ? state.openPartition(number) : []));
     const index = await first.takeSnapshot();
     // Take the snapshots one at a time, so that the disk can still keep up with the log.
     for (const group of others) await group.takeSnapshot();
@@ -154,7 +156,10 @@ export class NodeCluster implements Cluster {
     const { first, others } = this.state.running();
     return backupOfNode(
       {
-        ledger: [first, ...this.otherPartitions().map((number) => ({ backup: this.backupOf(number, deadlineMs) }))],
+        ledger: [
+          first,
+          ...this.state.otherPartitions().map((number) => ({ backup: this.backupOf(number, deadlineMs) })),
+        ],
         get: (group) => others?.get(group),
         remoteBackup: (group, timeoutMs) =>
           others?.backupElsewhere(group, timeoutMs) ?? Promise.reject(groupNotFound(group)),
@@ -169,16 +174,11 @@ export class NodeCluster implements Cluster {
     return { prepare: () => remote.withReplica(deadlineMs, prepareRemoteBackup) };
   }
 
-  /** Returns the numbers of all ledger partitions except partition 0. */
-  private otherPartitions(): number[] {
-    return Array.from({ length: this.state.partitionCount - 1 }, (_, i) => i + 1);
-  }
-
   private placement({ first, others, cluster }: MemberParts): PlacementView {
     const { state } = this;
     const isSpread = others?.isSpread === true;
     const { configuration } = first.replica.status();
-    const partitions = [0, ...this.otherPartitions()].map((partition) => {
+    const partitions = [0, ...this.state.otherPartitions()].map((partition) => {
       const { members, learners = [] } = this.membershipOf(partition);
       const assigned = first.machine.reader.catalog.group(partition)?.members ?? [];
       const leader = state.leaderOf(partition);

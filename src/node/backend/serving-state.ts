@@ -61,6 +61,8 @@ export class ServingState implements PartitionSource {
    * is weak, because a snapshot may replace the state.
    */
   private caughtUpState: WeakRef<LedgerReader> | undefined;
+  /** The ledger partitions, other than partition 0, that this node has caught up with since it started. */
+  private readonly caughtUpPartitions = new Set<number>();
 
   constructor(private readonly options: ServingStateOptions) {}
 
@@ -84,6 +86,36 @@ export class ServingState implements PartitionSource {
   startServing(): void {
     this.isOpen = true;
     void this.catchUp(this.running().first.leaderSignal);
+  }
+
+  /** Learns what the other ledger partitions have committed. The node is not ready until it has applied that. */
+  async catchUpPartitions(): Promise<void> {
+    const { leaderSignal } = this.running().first;
+    const catchUp = async (partition: number): Promise<void> => {
+      while (!this.isStopping && !(await this.isCurrent(partition))) await leaderSignal.next(LEADER_POLL_INTERVAL_MS);
+      this.caughtUpPartitions.add(partition);
+    };
+    await Promise.all(this.otherPartitions().map(catchUp));
+  }
+
+  /** Returns the numbers of all ledger partitions except partition 0. */
+  otherPartitions(): number[] {
+    return Array.from({ length: this.partitionCount - 1 }, (_, i) => i + 1);
+  }
+
+  private async isCurrent(partition: number): Promise<boolean> {
+    // Partition 0 says which partitions this node holds.
+    if (this.caughtUpState === undefined || this.leaderOf(partition) === '' || !this.hasLedgers(partition))
+      return false;
+    if (!this.holds(partition)) return true;
+    // A failed read means that the leader is gone or the replica is still behind, which /readyz reports.
+    const read = this.runtime(partition)?.replica.linearizable(LEARN_COMMIT_TIMEOUT_MS);
+    return (
+      read?.then(
+        () => true,
+        () => false,
+      ) ?? false
+    );
   }
 
   /** Starts rejecting new calls. Each part of the node completes its pending calls when it stops. */
@@ -192,10 +224,15 @@ export class ServingState implements PartitionSource {
   readiness(): Readiness {
     const reason = this.notReadyReason();
     if (reason !== undefined) return { ready: false, reason };
+    // A lost partition affects all nodes alike. If it made them unready, a load balancer would cut off the others too.
+    const warnings = this.otherPartitions()
+      .filter((partition) => this.leaderOf(partition) === '')
+      .map((partition) => `partition ${partition} of the ledger has no leader`);
+    if (this.parts?.first.space.full) warnings.push('the disk is full: this node takes no writes while it leads');
     return {
       ready: true,
       reason: 'a leader is known and what was committed at the start is applied',
-      ...(this.parts?.first.space.full && { warning: 'the disk is full: this node takes no writes while it leads' }),
+      ...(warnings.length > 0 && { warning: warnings.join('; ') }),
     };
   }
 
@@ -209,9 +246,9 @@ export class ServingState implements PartitionSource {
     if (replica.leaderId === '') return 'no leader is known';
     if (this.caughtUpState === undefined) return 'it is not known yet what is committed';
     for (let partition = 1; partition < parts.partitionCount; partition++) {
-      const hasLeader = this.leaderOf(partition) !== '';
       const hasLedgers = this.hasLedgers(FIRST_GROUP) && this.hasLedgers(partition);
-      if (!hasLeader || !hasLedgers) return `partition ${partition} of the ledger is not open yet`;
+      if (!hasLedgers) return `partition ${partition} of the ledger is not open yet`;
+      if (!this.caughtUpPartitions.has(partition)) return `partition ${partition} of the ledger has not caught up yet`;
     }
     return undefined;
   }

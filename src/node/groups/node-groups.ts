@@ -239,13 +239,16 @@ export class NodeGroups {
    */
   async findPartitionDependingOn(id: NodeId): Promise<number | undefined> {
     const { first, data, alive } = this.options;
-    if (!this.isSpread || !alive().has(id)) return undefined;
+    if (!this.isSpread) return undefined;
     const { servers } = first.replica.status().configuration;
     const isHealthy = (other: NodeId): boolean => alive().has(other) && servers.some((server) => server.id === other);
     for (let partition = 1; partition < data.partitions; partition++) {
       const members = (await this.committedPosition(partition))?.members;
       const memberIds = members ?? first.machine.reader.catalog.group(partition)?.members ?? [];
-      if (memberIds.includes(id) && !members?.every(isHealthy)) return partition;
+      if (!memberIds.includes(id)) continue;
+      // A removed node never serves again, so a dead node must stay while only its return can restore the majority.
+      const isNeeded = alive().has(id) ? !members?.every(isHealthy) : members === undefined;
+      if (isNeeded) return partition;
     }
     return undefined;
   }
