@@ -30,6 +30,8 @@ import {
   type ProduceOptions,
   type ProducerSequence,
   type ReadConsistency,
+  type GetTransactionOptions,
+  type GetTransferOptions,
   type ReadOptions,
   type RecordFilter,
   type SqlOptions,
@@ -336,6 +338,12 @@ export const optionsOf = <T extends object>(fields: Fields<T>): ObjectShape<T> =
   objectOf(OPTIONS_LABEL, fields, { ...OPTION_FIELD_HINTS, isNullMissing: true });
 
 export const callOptions = optionsOf<ReadOptions>(COMMON_OPTION_FIELDS);
+export const getTransactionOptions = optionsOf<GetTransactionOptions>({ ...COMMON_OPTION_FIELDS, pageSize: uint32 });
+export const getTransferOptions = optionsOf<GetTransferOptions>({
+  ...COMMON_OPTION_FIELDS,
+  pageSize: uint32,
+  pageToken: text,
+});
 export const balanceOptions = optionsOf<BalanceOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
 const PRODUCE_OPTION_FIELDS: Fields<ReadOptions & ProduceOptions> = {
   ...COMMON_OPTION_FIELDS,

@@ -29,6 +29,7 @@ import {
   pointToWire,
   positionOf,
   transferPage,
+  pageToWire,
   transferView,
 } from './wire-views';
 import {
@@ -52,6 +53,8 @@ import {
   type ListOptions,
   type ListTransfersOptions,
   type OpenAccountOutcome,
+  type GetTransactionOptions,
+  type GetTransferOptions,
   type ReadOptions,
   type ReadPosition,
   type Timed,
@@ -150,8 +153,8 @@ export class LedgerCalls {
     });
   }
 
-  async getTransaction(id: string, options: Timed<ReadOptions>): Promise<TransactionView> {
-    const request = { id, consistency: this.consistency(options) };
+  async getTransaction(id: string, options: Timed<GetTransactionOptions>): Promise<TransactionView> {
+    const request = { id, consistency: this.consistency(options), ...pageToWire(options) };
     const response = await this.read(options, LEDGER_SERVICE.GetTransaction, request);
     this.recordPosition(response.position);
     return transactionView(response);
@@ -214,9 +217,9 @@ export class LedgerCalls {
 
   async getTransfer(
     id: string,
-    options: Timed<ReadOptions>,
+    options: Timed<GetTransferOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
-    const request = { id, consistency: this.consistency(options) };
+    const request = { id, consistency: this.consistency(options), ...pageToWire(options) };
     const response = await this.batchedRead(options, LEDGER_SERVICE.GetTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }

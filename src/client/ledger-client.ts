@@ -91,6 +91,8 @@ import {
   type OpenAccountOutcome,
   type ProduceOptions,
   type ReadConsistency,
+  type GetTransactionOptions,
+  type GetTransferOptions,
   type ReadOptions,
   type ReadPosition,
   type RecordView,
@@ -376,8 +378,8 @@ export class LedgerClient {
    * @example
    * const { transfers, posted, reversed } = await client.getTransaction('order-1234');
    */
-  async getTransaction(id: string, options: ReadOptions = {}): Promise<TransactionView> {
-    return this.calls.getTransaction(checked(args.name, id, 'id'), this.timed(args.callOptions, options));
+  async getTransaction(id: string, options: GetTransactionOptions = {}): Promise<TransactionView> {
+    return this.calls.getTransaction(checked(args.name, id, 'id'), this.timed(args.getTransactionOptions, options));
   }
 
   /**
@@ -584,9 +586,9 @@ export class LedgerClient {
    */
   async getTransfer(
     id: string,
-    options: ReadOptions = {},
+    options: GetTransferOptions = {},
   ): Promise<TransferView & { readonly position: ReadPosition }> {
-    return this.calls.getTransfer(checked(args.name, id, 'id'), this.timed(args.callOptions, options));
+    return this.calls.getTransfer(checked(args.name, id, 'id'), this.timed(args.getTransferOptions, options));
   }
 
   /**

@@ -20,6 +20,7 @@ const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
   'failed',
   'hold',
   'message',
+  'nextPageToken',
   'offset',
   'position',
   'replayed',

@@ -225,6 +225,8 @@ export interface TransferView {
   readonly reverses: string;
   /** Ids of the transfers that reverse this one, in log order. */
   readonly reversedBy: readonly string[];
+  /** Present if `reversedBy` or `hold.changedBy` omits older ids. Pass it to `getTransfer` as `pageToken`. */
+  readonly nextPageToken?: string;
   /** The hold's timeout in milliseconds, or 0 if there is none. */
   readonly timeoutMs: number;
   /** The effective time in microseconds since the Unix epoch, or 0 if none was given. */
@@ -385,6 +387,19 @@ export type Timed<T extends CallOptions> = T & { readonly timeoutMs: number };
 
 export interface ReadOptions extends CallOptions {
   readonly consistency?: ReadConsistency;
+}
+
+export interface GetTransactionOptions extends ReadOptions {
+  /**
+   * Maximum number of ids in a transfer's `reversedBy` or `hold.changedBy`, up to 1,000. The first page has the newest
+   * ids. By default the lists are complete, and a response with more than 100,000 ids is refused.
+   */
+  readonly pageSize?: number;
+}
+
+export interface GetTransferOptions extends GetTransactionOptions {
+  /** The transfer's `nextPageToken` in an earlier response. With a token, the default page size is 100. */
+  readonly pageToken?: string;
 }
 
 /** The log position that a response reflects. */

@@ -24,6 +24,7 @@ import {
   type TimeBasis,
   type TransferPage,
   type TransferView,
+  type GetTransferOptions,
 } from './types';
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
@@ -193,6 +194,14 @@ export function accountHandle(balance: wire.Balance, name: string): AccountHandl
   return [{ name, handle, ledger: balance.ledger, scale }];
 }
 
+/** Omits the fields that are not used, because a server of an older release refuses them. */
+export function pageToWire({ pageSize = 0, pageToken = '' }: GetTransferOptions): {
+  page_size?: number;
+  page_token?: string;
+} {
+  return { ...(pageSize !== 0 && { page_size: pageSize }), ...(pageToken !== '' && { page_token: pageToken }) };
+}
+
 export function transferView(transfer: wire.TransferView | null): TransferView {
   const t = requireField(transfer, 'transfer');
   return {
@@ -213,6 +222,7 @@ export function transferView(transfer: wire.TransferView | null): TransferView {
     pendingId: t.pending_id,
     reverses: t.reverses,
     reversedBy: t.reversed_by,
+    ...(t.next_page_token !== '' && { nextPageToken: t.next_page_token }),
     timeoutMs: Number(t.timeout_ms),
     transaction: t.group,
     ...attributesByKey(({ name }) => Number(t[name])),

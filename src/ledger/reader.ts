@@ -4,7 +4,7 @@
  */
 import { type Books } from './accounting/accounting-table';
 import { formatMinor, type Rounding } from './commands/amounts';
-import { formatUuid, type TransferId } from './commands/identifiers';
+import { formatUuid, normaliseId, type TransferId } from './commands/identifiers';
 import { RESULT_CODE_COUNT, ResultCode } from './commands/result-codes';
 import {
   type IncomingTransferView,
@@ -35,6 +35,7 @@ import { ATTRIBUTE_INDEX } from './commands/attribute-values';
 import { InFlightReader } from './in-flight-reader';
 import { copyInFlight, type InFlightCopy } from './in-flight-copy';
 import { type Replication, replicationOf } from './metadata/replication';
+import { NO_PARTS, type OldestPosts, type PartsPage, PostFinder, previousPart, rowsOfParts } from './transfer-parts';
 
 export interface LedgerView {
   /** Numbered from 1 in order of creation. Outcome rows refer to ledgers by this number. */
@@ -131,6 +132,8 @@ export interface TransferView extends TransferAttributes {
   readonly hold: HoldView | undefined;
   /** Canonical ids of the transfers that reversed this one, in the order of the log. */
   readonly reversedBy: readonly string[];
+  /** The total of all reversals in minor units, including those that are not listed. Absent if there are none. */
+  readonly reversed?: bigint;
   /** Milliseconds; 0 if there is no timeout. */
   readonly timeoutMs: number;
   /** Canonical id of the transaction that the transfer belongs to. */
@@ -251,14 +254,18 @@ export interface LedgerReader {
    */
   accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[];
   balance(handle: number): BalanceView | undefined;
-  /** Finds a stored transfer. A transfer is stored if it succeeded, or if its refusal used up the id. */
-  transferById(id: TransferId): TransferView | undefined;
+  /**
+   * Finds a stored transfer. A transfer is stored if it succeeded, or if its refusal used up the id.
+   * @param parts what to list in `reversedBy` and `hold.changedBy`; everything by default. A replica of an older release
+   * always lists everything.
+   */
+  transferById(id: TransferId, parts?: PartsPage): TransferView | undefined;
   /** Finds a stored transaction. A transaction is stored if it succeeded, or if its refusal used up the id. */
-  transactionById(id: TransferId): TransactionView | undefined;
+  transactionById(id: TransferId, parts?: PartsPage | OldestPosts): TransactionView | undefined;
   /** The version of the rules that is active. */
   rulesVersion(): number;
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
-  incomingTransfer(from: number, start: number, id: string): TransferView | undefined;
+  incomingTransfer(from: number, start: number, id: string, parts?: PartsPage): TransferView | undefined;
   hold(number: number): HoldView | undefined;
   /** When the next hold expires, in microseconds since the Unix epoch; undefined if no hold is due to expire. */
   nextExpiry(): number | undefined;
@@ -308,12 +315,16 @@ const STATUS_NAMES = {
 } as const;
 
 const NO_METADATA: Buffer = Buffer.alloc(0);
+/** Reused, because one lookup may list thousands of ids. */
+const idExtras = new TransferExtras();
 
 export class StateReader implements LedgerReader {
   readonly inFlight: InFlightReader;
   readonly catalog: CatalogReader;
+  private readonly posts: PostFinder;
 
   constructor(private readonly tables: Tables) {
+    this.posts = new PostFinder(tables);
     this.inFlight = new InFlightReader(tables);
     this.catalog = catalogReader(tables);
   }
@@ -406,28 +417,27 @@ export class StateReader implements LedgerReader {
     };
   }
 
-  transferById(id: TransferId): TransferView | undefined {
+  transferById(id: TransferId, parts?: PartsPage): TransferView | undefined {
     const row = this.tables.transfers.findId(id);
-    return row < 0 ? undefined : this.transferView(row);
+    return row < 0 ? undefined : this.transferView(row, parts);
   }
 
   rulesVersion(): number {
     return this.tables.rulesVersion;
   }
 
-  transactionById(id: TransferId): TransactionView | undefined {
+  transactionById(id: TransferId, parts?: PartsPage | OldestPosts): TransactionView | undefined {
     const found = findTransaction(this.tables, id);
-    return (
-      found && {
-        ...found,
-        members: found.members.map(({ index, transfer }) => ({ index, transfer: this.transferView(transfer) })),
-      }
-    );
+    if (found === undefined) return undefined;
+    const membersWith = (page: PartsPage | undefined): TransactionView['members'] =>
+      found.members.map(({ index, transfer }) => ({ index, transfer: this.transferView(transfer, page) }));
+    const members = parts && 'oldestPosts' in parts ? this.withPosts(membersWith(NO_PARTS), parts) : membersWith(parts);
+    return { ...found, members };
   }
 
-  incomingTransfer(from: number, start: number, id: string): TransferView | undefined {
+  incomingTransfer(from: number, start: number, id: string, parts?: PartsPage): TransferView | undefined {
     const row = findIncomingTransfer(this.tables.transfers, from, start, Buffer.from(id, 'utf8'));
-    return row < 0 ? undefined : this.transferView(row);
+    return row < 0 ? undefined : this.transferView(row, parts);
   }
 
   hold(number: number): HoldView | undefined {
@@ -539,7 +549,7 @@ export class StateReader implements LedgerReader {
     };
   }
 
-  private transferView(row: number): TransferView {
+  private transferView(row: number, parts: PartsPage | undefined): TransferView {
     const { accounts, ledgers, transfers } = this.tables;
     const extras = transfers.readExtras(row, new TransferExtras());
     const debitHandle = transfers.debit(row);
@@ -567,7 +577,7 @@ export class StateReader implements LedgerReader {
       offset: transfers.offset(row),
       timestamp: transfers.timestamp(row),
       result,
-      ...this.detailsOf(row, extras),
+      ...this.detailsOf(row, extras, parts),
       ...(extras.remoteLocation && { crossTransfer: extras.remoteLocation }),
       ...(hasLabels(labels) && { labels }),
     };
@@ -599,9 +609,19 @@ export class StateReader implements LedgerReader {
   private detailsOf(
     row: number,
     extras: TransferExtras,
+    parts: PartsPage | undefined,
   ): Pick<
     TransferView,
-    'kind' | 'balancing' | 'refersTo' | 'hold' | 'reversedBy' | 'timeoutMs' | AttributeKey | 'group' | 'subject'
+    | 'kind'
+    | 'balancing'
+    | 'refersTo'
+    | 'hold'
+    | 'reversedBy'
+    | 'reversed'
+    | 'timeoutMs'
+    | AttributeKey
+    | 'group'
+    | 'subject'
   > {
     const { transfers } = this.tables;
     const flags = transfers.transferFlags(row);
@@ -610,8 +630,8 @@ export class StateReader implements LedgerReader {
       kind: kindOf(flags, extras.referenceKind),
       balancing: (flags & TransferFlag.BALANCING) !== 0,
       refersTo: referenceText(extras),
-      hold: isPending ? this.holdWithChanges(extras.hold) : undefined,
-      reversedBy: this.reversalsOf(row),
+      hold: isPending ? this.holdWithChanges(extras.hold, parts) : undefined,
+      ...this.reversalsOf(row, parts),
       timeoutMs: extras.timeout,
       ...attributesByKey(({ key }) => extras.attributes.at(ATTRIBUTE_INDEX[key]) || undefined),
       group: extras.group === 0 ? crossTransactionIdOf(this.tables, row) : this.transactionId(extras.group - 1),
@@ -619,31 +639,38 @@ export class StateReader implements LedgerReader {
     };
   }
 
-  private holdWithChanges(number: number): HoldView {
-    const changedBy = this.idsOfChain(this.tables.holds.lastChange(number));
+  private holdWithChanges(number: number, parts: PartsPage | undefined): HoldView {
+    const changedBy = this.idsOfParts(this.tables.holds.lastChange(number), parts);
     return { ...this.holdView(number), ...(changedBy.length > 0 && { changedBy }) };
   }
 
-  private reversalsOf(row: number): string[] {
+  private reversalsOf(row: number, parts: PartsPage | undefined): Pick<TransferView, 'reversedBy' | 'reversed'> {
     const { reversals } = this.tables;
     const entry = reversals.find(row);
-    return this.idsOfChain(entry < 0 ? -1 : reversals.newest(entry));
+    if (entry < 0) return { reversedBy: [] };
+    return { reversedBy: this.idsOfParts(reversals.newest(entry), parts), reversed: reversals.sum(entry) };
   }
 
-  /**
-   * Returns the ids of a chain of reversals or of changes to a hold, in log order. The chain is followed backwards from
-   * `newest`.
-   */
-  private idsOfChain(newest: number): string[] {
-    const ids: string[] = [];
-    for (
-      let row = newest;
-      row >= 0;
-      row = this.tables.transfers.readExtras(row, new TransferExtras()).previousReversal - 1
-    ) {
-      ids.push(this.idOf(row));
-    }
-    return ids.reverse();
+  /** The caller must have checked that `before` is one of the parts that end with the row `newest`. */
+  private idsOfParts(newest: number, { limit, before }: PartsPage = { limit: Infinity }): string[] {
+    const last = newest < 0 || before === undefined ? newest : this.partBefore(before);
+    return rowsOfParts(this.tables, last, limit).map((row) => this.idOf(row));
+  }
+
+  private partBefore(text: string): number {
+    const id = normaliseId(text);
+    const row = id === undefined ? -1 : this.tables.transfers.findId(id);
+    return row < 0 ? -1 : previousPart(this.tables.transfers, row);
+  }
+
+  private withPosts(members: TransactionView['members'], { oldestPosts }: OldestPosts): TransactionView['members'] {
+    const holds = members.flatMap(({ transfer }) => transfer.hold?.number ?? []);
+    const posts = this.posts.oldest(holds, oldestPosts);
+    return members.map(({ index, transfer }) => {
+      const { hold } = transfer;
+      const changedBy = hold && posts.get(hold.number)?.map((row) => this.idOf(row));
+      return { index, transfer: { ...transfer, hold: hold && { ...hold, changedBy } } };
+    });
   }
 
   private transactionId(group: number): string {
@@ -654,7 +681,7 @@ export class StateReader implements LedgerReader {
 
   private idOf(row: number): string {
     const { transfers } = this.tables;
-    const extras = transfers.readExtras(row, new TransferExtras());
+    const extras = transfers.readExtras(row, idExtras);
     if (extras.textIdLength > 0) return extras.text(extras.textIdStart, extras.textIdLength);
     const start = transfers.startOf(row);
     return formatUuid(Buffer.from(transfers.pageOf(row).slice(start, start + 4).buffer));

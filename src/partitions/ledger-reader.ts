@@ -30,6 +30,7 @@ export interface PartitionStates {
 }
 import { commonLabels } from '../ledger/transaction-views';
 import { ResultCode } from '../ledger/commands/result-codes';
+import { NO_PARTS, type OldestPosts, type PartsPage } from '../ledger/transfer-parts';
 
 /**
  * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is
@@ -153,13 +154,13 @@ export class PartitionedReader implements LedgerReader {
   }
 
   /** Looks up a transfer in all partitions. Throws a NodeError if payers in several partitions have used the id. */
-  transferById(id: TransferId): TransferView | undefined {
+  transferById(id: TransferId, parts?: PartsPage): TransferView | undefined {
     const found = this.partitionsWith(id);
     if (found.length > 1) throw ambiguousId(id, found);
     const [partition] = found;
     if (partition === undefined) return undefined;
-    const view = this.at(partition).transferById(id);
-    return view && this.toGlobalTransfer(partition, view);
+    const view = this.at(partition).transferById(id, parts);
+    return view && this.toGlobalTransfer(partition, view, parts);
   }
 
   /**
@@ -181,13 +182,14 @@ export class PartitionedReader implements LedgerReader {
    * Combines the parts of a transaction from the payers' partitions. The transaction is not found until every payer has
    * posted its transfers.
    */
-  transactionById(id: TransferId): TransactionView | undefined {
+  transactionById(id: TransferId, listed?: PartsPage | OldestPosts): TransactionView | undefined {
+    const reversals = listed && 'oldestPosts' in listed ? NO_PARTS : listed;
     const parts = this.partitions().flatMap((partition): TransactionView[] => {
-      const part = this.at(partition).transactionById(id);
+      const part = this.at(partition).transactionById(id, listed);
       if (part === undefined) return [];
       const members = part.members.map(({ index, transfer }) => ({
         index,
-        transfer: this.toGlobalTransfer(partition, transfer),
+        transfer: this.toGlobalTransfer(partition, transfer, reversals),
       }));
       return [{ ...part, members }];
     });
@@ -205,9 +207,9 @@ export class PartitionedReader implements LedgerReader {
     return this.partitions().filter((partition) => this.inFlightIn(partition).isUsed(id, false));
   }
 
-  /** Returns a transfer from one partition, with partition-local handles. */
+  /** Returns a transfer from one partition, with partition-local handles and without its parts. */
   transferIn(partition: number, id: TransferId): TransferView | undefined {
-    return this.at(partition).transferById(id);
+    return this.at(partition).transferById(id, NO_PARTS);
   }
 
   /** Always undefined: hold numbers are local to a partition, and callers of the combined view don't have them. */
@@ -294,7 +296,7 @@ export class PartitionedReader implements LedgerReader {
    * Converts a transfer's handles to global ones. A payee in another partition gets the payee's own handle instead of
    * the handle of the local in-transit account.
    */
-  private toGlobalTransfer(partition: number, view: TransferView): TransferView {
+  private toGlobalTransfer(partition: number, view: TransferView, parts: PartsPage | undefined): TransferView {
     const handleOf = (local: number, name: string): number => {
       // In a transaction that spans partitions, even a payee in the payer's partition is paid through an in-transit
       // account.
@@ -304,12 +306,19 @@ export class PartitionedReader implements LedgerReader {
     const { crossTransfer, id, reversedBy } = view;
     // Reversals start in the payee's partition, so that is where they are recorded.
     const arrivedTransfer =
-      crossTransfer && this.at(crossTransfer.partition).incomingTransfer(partition, crossTransfer.start, id);
+      crossTransfer &&
+      this.at(crossTransfer.partition).incomingTransfer(
+        partition,
+        crossTransfer.start,
+        id,
+        view.hold ? NO_PARTS : parts,
+      );
     return {
       ...view,
       debitHandle: handleOf(view.debitHandle, view.debitAccount),
       creditHandle: handleOf(view.creditHandle, view.creditAccount),
       reversedBy: arrivedTransfer?.reversedBy ?? reversedBy,
+      ...(arrivedTransfer?.reversed !== undefined && { reversed: arrivedTransfer.reversed }),
     };
   }
 }

@@ -33,6 +33,7 @@ import {
   withDigest,
   withoutInheritedLabels,
 } from './transaction-routes';
+import { NO_PARTS } from '../ledger/transfer-parts';
 
 export interface Route {
   readonly partition: number;
@@ -256,7 +257,7 @@ export class LedgerRoutes {
    */
   private routeRetry(commands: readonly AnyTransfer[], id: TransferId, defersConditions: boolean): readonly Routed[] {
     for (const command of commands) this.routedPartitions.delete(mapKeyOf(command.id));
-    const stored = defersConditions ? this.reader.transactionById(id) : undefined;
+    const stored = defersConditions ? this.reader.transactionById(id, NO_PARTS) : undefined;
     // A proposal is not always recognized as the retry of a local or refused transaction.
     const takesUsualRoute =
       stored && (stored.result !== ResultCode.OK || stored.members.every(({ transfer }) => !transfer.crossTransfer));

@@ -22,6 +22,7 @@ import { touchRoutingData } from './reads/routed-data';
 import { type PartitionSet } from './partition-set';
 import { outcomesOfDirectPart, withGlobalHandles } from './global-outcomes';
 import { type DirectPart, DirectRoutes } from './direct-routes';
+import { NO_PARTS } from '../ledger/transfer-parts';
 
 /** The commands of one round that go to the same partition. */
 interface Part {
@@ -391,7 +392,7 @@ export class LedgerWrite {
     // The leader may have applied transfers that this node has not applied yet.
     await partitions.reach(this.positions, this.remainingMs());
     const stored = await partitions.lookUp(this.remainingMs(), () =>
-      transfers.map(({ id }) => partitions.reader(partition).transferById(id)),
+      transfers.map(({ id }) => partitions.reader(partition).transferById(id, NO_PARTS)),
     );
     const start = stored[0]?.group === undefined ? stored[0]?.crossTransfer?.start : undefined;
     const read =

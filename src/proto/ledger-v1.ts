@@ -979,11 +979,13 @@ export interface GetTotalsResponseOut {
 export interface GetTransactionRequest<N = string> {
   id: string;
   consistency: Consistency<N> | null;
+  page_size: number;
 }
 
 export interface GetTransactionRequestOut {
   id?: string;
   consistency?: ConsistencyOut | null;
+  page_size?: number;
 }
 
 export interface GetTransactionResponse<N = string> {
@@ -1011,11 +1013,15 @@ export interface GetTransactionResponseOut {
 export interface GetTransferRequest<N = string> {
   id: string;
   consistency: Consistency<N> | null;
+  page_size: number;
+  page_token: string;
 }
 
 export interface GetTransferRequestOut {
   id?: string;
   consistency?: ConsistencyOut | null;
+  page_size?: number;
+  page_token?: string;
 }
 
 export interface GetTransferResponse<N = string> {
@@ -2451,6 +2457,7 @@ export interface TransferView<N = string> {
   reversed_by: string[];
   subject: string;
   labels: Label[];
+  next_page_token: string;
 }
 
 export interface TransferViewOut {
@@ -2478,6 +2485,7 @@ export interface TransferViewOut {
   reversed_by?: string[];
   subject?: string;
   labels?: LabelOut[];
+  next_page_token?: string;
 }
 
 export interface TypeTotal {

@@ -189,3 +189,14 @@ test('decoded records show labels, label changes and refused sends', async () =>
     { command: 'split', fields: { id: 'refused', amount: '5' }, outcome: { result: 'insufficient_funds' } },
   ]);
 });
+
+test('the changes of a hold are read in pages, starting from its transaction', async () => {
+  await client.transaction({ id: 'order', transfers: [{ ...pay, id: 'h', amount: '6', kind: 'pending' }] });
+  for (const id of ['p1', 'p2', 'p3'])
+    await client.transfer({ id, kind: 'post', pendingId: 'h', amount: '1', keepRest: true });
+  const [first] = (await client.getTransaction('order', { pageSize: 2 })).transfers;
+  expect(first).toMatchObject({ posted: '3.00', hold: { changedBy: ['p2', 'p3'] } });
+  const last = await client.getTransfer('h', { pageSize: 2, pageToken: first!.nextPageToken! });
+  expect([last.hold?.changedBy, last.nextPageToken]).toEqual([['p1'], undefined]);
+  await expect(client.getTransfer('h', { pageSize: 1001 })).rejects.toMatchObject({ reason: 'PAGE_TOO_LARGE' });
+});

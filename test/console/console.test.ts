@@ -214,6 +214,13 @@ function repeatedActions(): void {
     await heading('5.00 EUR Partly refunded');
     expect(await posted('sellers:a:payable')).toBe('10.00');
   });
+
+  test('the totals of a transfer include the refunds of every page', async () => {
+    await client.transfer({ id: 'paged', debitAccount: 'bank:eur', creditAccount: 'sellers:a:payable', amount: '12' });
+    for (let i = 0; i < 12; i++) await client.transfer({ reverses: 'paged', amount: '1' });
+    await visit('transfers/paged');
+    await heading('12.00 EUR Refunded');
+  });
 }
 
 function administration(): void {

@@ -11,6 +11,7 @@ import { labelList } from '../../service/ledger/label-items';
 import { readAt } from '../../service/ledger/reads';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { balanceToWire, decodeConsistency, itemResult, transferToWire, transferResult } from './ledger-codec';
+import { requestedPage } from '../../service/ledger/part-pages';
 
 export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   const { ledger } = api.node;
@@ -22,7 +23,7 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
     ReverseTransaction: async (request, context) => flowToWire(await followUp(services, 'reverse', request, context)),
     async GetTransaction(request, { access, budget }) {
       const { value, position } = await readAt(ledger, decodeConsistency(request.consistency), budget, (reader) =>
-        readableTransaction(reader, access, request.id),
+        readableTransaction(reader, access, request.id, requestedPage(request.page_size, '', api.limits)),
       );
       const { id, offset, timestamp, totals = null } = value;
       const transfers = value.transfers.map((leg) => ({

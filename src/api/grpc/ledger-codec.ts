@@ -24,6 +24,7 @@ import { atLeast, type AccountState } from '../../service/ledger/reads';
 import { decidingMember, type TransactionSpan } from '../../service/ledger/transfer-batch';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { labelList } from '../../service/ledger/label-items';
+import { type PagedTransfer } from '../../service/ledger/part-pages';
 
 export function decodeConsistency(message: ConsistencyMessage | null): Consistency {
   const level = message?.level ?? ConsistencyLevel.LINEARIZABLE;
@@ -135,7 +136,7 @@ export const HOLD_STATUSES: Record<HoldView['status'], number> = {
   expired: HoldStatus.EXPIRED,
 };
 
-export function transferToWire(view: TransferView): TransferMessage<Int64> {
+export function transferToWire(view: PagedTransfer): TransferMessage<Int64> {
   const { kind, ledger, hold, refersTo = '' } = view;
   return {
     id: view.id,
@@ -159,6 +160,7 @@ export function transferToWire(view: TransferView): TransferMessage<Int64> {
     group: view.group ?? '',
     hold: hold === undefined ? null : holdToWire(hold, ledger),
     reversed_by: [...view.reversedBy],
+    next_page_token: view.nextPageToken ?? '',
     subject: view.subject,
     labels: labelList(view.labels),
   };

@@ -8,7 +8,7 @@ import { accountPage, checkPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
-import { checkedId, findReadableAccount, readableAccount, readTransfer } from '../../service/ledger/readable';
+import { checkedId, findReadableAccount, readableAccount } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
@@ -37,6 +37,7 @@ import { submitBatches } from './submit-batches';
 import { watchBalancesStream } from './watch-balances';
 import { labelFilterOf } from '../../service/ledger/label-items';
 import { flowCalls } from './flow-calls';
+import { requestedPage, transferWithParts } from '../../service/ledger/part-pages';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
@@ -180,7 +181,13 @@ function transferReadHandlers(api: GrpcApi): UnaryHandlers {
   return {
     async GetTransfer(request, context) {
       const id = checkedId(request.id, 'id');
-      const { value, position } = await readTransfer(ledger, id, decodeConsistency(request.consistency), context);
+      const page = requestedPage(request.page_size, request.page_token, api.limits);
+      const { value, position } = await readAt(
+        ledger,
+        decodeConsistency(request.consistency),
+        context.budget,
+        (reader) => transferWithParts(reader, context.access, id, page),
+      );
       return { transfer: transferToWire(value), position };
     },
 

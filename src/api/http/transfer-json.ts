@@ -16,6 +16,7 @@ import * as field from './fields';
 import { type BodyOptions, type RequestBody, requestBody } from './request-body';
 import { Decimal, Integer, Metadata, Microseconds, Text, UserData, view } from './schemas';
 import { conditionsField, labelPairs, labelsField, LabelsJson, parseConditions } from './label-json';
+import { type PagedTransfer } from '../../service/ledger/part-pages';
 
 const KINDS = {
   plain: TransferKind.PLAIN,
@@ -203,8 +204,12 @@ const HOLD_VIEW = view<HoldView & { readonly scale: number }>()({
   ],
 });
 
+export const PARTS_PAGE_SIZE = Integer.max(1000)
+  .optional()
+  .describe('Maximum number of ids in `reversed_by` or `hold.changed_by`. The first page has the newest ids.');
+
 /** A transfer as a lookup or a list returns it. */
-export const STORED_TRANSFER_VIEW = view<TransferView>()({
+export const STORED_TRANSFER_VIEW = view<PagedTransfer>()({
   request_id: [Text, (transfer) => transfer.id],
   from: [Text, (transfer) => transfer.debitAccount],
   amount: [Decimal, (transfer) => transfer.amount],
@@ -227,6 +232,12 @@ export const STORED_TRANSFER_VIEW = view<TransferView>()({
   pending_id: [TextOrNull, ({ kind, refersTo = null }) => (kind === 'reversal' ? null : refersTo)],
   reverses: [TextOrNull, ({ kind, refersTo = null }) => (kind === 'reversal' ? refersTo : null)],
   reversed_by: [z.array(Text).describe('Its reversals, in the order of the log.'), (transfer) => transfer.reversedBy],
+  next_page_token: [
+    Text.optional().describe(
+      'Present if `reversed_by` or `hold.changed_by` omits older ids. Get the transfer with this `page_token`.',
+    ),
+    (transfer) => transfer.nextPageToken,
+  ],
   transaction: [TextOrNull.describe('The transaction that it belongs to.'), (transfer) => transfer.group ?? null],
   subject: [TextOrNull.describe('The caller that submitted it.'), ({ subject }) => (subject === '' ? null : subject)],
   hold: [

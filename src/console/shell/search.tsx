@@ -22,7 +22,7 @@ interface Match {
 async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 'transfers'>> {
   const [account, transfer] = await Promise.all([
     getIfExists<Account>(apiPath(['accounts', text])),
-    getIfExists<Transfer>(apiPath(['transfers', text])),
+    getIfExists<Transfer>(apiPath(['transfers', text], { page_size: 1 })),
   ]);
   return { accounts: account ? [account] : [], transfers: transfer ? [transfer] : [] };
 }
@@ -34,7 +34,7 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
 async function lookUpTransaction(id: string): Promise<Match[]> {
   // A browser would resolve an id that consists only of dots as a relative path.
   if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];
-  const lookupResult = await getIfExists<{ result: string }>(apiPath(['transactions', id]));
+  const lookupResult = await getIfExists<{ result: string }>(apiPath(['transactions', id], { page_size: 1 }));
   if (!lookupResult) return [];
   return [
     {

@@ -51,9 +51,33 @@ async function transactionIds(ids: readonly string[]): Promise<Map<string, strin
   );
 }
 
+/** The first page is small, because a transaction returns one for each of its transfers. */
+const FIRST_PAGE = { page_size: 10 };
+const LATER_PAGE_SIZE = 1000;
+
+/** Adds the older changes or reversals of a transfer. The totals of a payment need all of them. */
+async function withAllPages({ next_page_token: firstToken, ...transfer }: Transfer): Promise<Transfer> {
+  const pages = [transfer];
+  for (let token = firstToken; token !== undefined;) {
+    const page = await get<Transfer>(
+      apiPath(['transfers', transfer.request_id], { page_size: LATER_PAGE_SIZE, page_token: token }),
+    );
+    pages.unshift(page);
+    token = page.next_page_token;
+  }
+  return {
+    ...transfer,
+    reversed_by: pages.flatMap((page) => page.reversed_by),
+    hold: transfer.hold && { ...transfer.hold, changed_by: pages.flatMap(({ hold }) => hold?.changed_by ?? []) },
+  };
+}
+
 async function lookUpTransfers(ids: readonly string[]): Promise<Transfer[]> {
   const [found, transactions] = await Promise.all([
-    inParallel(distinct(ids), (id) => getIfExists<Transfer>(apiPath(['transfers', id]))),
+    inParallel(distinct(ids), async (id) => {
+      const transfer = await getIfExists<Transfer>(apiPath(['transfers', id], FIRST_PAGE));
+      return transfer && withAllPages(transfer);
+    }),
     transactionIds(distinct(ids)),
   ]);
   return found
@@ -77,7 +101,10 @@ async function loadFromHistory(id: string): Promise<Transfer> {
 }
 
 async function loadSummary(id: string, isTransaction: boolean): Promise<PaymentSummary> {
-  if (isTransaction) return { ...(await get<PaymentSummary>(apiPath(['transactions', id]))), isTransaction };
+  if (isTransaction) {
+    const summary = await get<PaymentSummary>(apiPath(['transactions', id], FIRST_PAGE));
+    return { ...summary, transfers: await inParallel(summary.transfers, withAllPages), isTransaction };
+  }
   const transfer = (await lookUpTransfers([id]))[0] ?? (await loadFromHistory(id));
   return { ...transfer, id, isTransaction, transfers: [transfer] };
 }

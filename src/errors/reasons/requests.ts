@@ -45,7 +45,11 @@ export const REQUEST_REASONS = {
     'The consistency token was not issued by this cluster.',
     'Pass the consistency token of an earlier response unchanged.',
   ],
-  PAGE_TOO_LARGE: ['INVALID_ARGUMENT', 'The page size exceeds 1,000 items.', 'Request a smaller page.'],
+  PAGE_TOO_LARGE: [
+    'INVALID_ARGUMENT',
+    'A page exceeds 1,000 items, or a lookup 100,000 ids.',
+    'Request a smaller page.',
+  ],
   PAGE_TOKEN_INVALID: [
     'INVALID_ARGUMENT',
     'The page token belongs to a different query.',

@@ -85,9 +85,10 @@ export class QueryReader implements LedgerReader {
    */
   accountsFrom: LedgerReader['accountsFrom'] = (handle, limit, code) =>
     this.source.answer('accountsFrom', [handle, limit, code ?? null]);
-  transferById: LedgerReader['transferById'] = (id) => this.source.answer('transferById', [formatId(id)], NOT_FOUND);
-  transactionById: LedgerReader['transactionById'] = (id) =>
-    this.source.answer('transactionById', [formatId(id)], NOT_FOUND);
+  transferById: LedgerReader['transferById'] = (id, parts) =>
+    this.source.answer('transferById', [formatId(id), parts], NOT_FOUND);
+  transactionById: LedgerReader['transactionById'] = (id, parts) =>
+    this.source.answer('transactionById', [formatId(id), parts], NOT_FOUND);
   incomingTransfer: LedgerReader['incomingTransfer'] = (...args) =>
     this.source.answer('incomingTransfer', args, NOT_FOUND);
   hold: LedgerReader['hold'] = (number) => this.source.answer('hold', [number], NOT_FOUND);

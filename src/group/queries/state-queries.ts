@@ -7,6 +7,7 @@ import { type StoredChart } from '../../ledger/accounting/accounting-table';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type InFlightCopy } from '../../ledger/in-flight-copy';
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
+import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
 
 const QUERIES = {
   account: (reader, name: string) => reader.account(name),
@@ -14,9 +15,11 @@ const QUERIES = {
   accountsFrom: (reader, handle: number, limit: number, code: string | null) =>
     reader.accountsFrom(handle, limit, code ?? undefined),
   balance: (reader, handle: number) => reader.balance(handle),
-  transferById: (reader, id: string) => reader.transferById(idOf(id)),
-  transactionById: (reader, id: string) => reader.transactionById(idOf(id)),
-  incomingTransfer: (reader, from: number, start: number, id: string) => reader.incomingTransfer(from, start, id),
+  transferById: (reader, id: string, parts?: PartsPage | null) => reader.transferById(idOf(id), parts ?? undefined),
+  transactionById: (reader, id: string, parts?: PartsPage | OldestPosts | null) =>
+    reader.transactionById(idOf(id), parts ?? undefined),
+  incomingTransfer: (reader, from: number, start: number, id: string, parts?: PartsPage | null) =>
+    reader.incomingTransfer(from, start, id, parts ?? undefined),
   hold: (reader, number: number) => reader.hold(number),
   isUsed: (reader, id: string, isTransaction: boolean) => reader.inFlight.isUsed(idOf(id), isTransaction),
   hasRefused: (reader, id: string, digest: string) => reader.inFlight.hasRefused(idOf(id), Buffer.from(digest, 'hex')),

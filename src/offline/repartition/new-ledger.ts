@@ -11,6 +11,7 @@ import { type Outcome } from '../../partitions/ledger';
 import { dryRunCommands } from '../../partitions/ledger-dry-run';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { type NewPartition } from './new-partition';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MAX_BUFFERED_BYTES = 512 << 10;
@@ -95,7 +96,7 @@ export class NewLedger {
     const partition = this.partitionOf(payer);
     const id = normaliseId(transferId);
     invariant(id !== undefined, 'The id of a stored transfer is valid.');
-    while (partition.reader.transferById(id)?.hold?.status === 'pending') {
+    while (partition.reader.transferById(id, NO_PARTS)?.hold?.status === 'pending') {
       const start = partition.nextOffset;
       this.writeNow(partition, { kind: 'expire_hold' }, Math.max(this.time, partition.reader.nextExpiry() ?? 0));
       const crossTransfer = partition.reader.crossTransfer(start);
@@ -116,7 +117,7 @@ export class NewLedger {
     this.writeNow(this.at(number), { kind: 'label_transfer', id, change, offset: transfer.offset }, this.time, subject);
     if (!transfer.crossTransfer) return;
     const { partition, start } = transfer.crossTransfer;
-    const incomingView = this.at(partition).reader.incomingTransfer(number, start, transfer.id);
+    const incomingView = this.at(partition).reader.incomingTransfer(number, start, transfer.id, NO_PARTS);
     if (!incomingView) return;
     const origin = { partition: number, start };
     this.writeNow(

@@ -17,6 +17,7 @@ import {
 import { globalHandle, localHandle, partitionOfHandle } from '../account-placement';
 import { PartitionedReader } from '../ledger-reader';
 import { decodeTransferCommand } from '../../ledger/commands/command-codec';
+import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
 
 /** The amounts to add to the totals of a transfer's two accounts in one partition. */
 interface Correction {
@@ -36,12 +37,12 @@ export class CommittedView extends PartitionedReader {
   mustWait = false;
   private changedHolds: ReadonlyMap<number, readonly Correction[]> | undefined;
 
-  override transferById(id: TransferId): TransferView | undefined {
-    return super.transferById(id) ?? this.noteIfInFlight(id, false);
+  override transferById(id: TransferId, parts?: PartsPage): TransferView | undefined {
+    return super.transferById(id, parts) ?? this.noteIfInFlight(id, false);
   }
 
-  override transactionById(id: TransferId): TransactionView | undefined {
-    return super.transactionById(id) ?? this.noteIfInFlight(id, true);
+  override transactionById(id: TransferId, parts?: PartsPage | OldestPosts): TransactionView | undefined {
+    return super.transactionById(id, parts) ?? this.noteIfInFlight(id, true);
   }
 
   override account(name: string): AccountView | undefined {

@@ -207,7 +207,7 @@ function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerRea
 
 function wasChanged({ transferId }: HoldView, reader: LedgerReader): boolean {
   const id = normaliseId(transferId);
-  return id !== undefined && reader.transferById(id)?.hold?.changedBy !== undefined;
+  return id !== undefined && reader.transferById(id, { limit: 1 })?.hold?.changedBy !== undefined;
 }
 
 const NO_OPTIONAL_COLUMNS: readonly ExpectedValue[] = [null, null, null, null, null, null, null];

@@ -16,6 +16,7 @@ import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObjec
 import { type Grants } from './permissions';
 import { type Condition } from '../../ledger/commands/conditions';
 import { type SplitCommand } from '../../ledger/splits/split';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** The ledger state in which accounts are looked up. */
 export interface LedgerState {
@@ -82,7 +83,7 @@ export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader
   const touch = (ref: AccountRef | undefined): unknown =>
     ref && ('name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle));
   const touchStoredTransfer = (id: TransferId): void => {
-    const view = reader.transferById(id);
+    const view = reader.transferById(id, NO_PARTS);
     if (view) for (const handle of [view.debitHandle, view.creditHandle]) touch({ handle });
   };
   for (const { account } of lookedUp) touch(account);
@@ -244,7 +245,7 @@ class WriteAuthorizer {
    */
   private authorizeLabelTransfer({ id }: LabelTransferCommand): void {
     if (this.grants.allowsAll('transfer')) return;
-    const view = this.reader.transferById(id);
+    const view = this.reader.transferById(id, NO_PARTS);
     const payer = view && this.reader.accountByHandle(view.debitHandle);
     const payee = view && this.reader.accountByHandle(view.creditHandle);
     if (payer && payee && this.allows('debit', payer) && this.allows('credit', payee)) return;
@@ -287,7 +288,7 @@ class WriteAuthorizer {
    * refusal.
    */
   private authorizeStoredTransfer({ action, to, debit, credit }: ReferringCommand): Parties {
-    const view = this.reader.transferById(to);
+    const view = this.reader.transferById(to, NO_PARTS);
     const payer = view && this.reader.accountByHandle(view.debitHandle);
     const payee = view && this.reader.accountByHandle(view.creditHandle);
     if (!payer || !payee) {

@@ -30,6 +30,7 @@ import { knownState } from '../ledger/submit-items';
 import { type TransferItem } from '../ledger/transfer-item';
 import { currentLegs, firstUnmetCondition, legOfStoredTransfer } from './legs-from-reads';
 import { type FlowResult, type FlowServices, refusedFlow, runSplit, runTransaction, splitRecords } from './run-flow';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** Limits of the random delay before another attempt. The delay keeps concurrent requests from colliding again. */
 const MIN_PAUSE_LIMIT_MS = 10;
@@ -102,12 +103,14 @@ async function wasOutOfDate(plan: Plan, { outcome }: FlowResult, isIdUsed: () =>
 }
 
 async function isUsedNow(ledger: Ledger, id: TransferId, { budget }: CallContext): Promise<boolean> {
-  const read = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => reader.transactionById(id));
+  const read = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) =>
+    reader.transactionById(id, NO_PARTS),
+  );
   return read.value !== undefined;
 }
 
 function planOf(request: SplitRequest, reader: LedgerReader): Plan {
-  const earlier = reader.transactionById(request.id);
+  const earlier = reader.transactionById(request.id, NO_PARTS);
   if (earlier === undefined) {
     const legs = currentLegs(request, reader);
     const conditions = typeof legs === 'number' ? conditionsWithoutLegs(request.conditions, legs) : [];

@@ -14,6 +14,8 @@ import { runAcrossPartitions, runInAnyPartitions } from './cross-partition-split
 import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
+import { NO_PARTS } from '../../ledger/transfer-parts';
+import { readAt } from '../ledger/reads';
 
 type Action = FollowUp['action'];
 
@@ -39,12 +41,23 @@ export async function followUp(
   // A reversal must see every post of the transaction's holds, so this node catches up before a reversal. A post or
   // void needs only the list of holds, and that list never changes once the transaction is known.
   const { access, budget } = context;
-  if (action === 'reverse' || !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction))))
+  if (
+    action === 'reverse' ||
+    !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction, NO_PARTS)))
+  )
     await knownState(ledger, budget).catchUp();
-  const found = await ledger.lookUp(budget.workMs, (reader) => {
+  const candidates = await ledger.lookUp(budget.workMs, (reader) => {
     ledger.prefetch(() => touchAccountsOf(reader, transaction));
-    return targetsOf(reader, action, usableTransaction(reader, access, action, transaction));
+    const usable = usableTransaction(reader, access, action, transaction);
+    const needsPosts = action === 'reverse' && usable.members.some(({ transfer }) => transfer.hold);
+    const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : usable;
+    if (listed === undefined) throw transactionNotFound();
+    return targetsOf(reader, action, listed);
   });
+  const found =
+    candidates.length > MAX_TARGETS
+      ? await targetsOfRetry(services, action, sharedFields.id, candidates, context)
+      : candidates;
   const [first] = found;
   if (first === undefined) {
     const result =
@@ -67,7 +80,7 @@ export async function followUp(
 }
 
 function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
-  for (const { transfer } of reader.transactionById(transaction)?.members ?? [])
+  for (const { transfer } of reader.transactionById(transaction, NO_PARTS)?.members ?? [])
     for (const handle of [transfer.debitHandle, transfer.creditHandle]) reader.accountByHandle(handle);
 }
 
@@ -77,7 +90,7 @@ function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
  */
 function usableTransaction(reader: LedgerReader, access: Access, action: Action, id: TransferId): TransactionView {
   const { grants } = access;
-  const found = reader.transactionById(id);
+  const found = reader.transactionById(id, NO_PARTS);
   if (grants.allowsAll('transfer') && found !== undefined) return found;
   const transfers = found?.members.map(({ transfer }) => transfer) ?? [];
   const allows = (side: 'debit' | 'credit', handle: number): boolean => {
@@ -101,14 +114,36 @@ function usableTransaction(reader: LedgerReader, access: Access, action: Action,
 
 function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): TargetTransfer[] {
   const found = members.flatMap(({ index: leg, transfer }) => {
-    const transfers = action === 'reverse' ? paymentsOf(reader, transfer) : transfer.hold ? [transfer] : [];
+    const transfers = action === 'reverse' ? [...paymentsOf(reader, transfer)] : transfer.hold ? [transfer] : [];
     return transfers.map((target) => ({ leg, transfer: target }));
   });
-  if (found.length > MAX_TARGETS) {
-    const message = `The transaction has ${found.length} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;
+  return inOrderOfPosting(found);
+}
+
+/**
+ * Refuses a request with too many targets, unless its id is already used. Such a request moves no money, and must get
+ * the answer to the first attempt, whose targets were the oldest ones.
+ */
+async function targetsOfRetry(
+  { ledger }: FlowServices,
+  action: Action,
+  id: TransferId,
+  candidates: readonly TargetTransfer[],
+  { budget }: CallContext,
+): Promise<TargetTransfer[]> {
+  // A linearizable read waits for a first attempt that is still in flight.
+  const { value: earlier } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) =>
+    reader.transactionById(id, NO_PARTS),
+  );
+  if (earlier === undefined) {
+    const message = `The transaction has more than ${MAX_TARGETS} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;
     throw invalid('transaction', 'BATCH_TOO_LARGE', message);
   }
-  return inOrderOfPosting(found);
+  // The clocks of partitions differ, so a target of the first attempt may be sorted after a later post.
+  const usedIds = new Set(earlier.members.map(({ transfer }) => transfer.refersTo));
+  const used = candidates.filter(({ transfer }) => usedIds.has(transfer.id));
+  const kept = new Set([...new Set([...used, ...candidates])].slice(0, MAX_TARGETS));
+  return candidates.filter((candidate) => kept.has(candidate));
 }
 
 /**

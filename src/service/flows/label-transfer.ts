@@ -13,13 +13,18 @@ import { readableTransfer } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
 import { type FlowServices, isOk } from './run-flow';
 import { fieldError } from './split-request';
+import { NO_PARTS } from '../../ledger/transfer-parts';
+import { type PagedTransfer, transferWithParts } from '../ledger/part-pages';
+
+/** The response lists one page of parts, so that the cost of the change does not grow with their number. */
+const RESPONSE_PAGE = { limit: 1000 };
 
 /** Changes a transfer's labels, and resolves to the updated transfer. */
 export async function labelTransfer(
   { ledger, transfers }: FlowServices,
   request: LabelTransferRequest,
   context: CallContext,
-): Promise<Read<TransferView>> {
+): Promise<Read<PagedTransfer>> {
   const { access, budget } = context;
   const id = normaliseId(request.id);
   if (id === undefined) throw fieldError('id_invalid', 'id');
@@ -27,14 +32,16 @@ export async function labelTransfer(
   if (change === undefined)
     throw fieldError('labels_invalid', 'labels', 'Give at least one label to set or to delete.');
   const findTransfer = (reader: LedgerReader): TransferView =>
-    readableTransfer(reader, access, reader.transferById(id));
+    readableTransfer(reader, access, reader.transferById(id, NO_PARTS));
   const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findTransfer);
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
   const payeeCommands = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
   const { outcomes, position } = await transfers.submit([command, ...payeeCommands], 'labels', context);
   const refusedOutcome = outcomes.find((outcome) => !isOk(outcome));
   if (refusedOutcome !== undefined) throw errorForResult(infoOf(refusedOutcome), 'labels');
-  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, findTransfer);
+  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, (reader) =>
+    transferWithParts(reader, access, id, RESPONSE_PAGE),
+  );
 }
 
 /**
@@ -49,7 +56,9 @@ function payeeLabelCommands(
   const { crossTransfer, debitAccount, id, result } = transfer;
   if (crossTransfer === undefined || result !== ResultCode.OK) return [];
   const origin = { partition: ledger.partitionOf(debitAccount), start: crossTransfer.start };
-  const arrivedTransfer = ledger.readerOf(crossTransfer.partition).incomingTransfer(origin.partition, origin.start, id);
+  const arrivedTransfer = ledger
+    .readerOf(crossTransfer.partition)
+    .incomingTransfer(origin.partition, origin.start, id, NO_PARTS);
   if (arrivedTransfer === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
   return [{ ...command, offset: arrivedTransfer.offset, origin }];
 }

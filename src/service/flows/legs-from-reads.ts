@@ -15,6 +15,7 @@ import {
   targetLegSelector,
 } from '../../ledger/splits/split';
 import { reversedAmountOf } from './transaction-state';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 const REFUSAL_BY_HOLD_STATUS = {
   pending: ResultCode.OK,
@@ -52,7 +53,7 @@ function legsOfFollowUp(
   amount: string | undefined,
   reader: LedgerReader,
 ): readonly Leg[] | ResultCode {
-  const targets = order.targets.map(({ id }) => reader.transferById(id));
+  const targets = order.targets.map(({ id }) => reader.transferById(id, NO_PARTS));
   if (!targets.every((target) => target !== undefined))
     return order.action === 'reverse' ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
   const remainders = targets.map((target) => remainderOf(order, target, reader));

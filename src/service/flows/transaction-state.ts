@@ -8,6 +8,8 @@ import { type Access } from '../../security/access';
 import { type ApiError, notFound } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { fieldError } from './split-request';
+import { NO_PARTS, type PartsPage } from '../../ledger/transfer-parts';
+import { type PagedTransfer, refuseTooManyParts, withPage } from '../ledger/part-pages';
 
 /** The total amounts of a transaction, as decimals at the ledger's scale. */
 export interface Totals {
@@ -19,7 +21,7 @@ export interface Totals {
 }
 
 export interface TransactionState extends Omit<TransactionView, 'members' | 'size'> {
-  readonly transfers: readonly { readonly transfer: TransferView; readonly totals: Totals | undefined }[];
+  readonly transfers: readonly { readonly transfer: PagedTransfer; readonly totals: Totals | undefined }[];
   /** The total amounts. Undefined unless all transfers that moved or hold money are in the same ledger. */
   readonly totals: Totals | undefined;
 }
@@ -27,19 +29,28 @@ export interface TransactionState extends Omit<TransactionView, 'members' | 'siz
 /**
  * Looks up a transaction and returns only the transfers that the caller may read. If the caller may read none of them,
  * throws NOT_FOUND, just as for an unknown id.
+ * @param page the parts to list for each transfer; all by default. The totals always cover all parts.
  */
-export function readableTransaction(reader: LedgerReader, access: Access, text: string): TransactionState {
+export function readableTransaction(
+  reader: LedgerReader,
+  access: Access,
+  text: string,
+  page?: PartsPage,
+): TransactionState {
   const id = normaliseId(text);
   if (id === undefined) throw fieldError('id_invalid', 'id');
   const mayReadAll = access.grants.allowsAll('read');
-  const storedTransaction = reader.transactionById(id);
-  const visibleMembers =
-    storedTransaction?.members
-      .map(({ transfer }) => transfer)
-      .filter((transfer) => mayReadTransfer(reader, access, transfer)) ?? [];
-  if (storedTransaction === undefined || (visibleMembers.length === 0 && !mayReadAll)) throw transactionNotFound();
+  const readableMembers = (found: TransactionView | undefined): TransferView[] =>
+    found?.members.map(({ transfer }) => transfer).filter((transfer) => mayReadTransfer(reader, access, transfer)) ??
+    [];
+  const storedTransaction = reader.transactionById(id, NO_PARTS);
+  if (storedTransaction === undefined || (!mayReadAll && readableMembers(storedTransaction).length === 0))
+    throw transactionNotFound();
   const { result, labels, offset, timestamp } = storedTransaction;
-  const transfers = visibleMembers.map((transfer) => ({ transfer, totals: totalsOf(reader, [transfer]) }));
+  const visibleMembers = readableMembers(reader.transactionById(id));
+  refuseTooManyParts(visibleMembers.map((transfer) => withPage(transfer, page)));
+  const amounts = visibleMembers.map((transfer) => amountsOf(reader, transfer));
+  const transfers = amounts.map((one) => ({ transfer: withPage(one.transfer, page), totals: totalsOf([one]) }));
   return {
     id: storedTransaction.id,
     result,
@@ -47,7 +58,7 @@ export function readableTransaction(reader: LedgerReader, access: Access, text: 
     offset,
     timestamp,
     transfers,
-    totals: totalsOf(reader, visibleMembers),
+    totals: totalsOf(amounts),
   };
 }
 
@@ -62,33 +73,52 @@ export function transactionNotFound(): ApiError {
  * Returns the transfers that actually moved the money of `transfer`. For a hold, these are its posts. Otherwise it is
  * just `transfer` itself.
  */
-export function paymentsOf(reader: LedgerReader, transfer: TransferView): TransferView[] {
+export function* paymentsOf(reader: LedgerReader, transfer: TransferView): Generator<TransferView> {
   const { hold } = transfer;
+  if (transfer.moved > 0n) yield transfer;
   const ids = [...(hold?.changedBy ?? []), ...(hold?.resolvedBy === undefined ? [] : [hold.resolvedBy])];
-  return [transfer, ...transfersWithIds(reader, ids)].filter(({ moved }) => moved > 0n);
+  // The views are built one at a time, because those of a long history would fill the heap.
+  for (const id of ids) yield* transfersWithIds(reader, [id]).filter(({ moved }) => moved > 0n);
 }
 
 export function reversedAmountOf(reader: LedgerReader, payment: TransferView): bigint {
-  return sumOf(transfersWithIds(reader, payment.reversedBy).map(({ moved }) => moved));
+  // A replica of an older release reports no total, but lists all reversals.
+  return payment.reversed ?? sumOf(transfersWithIds(reader, payment.reversedBy).map(({ moved }) => moved));
 }
 
 function transfersWithIds(reader: LedgerReader, ids: readonly string[]): TransferView[] {
   return ids.flatMap((text) => {
     const id = normaliseId(text);
-    return (id && reader.transferById(id)) ?? [];
+    return (id && reader.transferById(id, NO_PARTS)) ?? [];
   });
 }
 
-function totalsOf(reader: LedgerReader, transfers: readonly TransferView[]): Totals | undefined {
+/** What a transfer has moved and what was reversed of that, in minor units. */
+interface Amounts {
+  readonly transfer: TransferView;
+  readonly posted: bigint;
+  readonly reversed: bigint;
+}
+
+function amountsOf(reader: LedgerReader, transfer: TransferView): Amounts {
+  let [posted, reversed] = [0n, 0n];
+  for (const payment of paymentsOf(reader, transfer)) {
+    posted += payment.moved;
+    reversed += reversedAmountOf(reader, payment);
+  }
+  return { transfer, posted, reversed };
+}
+
+function totalsOf(members: readonly Amounts[]): Totals | undefined {
+  const transfers = members.map(({ transfer }) => transfer);
   const ledger = transfers[0]?.ledger;
   const isComparable = (transfer: TransferView): boolean =>
     transfer.result === ResultCode.OK && transfer.ledger?.code === ledger?.code;
   if (ledger === undefined || !transfers.every(isComparable)) return undefined;
-  const payments = transfers.flatMap((transfer) => paymentsOf(reader, transfer));
   const format = (amounts: readonly bigint[]): string => formatMinor(sumOf(amounts), ledger.scale);
   return {
     held: format(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : 0n))),
-    posted: format(payments.map(({ moved }) => moved)),
-    reversed: format(payments.map((payment) => reversedAmountOf(reader, payment))),
+    posted: format(members.map(({ posted }) => posted)),
+    reversed: format(members.map(({ reversed }) => reversed)),
   };
 }

@@ -21,6 +21,7 @@ import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { ItemError } from './item-error';
 import { type Ledger } from '../../partitions/ledger';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 type Outcome = OutcomeRow | ItemError;
 
@@ -150,7 +151,7 @@ function fallbackOnNodeError<T>(value: T): (error: unknown) => T {
 function isCallersTransfer(reader: LedgerReader, access: Access, id: TransferId): boolean | undefined {
   const { grants } = access;
   try {
-    const view = reader.transferById(id);
+    const view = reader.transferById(id, NO_PARTS);
     if (!view) return undefined;
     return [view.debitHandle, view.creditHandle].some((handle) => {
       const account = reader.accountByHandle(handle);

@@ -10,6 +10,7 @@ import { accountObject, objectInAnyLedger } from '../../security/permissions/obj
 import { type CallContext } from '../call-context';
 import { errorForResult, notFound, refusalInfo } from '../errors';
 import { type AccountState, type Read, readAt, stateOf } from './reads';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /**
  * Looks up an account that the caller may read. Throws INVALID_ARGUMENT for an invalid name, PERMISSION_DENIED, and
@@ -100,12 +101,14 @@ export function checkedId(text: string, field: string): TransferId {
   return id;
 }
 
-/** Reads the transfer with this id, if the caller may read it. */
+/** Reads the transfer with this id without its parts, if the caller may read it. */
 export function readTransfer(
   port: ReadPort,
   id: TransferId,
   consistency: Consistency,
   { access, budget }: CallContext,
 ): Promise<Read<TransferView>> {
-  return readAt(port, consistency, budget, (reader) => readableTransfer(reader, access, reader.transferById(id)));
+  return readAt(port, consistency, budget, (reader) =>
+    readableTransfer(reader, access, reader.transferById(id, NO_PARTS)),
+  );
 }

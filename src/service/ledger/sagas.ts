@@ -11,6 +11,7 @@ import { invalid } from '../errors';
 import { type Read, readAt } from './reads';
 import { type Ledger } from '../../partitions/ledger';
 import { type Saga } from '../../proto/ledger-v1';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** Maximum number of entries listed for each side, payer and payee. */
 const MAX_SAGAS = 1_000;
@@ -82,13 +83,13 @@ function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga
   const id = formatId(transferId);
   const payers = readers.flatMap((reader, partition) => {
     const open = sagasInProgress(reader, partition).filter((saga) => saga.side === 'payer' && saga.id === id);
-    const ended = open.length === 0 ? reader.transferById(transferId) : undefined;
+    const ended = open.length === 0 ? reader.transferById(transferId, NO_PARTS) : undefined;
     return ended?.crossTransfer ? [endedSide('payer', ended, partition, ended.crossTransfer)] : open;
   });
   const isOneOf = (sides: readonly Saga<number>[], { from, start }: Saga<number>): boolean =>
     sides.some((side) => side.from === from && side.start === start);
   const ended = payers.flatMap(({ from, start, to }) => {
-    const view = readers[to]?.incomingTransfer(from, start, id);
+    const view = readers[to]?.incomingTransfer(from, start, id, NO_PARTS);
     return view ? [endedSide('payee', view, to, { partition: from, start })] : [];
   });
   const payeeSides = readers.flatMap((reader, partition) =>

@@ -17,6 +17,7 @@ import { transferCommand } from '../ledger/transfer-item';
 import { DISTANT_LABEL, reconciledLabel } from './reconciled-label';
 import { type Reconciler } from './reconciler';
 import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** Maximum number of writes per batch. This many bookings fit into one batch even with the longest text. */
 const WRITES_AT_ONCE = 250;
@@ -121,7 +122,7 @@ function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | 
   if (isOk(outcome)) return false;
   const isReplayed = !(outcome instanceof ItemError) && outcome.replayed;
   const existingTransfer =
-    isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id) : undefined;
+    isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id, NO_PARTS) : undefined;
   if (existingTransfer === undefined || existingTransfer.result === ResultCode.TRANSFER_UNDER_WAY) return false;
   return (
     existingTransfer.result !== ResultCode.OK ||

@@ -253,3 +253,12 @@ test('an imported account shows when it was opened', async () => {
   const opened = await post('/accounts', { name: 'Old', imported_time: 1_400_000_000_000_000 });
   expect(opened).toMatchObject({ status: 201, body: { imported_time: 1_400_000_000_000_000 } });
 });
+
+test('the reversals of a payment are read in pages', async () => {
+  const newest = B.replace('b', 'd');
+  await post('/transfers', PAYMENT);
+  for (const id of [B, newest]) await post(`/transfers/${A}/reverse`, { request_id: id, amount: '1' });
+  const first = await look(`${A}?page_size=1`);
+  const last = await look(`${A}?page_token=${first['next_page_token'] as string}`);
+  expect([first['reversed_by'], last['reversed_by'], last['next_page_token']]).toEqual([[newest], [B], undefined]);
+});

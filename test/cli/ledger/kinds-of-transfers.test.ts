@@ -199,3 +199,11 @@ describe('account close, reopen, limits', () => {
     });
   });
 });
+
+test('lookup pages through the reversals of a transfer', async () => {
+  for (const id of ['r1', 'r2', 'r3']) await run(`reverse seed 1 --id ${id}`);
+  const { stdout, stderr } = await run('lookup seed --limit 2');
+  expect(stdout).toMatch(/reversed by +r2, r3\n/);
+  const option = /--page-token \S+/.exec(stdout + stderr)![0];
+  expect(await runJson(`lookup seed ${option}`)).toMatchObject({ reversedBy: ['r1'] });
+});

@@ -20,7 +20,7 @@ import { type TransferItem } from '../../../service/ledger/transfer-item';
 import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
 import { labelPairs, LabelsJson, parseConditions } from '../label-json';
-import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, type Route, route, type Services } from '../route';
@@ -34,9 +34,16 @@ import {
   TRANSACTION_RESPONSES,
   type TransactionReply,
 } from '../transaction-json';
-import { TransactionMemberBody, parseTransfers, STORED_TRANSFER_VIEW, TRANSFER_RESULT_VIEW } from '../transfer-json';
+import {
+  TransactionMemberBody,
+  parseTransfers,
+  STORED_TRANSFER_VIEW,
+  TRANSFER_RESULT_VIEW,
+  PARTS_PAGE_SIZE,
+} from '../transfer-json';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/flows/split-request';
+import { requestedPage } from '../../../service/ledger/part-pages';
 
 const FIELDS = {
   id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
@@ -148,11 +155,12 @@ export const TRANSACTION_ROUTES = [
     id: 'getTransaction',
     summary: 'Get the transfers of a transaction, and how much is on hold, posted and reversed',
     permission: READ_EITHER_ACCOUNT,
-    query: CONSISTENCY_PARAMETERS,
+    query: { ...CONSISTENCY_PARAMETERS, page_size: PARTS_PAGE_SIZE },
     responses: { 200: ['The transaction.', StoredTransactionSchema], 404: 'There is no such transaction.' },
-    async handle({ params, query, budget, access }, { node }) {
+    async handle({ params, query, budget, access }, { node, limits }) {
+      const page = requestedPage(wholeNumber(query, 'page_size'), '', limits);
       const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
-        readableTransaction(reader, access, params.id),
+        readableTransaction(reader, access, params.id, page),
       );
       const { id, result, labels = {}, offset, timestamp } = value;
       const transfers = value.transfers.map(({ transfer, totals }) => ({

@@ -1,6 +1,6 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
 import { z } from 'zod';
-import { checkedId, readTransfer } from '../../../service/ledger/readable';
+import { checkedId } from '../../../service/ledger/readable';
 import { formatMinor, MAX_SCALE, minorFromHttpText, normaliseAmount } from '../../../ledger/commands/amounts';
 import {
   formatId,
@@ -25,7 +25,7 @@ import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
 import { type TransferByAccountNames, plainPayment } from '../plain-payment';
 import { type JsonObject } from '../body';
 import { type Backend } from '../../../service/backend';
-import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, PAGE_PARAMETERS, wholeNumber } from '../query';
 import { errorReply, ok, replayHeaders, type Reply } from '../reply';
 import { type HttpRequest, type Route, route, type Services } from '../route';
 import { Decimal, type ErrorBodySchema, EXAMPLE_ID, type Json, namedSchema, POSITION_FIELDS, Text } from '../schemas';
@@ -37,10 +37,12 @@ import {
   transferBody,
   type TransferBody,
   transferOf,
+  PARTS_PAGE_SIZE,
 } from '../transfer-json';
 import { labelTransfer } from '../../../service/flows/label-transfer';
 import { labelChangeField, labelChangeFields } from '../label-json';
 import { type RequestBody, requestBody } from '../request-body';
+import { requestedPage, transferWithParts } from '../../../service/ledger/part-pages';
 
 const TransferRequest = transferBody('TransferRequest', {
   description: 'from, to and amount are required, except in a post, void or reversal.',
@@ -95,11 +97,14 @@ export const TRANSFER_ROUTES = [
     id: 'getTransfer',
     summary: 'Get a transfer that was completed or permanently refused',
     permission: READ_EITHER_ACCOUNT,
-    query: CONSISTENCY_PARAMETERS,
+    query: { ...CONSISTENCY_PARAMETERS, ...PAGE_PARAMETERS, page_size: PARTS_PAGE_SIZE },
     responses: { 200: ['The transfer.', TransferViewSchema], 404: 'There is no such transfer.' },
-    async handle(request, { node }) {
-      const id = checkedId(request.params.request_id, 'request_id');
-      const { value, position } = await readTransfer(node.ledger, id, consistencyOf(request.query), request);
+    async handle({ params, query, budget, access }, { node, limits }) {
+      const id = checkedId(params.request_id, 'request_id');
+      const page = requestedPage(wholeNumber(query, 'page_size'), query.get('page_token') ?? '', limits);
+      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+        transferWithParts(reader, access, id, page),
+      );
       return ok({ ...STORED_TRANSFER_VIEW.json(value), as_of: position });
     },
   }),

@@ -11,7 +11,7 @@ import {
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 import { definedFields } from '../../../platform/values';
 import { collectRepeated } from '../arguments';
-import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
+import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup-options';
 import { printBalances } from '../dry-run';
 import { labelRows } from '../label-options';
 import { amountCell, timeText } from '../output';
@@ -64,12 +64,12 @@ export function addFlowCommands(program: Command, session: () => Session): void 
     const input = { ...flowInput(options), ...sendFields, ...timeoutOf(options) };
     return runFlow(session(), input, (client) => client.send(input));
   });
-  addConsistencyOptions(
+  addLookupOptions(
     program
       .command('lookup-transaction')
       .description('show a transaction, and how much is on hold, posted and reversed')
       .argument('<id>'),
-  ).action((id: string, options: ConsistencyOptions) => lookup(session(), id, options));
+  ).action((id: string, options: LookupOptions) => lookup(session(), id, options));
   for (const action of ['post', 'void', 'reverse'] as const) {
     const command = program
       .command(`${action}-transaction`)
@@ -142,10 +142,10 @@ async function runFlow(
   );
 }
 
-async function lookup(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
+async function lookup(session: Session, id: string, options: LookupOptions): Promise<void> {
   const { output } = session;
   const { position, ...transactionView } = await session.withClient((client) =>
-    client.getTransaction(id, { consistency: consistencyOf(options) }),
+    client.getTransaction(id, lookupOptionsOf(options)),
   );
   const transfers = transactionView.transfers.map((leg) => ({
     ...leg,

@@ -2,7 +2,7 @@
 import { type Command } from 'commander';
 import { type ReadPosition, type TransferInput, type TransferView } from '../../../client';
 import { durationMs } from '../arguments';
-import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
+import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup-options';
 import { type Cell, timeText } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -33,9 +33,9 @@ export type TransferSubmitter = (transfer: TransferInput, options: CommonOptions
 
 export function addTransferCommands(program: Command, session: () => Session): void {
   addTransferKinds(program, (transfer, options) => send(session(), transfer, options));
-  addConsistencyOptions(program.command('lookup').description('show a transfer and its state').argument('<id>')).action(
-    (id: string, options: ConsistencyOptions) => lookup(session(), id, options),
-  );
+  addLookupOptions(program.command('lookup').description('show a transfer and its state').argument('<id>'))
+    .option('--page-token <token>', 'continue after the page that printed this token')
+    .action((id: string, options: LookupOptions) => lookup(session(), id, options));
   program
     .command('label')
     .description('set and delete labels of a transfer')
@@ -128,9 +128,9 @@ export function optionalAmount(amount: string | undefined): { readonly amount?: 
   return amount === undefined ? {} : { amount };
 }
 
-async function lookup(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
-  const consistency = consistencyOf(options);
-  printTransfer(session, await session.withClient((client) => client.getTransfer(id, { consistency })));
+async function lookup(session: Session, id: string, options: LookupOptions): Promise<void> {
+  const lookupOptions = lookupOptionsOf(options);
+  printTransfer(session, await session.withClient((client) => client.getTransfer(id, lookupOptions)));
 }
 
 function printTransfer(session: Session, transferView: TransferView & { readonly position: ReadPosition }): void {
@@ -142,6 +142,8 @@ function printTransfer(session: Session, transferView: TransferView & { readonly
     ...transferRows(transfer),
     ['as of offset', position.offset],
   ]);
+  if (!session.output.json && transfer.nextPageToken !== undefined)
+    session.output.note(`more: look it up with --page-token ${transfer.nextPageToken}`);
 }
 
 function transferRows(transfer: TransferView): [string, Cell][] {
