@@ -403,23 +403,41 @@ export interface ClosePeriodOut {
 export interface ClosePeriodRequest<N = string> {
   ledger: string;
   before: N;
+  dry_run: boolean;
 }
 
 export interface ClosePeriodRequestOut {
   ledger?: string;
   before?: Int64;
+  dry_run?: boolean;
 }
 
 export interface ClosePeriodResponse<N = string> {
   period: ClosedPeriodInfo<N> | null;
   replayed: boolean;
   position: ReadPosition<N> | null;
+  preview: ClosePreview<N> | null;
 }
 
 export interface ClosePeriodResponseOut {
   period?: ClosedPeriodInfoOut | null;
   replayed?: boolean;
   position?: ReadPositionOut | null;
+  preview?: ClosePreviewOut | null;
+}
+
+export interface ClosePreview<N = string> {
+  already_closed: boolean;
+  accounts: N;
+  uncovered_accounts: N;
+  totals: TypeTotal[];
+}
+
+export interface ClosePreviewOut {
+  already_closed?: boolean;
+  accounts?: Int64;
+  uncovered_accounts?: Int64;
+  totals?: TypeTotalOut[];
 }
 
 export interface ClosedPeriodInfo<N = string> {
@@ -672,6 +690,18 @@ export interface DryRunResponseOut {
   error?: BatchErrorOut | null;
 }
 
+export interface Earnings<N = string> {
+  year_start: N;
+  retained: string;
+  current_year: string;
+}
+
+export interface EarningsOut {
+  year_start?: Int64;
+  retained?: string;
+  current_year?: string;
+}
+
 export type ExpireHold = object;
 
 export type ExpireHoldOut = object;
@@ -682,6 +712,7 @@ export interface ExportJournalRequest<N = string> {
   from?: N;
   to?: N;
   consistency: Consistency<N> | null;
+  time_zone: string;
 }
 
 export interface ExportJournalRequestOut {
@@ -690,6 +721,7 @@ export interface ExportJournalRequestOut {
   from?: Int64;
   to?: Int64;
   consistency?: ConsistencyOut | null;
+  time_zone?: string;
 }
 
 export interface FinishCrossings<N = string> {
@@ -915,6 +947,8 @@ export interface GetReportRequest<N = string> {
   depth: number;
   prefix: string;
   consistency: Consistency<N> | null;
+  fiscal_year_start: string;
+  time_zone: string;
 }
 
 export interface GetReportRequestOut {
@@ -926,6 +960,8 @@ export interface GetReportRequestOut {
   depth?: number;
   prefix?: string;
   consistency?: ConsistencyOut | null;
+  fiscal_year_start?: string;
+  time_zone?: string;
 }
 
 export interface GetReportResponse<N = string> {
@@ -935,6 +971,8 @@ export interface GetReportResponse<N = string> {
   net_income: string;
   closed: boolean;
   position: ReadPosition<N> | null;
+  uncovered: UncoveredAccounts<N> | null;
+  earnings: Earnings<N> | null;
 }
 
 export interface GetReportResponseOut {
@@ -944,6 +982,8 @@ export interface GetReportResponseOut {
   net_income?: string;
   closed?: boolean;
   position?: ReadPositionOut | null;
+  uncovered?: UncoveredAccountsOut | null;
+  earnings?: EarningsOut | null;
 }
 
 export interface GetTotalsRequest<N = string> {
@@ -2498,6 +2538,16 @@ export interface TypeTotalOut {
   closing?: string;
 }
 
+export interface UncoveredAccounts<N = string> {
+  accounts: N;
+  names: string[];
+}
+
+export interface UncoveredAccountsOut {
+  accounts?: Int64;
+  names?: string[];
+}
+
 export interface UnmatchedLine {
   line: number;
   date?: string;
@@ -2651,6 +2701,7 @@ export interface Messages {
   'ledger.v1.ClosePeriod': MessageTypeDefinition<ClosePeriodOut, ClosePeriod>;
   'ledger.v1.ClosePeriodRequest': MessageTypeDefinition<ClosePeriodRequestOut, ClosePeriodRequest>;
   'ledger.v1.ClosePeriodResponse': MessageTypeDefinition<ClosePeriodResponseOut, ClosePeriodResponse>;
+  'ledger.v1.ClosePreview': MessageTypeDefinition<ClosePreviewOut, ClosePreview>;
   'ledger.v1.ClosedPeriodInfo': MessageTypeDefinition<ClosedPeriodInfoOut, ClosedPeriodInfo>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
   'ledger.v1.Condition': MessageTypeDefinition<ConditionOut, Condition>;
@@ -2671,6 +2722,7 @@ export interface Messages {
   'ledger.v1.DeleteWebhook': MessageTypeDefinition<DeleteWebhookOut, DeleteWebhook>;
   'ledger.v1.DryRunRequest': MessageTypeDefinition<DryRunRequestOut, DryRunRequest>;
   'ledger.v1.DryRunResponse': MessageTypeDefinition<DryRunResponseOut, DryRunResponse>;
+  'ledger.v1.Earnings': MessageTypeDefinition<EarningsOut, Earnings>;
   'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
   'ledger.v1.ExportJournalRequest': MessageTypeDefinition<ExportJournalRequestOut, ExportJournalRequest>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;
@@ -2778,6 +2830,7 @@ export interface Messages {
   'ledger.v1.TransferResult': MessageTypeDefinition<TransferResultOut, TransferResult>;
   'ledger.v1.TransferView': MessageTypeDefinition<TransferViewOut, TransferView>;
   'ledger.v1.TypeTotal': MessageTypeDefinition<TypeTotalOut, TypeTotal>;
+  'ledger.v1.UncoveredAccounts': MessageTypeDefinition<UncoveredAccountsOut, UncoveredAccounts>;
   'ledger.v1.UnmatchedLine': MessageTypeDefinition<UnmatchedLineOut, UnmatchedLine>;
   'ledger.v1.UnmatchedTransfer': MessageTypeDefinition<UnmatchedTransferOut, UnmatchedTransfer>;
   'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;

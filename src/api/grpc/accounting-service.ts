@@ -5,6 +5,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type SignedSeal } from '../../proof/balance-proof';
 import * as wire from '../../proto/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
+import { previewClose } from '../../service/accounting/close-preview';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
 import { readReport, REPORT_KINDS, type ReportRequest, type ReportRow } from '../../service/accounting/reports';
@@ -44,6 +45,10 @@ function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
     async ClosePeriod(request, context) {
       const before = parseTimestamp(request.before, 'before');
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
+      if (request.dry_run) {
+        const { value, position } = await previewClose(node.ledger, request.ledger, before, context);
+        return { preview: { ...value, totals: totalsToWire(value.totals) }, position };
+      }
       const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);
       return { period: periodToWire(value), position, replayed };
     },
@@ -75,7 +80,8 @@ function parseReportRequest(request: wire.GetReportRequest): ReportRequest {
   const kind = REPORT_KINDS[request.kind];
   if (kind === undefined) throw invalid('kind', 'FILTER_INVALID', `There is no report of kind ${request.kind}.`);
   const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
-  return { ...request, ...range, kind, by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT) };
+  const year = { fiscalYearStart: request.fiscal_year_start, timeZone: request.time_zone };
+  return { ...request, ...range, ...year, kind, by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT) };
 }
 
 function rowToWire(row: ReportRow): wire.ReportRowOut {
@@ -101,11 +107,15 @@ function sealToWire({ clusterId, nodeId, totalsHash, ...seal }: SignedSeal): wir
   return { ...seal, cluster_id: clusterId, node_id: nodeId, totals_hash: totalsHash };
 }
 
+function totalsToWire(totals: PeriodView['totals']): wire.TypeTotalOut[] {
+  return totals.map(({ type, closing }) => ({ type: typeToWire(type), closing }));
+}
+
 function periodToWire({ before, closedAt, seal, totals, totalsSalt }: PeriodView): wire.ClosedPeriodInfoOut {
   return {
     before,
     closed_at: closedAt,
-    totals: totals.map(({ type, closing }) => ({ type: typeToWire(type), closing })),
+    totals: totalsToWire(totals),
     ...(seal && { seal: sealToWire(seal) }),
     ...(totalsSalt && { totals_salt: totalsSalt }),
   };

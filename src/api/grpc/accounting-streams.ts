@@ -32,7 +32,12 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
       'ExportJournal',
       async function* (request: wire.ExportJournalRequest, context) {
         const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
-        const query = { ...request, ...range, consistency: decodeConsistency(request.consistency) };
+        const query = {
+          ...request,
+          ...range,
+          timeZone: request.time_zone,
+          consistency: decodeConsistency(request.consistency),
+        };
         for await (const text of exportJournal(api.node, query, context)) {
           const bytes = Buffer.from(text);
           for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield { data: bytes.subarray(at, at + CHUNK_BYTES) };

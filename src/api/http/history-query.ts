@@ -1,6 +1,7 @@
 /** Describes and parses the query parameters of history requests. */
 import { z } from 'zod';
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
+import { checkedZone } from '../../service/accounting/calendar';
 import { invalid } from '../../service/errors';
 import { pointOf, type TransferListRequest } from '../../service/history/history-queries';
 import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
@@ -117,8 +118,9 @@ function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): P
 }
 
 /** Parses a parameter that may be a date or a time, but not an offset. An empty value counts as absent. */
-export function parseTime(text: string | null, name: string): number | undefined {
-  const time = text ? readTime(text) : undefined;
+export function parseTime(text: string | null, name: string, timeZone: string | null = null): number | undefined {
+  if (!text) return undefined;
+  const time = timeZone ? checkedZone(timeZone).readTime(text) : readTime(text);
   if (typeof time === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${time}.`);
   return time;
 }

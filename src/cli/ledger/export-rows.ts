@@ -1,6 +1,9 @@
 /** The rows that `ledger transfers` and `ledger account list` print. */
 import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
+import { descriptionOf } from '../../text/description';
 import { type Cell, timeText } from './output';
+
+export const DETAILS_OPTION = ['--details', 'include descriptions and labels in CSV output', false] as const;
 
 export function kindOf({ kind, reverses }: TransferView): string {
   return reverses === '' ? kind : 'reversal';
@@ -46,7 +49,7 @@ export function transferListRow(transfer: ListedTransfer): Cell[] {
   return [offset, timeText(timestamp), id, kindOf(transfer), debitAccount, creditAccount, amount, ledger, result];
 }
 
-export function transferExportRow(transfer: ListedTransfer): Cell[] {
+export function transferExportRow(transfer: ListedTransfer, withDetails: boolean): Cell[] {
   const { effectiveTime, importedTime } = transfer;
   return [
     ...transferListRow(transfer),
@@ -62,6 +65,7 @@ export function transferExportRow(transfer: ListedTransfer): Cell[] {
     transfer.balancing ? transfer.amount : undefined,
     labelsCell(transfer.labels),
     transfer.keepRest,
+    ...(withDetails ? [descriptionOf(transfer.metadata) || undefined] : []),
   ];
 }
 
@@ -71,7 +75,7 @@ export function accountListRow({ account, balance }: ListedAccount): Cell[] {
   return [account.name, account.handle, account.ledger, balance.posted, balance.available ?? 'no limit'];
 }
 
-export function accountExportRow(listedAccount: ListedAccount): Cell[] {
+export function accountExportRow(listedAccount: ListedAccount, withDetails: boolean): Cell[] {
   const { closed, importedTime, maxBalance, metadata, minBalance, userData } = listedAccount.account;
   return [
     ...accountListRow(listedAccount),
@@ -82,5 +86,6 @@ export function accountExportRow(listedAccount: ListedAccount): Cell[] {
     metadata.toString('base64') || undefined,
     importedTime === 0 ? undefined : timeText(importedTime),
     labelsCell(listedAccount.account.labels),
+    ...(withDetails ? [descriptionOf(metadata) || undefined] : []),
   ];
 }

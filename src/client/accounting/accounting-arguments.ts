@@ -5,6 +5,7 @@ import { listOf, objectOf, oneOf, plain } from '../shape';
 import { type ReadOptions } from '../types';
 import {
   type BalanceProofOptions,
+  type BalanceSheetOptions,
   type ChartEntryInput,
   type ChartInput,
   type FileOptions,
@@ -28,13 +29,15 @@ export const chart = objectOf<ChartInput>(
 
 export const totalsOptions = optionsOf<TotalsOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
 
-export const reportOptions = optionsOf<ReportOptions>({
+export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
   ...COMMON_OPTION_FIELDS,
   from: time,
   to: time,
   by: oneOf('posting', 'effective'),
   depth: uint32,
   prefix: text,
+  fiscalYearStart: text,
+  timeZone: text,
 });
 
 export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>({
@@ -58,4 +61,9 @@ export const reconcileOptions = optionsOf<ReconcileOptions & ReadOptions>({
 });
 
 export const journalFormat = oneOf('hledger', 'beancount');
-export const journalOptions = optionsOf<JournalOptions>({ ...COMMON_OPTION_FIELDS, from: time, to: time });
+export const journalOptions = optionsOf<JournalOptions>({
+  ...COMMON_OPTION_FIELDS,
+  from: time,
+  to: time,
+  timeZone: text,
+});

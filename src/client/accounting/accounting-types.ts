@@ -78,6 +78,13 @@ export interface ReportOptions extends ReadOptions {
   readonly prefix?: string;
 }
 
+export interface BalanceSheetOptions extends Omit<ReportOptions, 'from'> {
+  /** The month and day on which the fiscal year begins. Default: `01-01`. */
+  readonly fiscalYearStart?: string;
+  /** The zone of that day, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  readonly timeZone?: string;
+}
+
 export interface ReportRow {
   readonly name: string;
   /** The type of the row's accounts. Null if they have no type, or different types. */
@@ -106,6 +113,22 @@ export interface Report {
   readonly netIncome: string;
   /** Whether the whole range lies in closed periods. */
   readonly closed: boolean;
+  /**
+   * How many accounts with postings match no entry of the chart, and the first 100 names, shortened to `depth`. Older
+   * servers return neither this field nor `earnings`.
+   */
+  readonly uncovered?: { readonly accounts: number; readonly names: readonly string[] };
+  /** In a balance sheet, the parts of `netIncome` from before the fiscal year and from within it. */
+  readonly earnings?: { readonly yearStart: number; readonly retained: string; readonly currentYear: string };
+}
+
+/** What a close would seal. */
+export interface ClosePreview {
+  readonly alreadyClosed: boolean;
+  /** The number of accounts with postings, and how many of them the chart does not cover. */
+  readonly accounts: number;
+  readonly uncoveredAccounts: number;
+  readonly totals: ClosedPeriod['totals'];
 }
 
 export interface ClosedPeriod {
@@ -196,4 +219,6 @@ export interface JournalOptions extends ReadOptions {
   readonly from?: number;
   /** The effective time before which the journal ends. */
   readonly to?: number;
+  /** The zone in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  readonly timeZone?: string;
 }

@@ -15,9 +15,11 @@ import { consistencyToWire, type OutgoingConsistency, pointToWire, positionOf } 
 import * as shapes from './accounting-arguments';
 import {
   type BalanceProofOptions,
+  type BalanceSheetOptions,
   type ChartInput,
   type ChartView,
   type ClosedPeriod,
+  type ClosePreview,
   type JournalOptions,
   type LedgerInfo,
   type ReconcileOptions,
@@ -135,12 +137,12 @@ export class Accounting {
   }
 
   /**
-   * Returns assets, liabilities and equity before `to`, and the net income up to then.
+   * Returns assets, liabilities and equity before `to`, and the earnings up to then. By default, `to` is the present.
    *
    * @example
    * const { types, netIncome } = await client.accounting.balanceSheet('EUR', { to: Date.UTC(2026, 11) * 1000 });
    */
-  balanceSheet(ledger: string, options: Omit<ReportOptions, 'from'> = {}): Promise<Report> {
+  balanceSheet(ledger: string, options: BalanceSheetOptions = {}): Promise<Report> {
     return this.report(wire.ReportKind.BALANCE_SHEET, ledger, options);
   }
 
@@ -167,6 +169,25 @@ export class Accounting {
     const timed = this.host.timed(args.callOptions, options);
     const { period } = await this.call('idempotent', timed, ACCOUNTING_SERVICE.ClosePeriod, request);
     return closedPeriod(requirePresent(period));
+  }
+
+  /**
+   * The dry run of `closePeriod`. Returns what it would seal, or throws the error with which it would be refused.
+   *
+   * @example
+   * const { totals, uncoveredAccounts } = await client.accounting.previewClose('EUR', Date.UTC(2026, 11) * 1000);
+   */
+  async previewClose(ledger: string, before: number, options: CallOptions = {}): Promise<ClosePreview> {
+    const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
+    const timed = this.host.timed(args.callOptions, options);
+    const response = await this.call('read', timed, ACCOUNTING_SERVICE.ClosePeriod, { ...request, dry_run: true });
+    const preview = requirePresent(response.preview);
+    return {
+      alreadyClosed: preview.already_closed,
+      accounts: Number(preview.accounts),
+      uncoveredAccounts: Number(preview.uncovered_accounts),
+      totals: preview.totals.map(({ type, closing }) => ({ type: typeOf(type), closing })),
+    };
   }
 
   /**
@@ -243,7 +264,7 @@ export class Accounting {
       ledger: checked(args.name, ledger, 'ledger'),
       format: checked(shapes.journalFormat, format, 'format'),
       consistency: this.consistency(timed),
-      ...definedFields({ from, to }),
+      ...definedFields({ from, to, time_zone: timed.timeZone }),
     };
     const plan = { target: 'follower', kind: 'read', signal, timeoutMs } as const;
     const { chunks, first } = await this.host.caller.call(plan, async (server, connectMs) => {
@@ -268,16 +289,24 @@ export class Accounting {
       depth,
       prefix,
       consistency: this.consistency(timed),
-      ...definedFields({ from, to }),
+      ...definedFields({ from, to, time_zone: timed.timeZone, fiscal_year_start: timed.fiscalYearStart }),
     };
     const report = await this.call('read', timed, ACCOUNTING_SERVICE.GetReport, request);
-    const { rows, types, total, net_income: netIncome, closed } = report;
+    const { rows, types, total, net_income: netIncome, closed, uncovered, earnings } = report;
     return {
       rows: rows.map(reportRow),
       types: types.map(reportRow),
       total: reportRow(requirePresent(total)),
       netIncome,
       closed,
+      ...(uncovered && { uncovered: { accounts: Number(uncovered.accounts), names: uncovered.names } }),
+      ...(earnings && {
+        earnings: {
+          yearStart: Number(earnings.year_start),
+          retained: earnings.retained,
+          currentYear: earnings.current_year,
+        },
+      }),
     };
   }
 

@@ -115,7 +115,7 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
   const { name, ledger, balance } = account;
   const { query } = useRoute();
   const { from = '' } = query;
-  const csvPath = statementPath(name, query, { format: 'csv', page_size: 1_000 });
+  const csvPath = statementPath(name, query, { format: 'csv', details: 'true', page_size: 1_000 });
   const { opening, closing } = pages.value?.last ?? {};
   const renderAmount = (value: string) => <Amount value={value} ledger={ledger} />;
   const stats: Fact[] = [

@@ -56,8 +56,19 @@ function Period({ kind }: { kind: ReportKind }) {
       </div>
       {!isPointInTime && <Filter label="From date (UTC)" name="from" type="date" />}
       <Filter label={isPointInTime ? 'At the end of (UTC)' : 'To date (UTC)'} name="to" type="date" />
+      {isPointInTime && <Filter label="Fiscal year starts (MM-DD)" name="year_start" placeholder="01-01" />}
     </div>
   );
+}
+
+/** The lines of a balance sheet that belong to equity but to no account. Other reports have none. */
+function earningsLines({ earnings }: Report): (readonly [title: string, amount: string])[] {
+  return earnings
+    ? [
+        ['Retained earnings', earnings.retained],
+        ['Net income of the fiscal year', earnings.current_year],
+      ]
+    : [];
 }
 
 function Sections({ tree, level }: { tree: Tree; level: Level }) {
@@ -84,13 +95,17 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
           <TreeRows tree={tree} level={level} type={row.type} />
         </Fragment>
       ))}
-      <tr class={tree.report === 'income' ? 'total' : 'group'}>
-        <th scope="row">{tree.report === 'income' ? 'Net income' : 'Net income to date'}</th>
-        <Cells tree={tree} row={{ ...total, amount: netIncome }} />
-      </tr>
+      {(level.report.earnings ? earningsLines(level.report) : [['Net income', netIncome] as const]).map(
+        ([title, amount]) => (
+          <tr key={title} class={tree.report === 'income' ? 'total' : 'group'}>
+            <th scope="row">{title}</th>
+            <Cells tree={tree} row={{ ...total, amount }} />
+          </tr>
+        ),
+      )}
       {tree.report === 'balance-sheet' && types.every(({ type }) => type !== null) && (
         <tr class="total">
-          <th scope="row">Liabilities, equity and net income</th>
+          <th scope="row">Liabilities, equity and earnings</th>
           <Cells
             tree={tree}
             row={{
@@ -106,7 +121,7 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
 
 /** Saves the report as a file with a line for each account. */
 async function exportReport({ report: kind, ledger, parameters }: Tree): Promise<void> {
-  const { rows } = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
+  const report = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
   const fields = [
     'name',
     'type',
@@ -114,7 +129,8 @@ async function exportReport({ report: kind, ledger, parameters }: Tree): Promise
   ] as const;
   const lines = [
     csvLine([...fields, 'ledger']),
-    ...rows.map((row) => csvLine([...fields.map((field) => row[field]), ledger])),
+    ...report.rows.map((row) => csvLine([...fields.map((field) => row[field]), ledger])),
+    ...earningsLines(report).map(([title, amount]) => csvLine([title, 'equity', amount, ledger])),
   ];
   saveAsDownload(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
 }
@@ -125,11 +141,12 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
   const tree: Tree = {
     ledger,
     report: kind,
-    parameters: { from, to: dayAfter(to) },
+    parameters: { from, to: dayAfter(to), fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '' },
     columns: columnsOf(kind, ledger),
     accountQuery: { from, to },
   };
-  const topLevel = useAsync(JSON.stringify([ledger, from, to]), () => loadLevel(tree, ''));
+  const topLevel = useAsync(JSON.stringify([ledger, tree.parameters]), () => loadLevel(tree, ''));
+  const uncovered = topLevel.value?.report.uncovered;
   const aside = (
     <>
       {topLevel.value?.report.closed && <Badge tone="info">Closed period</Badge>}
@@ -159,6 +176,12 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
           }
         </Loading>
       </Card>
+      {uncovered && uncovered.accounts > 0 && (
+        <p class="muted">
+          The chart does not cover some accounts ({uncovered.accounts} in all), so the net income leaves them out. Their
+          names begin with: {uncovered.names.join(', ')}.
+        </p>
+      )}
       {kind === 'trial-balance' && (
         <p class="muted">Balances are credits minus debits, so assets and expenses are negative.</p>
       )}

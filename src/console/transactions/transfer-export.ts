@@ -2,6 +2,7 @@ import { MAX_PAGES, saveAsDownload } from '../api/http';
 import { type Transfer, type TransferPage } from '../api/types';
 import { getPage } from '../api/use-pages';
 import { csvLine } from '../format/csv';
+import { decodeBase64 } from '../format/text';
 import { amountOf, timeOf } from './transfer-groups';
 
 const isoTime = (micros: number): string => new Date(micros / 1_000).toISOString();
@@ -23,6 +24,7 @@ const COLUMNS: Readonly<Record<string, (transfer: Transfer) => string | number |
   code: ({ code }) => code,
   labels: ({ labels }) => JSON.stringify(labels),
   caller: ({ subject }) => subject,
+  description: ({ metadata }) => decodeBase64(metadata),
 };
 
 /** Saves all pages of a list as one file, with a line for each transfer. */

@@ -10,7 +10,7 @@ import {
   type SealPeriodCommand,
   type SetChartCommand,
 } from './accounting-commands';
-import { StoredChart } from './accounting-table';
+import { type ClosedPeriod, StoredChart } from './accounting-table';
 import { ACCOUNT_TYPES, isValidChart } from './chart';
 
 export const MAX_CLOSED_PERIODS = 10_000;
@@ -59,11 +59,8 @@ export class AccountingRules {
   private close({ ledger, before, salt }: ClosePeriodCommand, { offset, time }: ApplyContext): Decision {
     if (before === 0 || salt.length !== SALT_BYTES) return ResultCode.MALFORMED_RECORD;
     const { chart, periods } = this.tables.accounting.of(ledger);
-    if (periods.some((period) => period.before === before)) return 'replayed';
-    if (before < (periods.at(-1)?.before ?? 0)) return ResultCode.PERIOD_CLOSED;
-    // Refusing future times also ensures that a transfer without an effective time never falls into a closed period.
-    if (before > time) return ResultCode.CLOSE_TIME_IN_FUTURE;
-    if (periods.length >= MAX_CLOSED_PERIODS) return ResultCode.TOO_MANY_CLOSED_PERIODS;
+    const decision = decideClose(periods, before, time);
+    if (decision !== ResultCode.OK) return decision;
     const closedPeriod = { before, closedAt: time, offset, salt, chart, seal: undefined };
     this.tables.accounting.update(ledger, { periods: [...periods, closedPeriod] });
     return ResultCode.OK;
@@ -86,6 +83,16 @@ export class AccountingRules {
     });
     return ResultCode.OK;
   }
+}
+
+/** Decides a close at `time` without applying it. */
+export function decideClose(periods: readonly ClosedPeriod[], before: number, time: number): Decision {
+  if (periods.some((period) => period.before === before)) return 'replayed';
+  if (before < (periods.at(-1)?.before ?? 0)) return ResultCode.PERIOD_CLOSED;
+  // Refusing future times also ensures that a transfer without an effective time never falls into a closed period.
+  if (before > time) return ResultCode.CLOSE_TIME_IN_FUTURE;
+  if (periods.length >= MAX_CLOSED_PERIODS) return ResultCode.TOO_MANY_CLOSED_PERIODS;
+  return ResultCode.OK;
 }
 
 function isSameChart(command: SetChartCommand, { strict, entries }: StoredChart): boolean {

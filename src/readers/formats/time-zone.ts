@@ -1,9 +1,10 @@
 /** Resolves time zone offsets for times that are written without one. */
-import { calendarMicros } from '../../text/time-text';
+import { calendarMicros, dateText, readTime } from '../../text/time-text';
 import { UsageError } from '../../errors/command-errors';
 
 const FIXED_OFFSET_PATTERN = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 const MS_PER_HOUR = 3_600_000;
+const SECONDS_PER_DAY = 86_400;
 
 /** Zone abbreviations. RFC 5322 defines the American abbreviations, and the others are unambiguous worldwide. */
 const ABBREVIATIONS: Readonly<Record<string, string>> = {
@@ -108,6 +109,35 @@ export class TimeZone {
     calendarMicros(text, (clock) => (localTime = clock) * 0);
     if (localTime === undefined) return text;
     return `${/\d[T ] *\d/i.test(text) ? text : `${text} 00:00`}${this.offsetAtLocalTime(localTime)}`;
+  }
+
+  /** Returns the local date of a time in microseconds since the Unix epoch, as in `2026-12-31`. */
+  dateAt(micros: number): string {
+    const offset = this.fixedOffset ?? this.offsetAtInstant(Math.floor(micros / 1000));
+    return dateText(micros + offsetToMs(offset) * 1000);
+  }
+
+  /**
+   * Returns the first microsecond of a local date. It is found by bisection, because daylight saving time skips or
+   * repeats midnight in some zones.
+   */
+  startOf(date: string): number {
+    const utcSeconds = Date.parse(date) / 1000;
+    let [before, within] = [utcSeconds - SECONDS_PER_DAY, utcSeconds + SECONDS_PER_DAY];
+    while (within - before > 1) {
+      const middle = Math.floor((before + within) / 2);
+      if (this.dateAt(middle * 1_000_000) < date) before = middle;
+      else within = middle;
+    }
+    return within * 1_000_000;
+  }
+
+  /** Like the function `readTime`, except that a day or time without an offset is in this zone. */
+  readTime(text: string): number | string {
+    const asUtc = readTime(text);
+    const withOffset = this.withOffset(text.trim());
+    if (typeof asUtc === 'string' || withOffset === text.trim()) return asUtc;
+    return asUtc % (SECONDS_PER_DAY * 1_000_000) === 0 ? this.startOf(dateText(asUtc)) : readTime(withOffset);
   }
 
   /**

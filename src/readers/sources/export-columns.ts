@@ -33,8 +33,14 @@ export const ACCOUNT_EXPORT_COLUMNS = [
   'labels',
 ];
 
+/** Returns the columns of an export. `--details` adds the metadata as text, which the import ignores. */
+export function exportColumns(columns: readonly string[], withDetails: boolean): readonly string[] {
+  return withDetails ? [...columns, 'description'] : columns;
+}
+
 /** The headers that the import recognizes. Exports from version 0.1.0 have only the columns before `labels`. */
 export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].flatMap((columns) => [
   columns,
+  exportColumns(columns, true),
   columns.slice(0, columns.indexOf('labels')),
 ]);

@@ -27,11 +27,13 @@ export async function writeAccounting(
   const [outcome] = outcomes;
   if (outcome === undefined) throw new Error(`The node returned no outcome for the command ${command.kind}.`);
   if (!('result' in outcome)) throw errorForResult(outcome);
-  if (outcome.result !== ResultCode.OK) {
-    const message = 'A later period is already closed. The time of a close only moves forward.';
-    const info = resultInfo(outcome.result);
-    throw errorForResult(info, 'before', outcome.result === ResultCode.PERIOD_CLOSED ? message : info.message);
-  }
+  if (outcome.result !== ResultCode.OK) throw accountingRefusal(outcome.result);
   await withTimeout(node.ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs), budget.timeoutMs, 'write');
   return outcome;
+}
+
+export function accountingRefusal(result: ResultCode): Error {
+  const message = 'A later period is already closed. The time of a close only moves forward.';
+  const info = resultInfo(result);
+  return errorForResult(info, 'before', result === ResultCode.PERIOD_CLOSED ? message : info.message);
 }

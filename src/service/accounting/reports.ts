@@ -12,9 +12,11 @@ import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type Read, readAt } from '../ledger/reads';
+import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
 import { existingLedger } from './ledger-lookup';
 import { addSums, closingOf, isInTransit, type AccountSums, NO_SUMS, partitionSums, type Sums } from './partition-sums';
 import { authorizeNames } from './readable-names';
+import { typeSums } from './type-sums';
 
 export const REPORT_KINDS = ['trial-balance', 'balance-sheet', 'income'] as const;
 export type ReportKind = (typeof REPORT_KINDS)[number];
@@ -22,6 +24,7 @@ export type ReportKind = (typeof REPORT_KINDS)[number];
 /** Maximum number of rows in a report. Even with the longest names, this many rows fit into a gRPC message of 4 MiB. */
 export const MAX_REPORT_ROWS = 10_000;
 export const MAX_REPORT_DEPTH = 64;
+const MAX_UNCOVERED_NAMES = 100;
 /**
  * Name of the report row for money in transit. At the end of the range, this money has left the payer's partition but
  * has not reached the payee's partition.
@@ -37,6 +40,9 @@ export interface ReportRequest {
   /** Number of name segments by which accounts are grouped into rows. With 0, each account has its own row. */
   readonly depth: number;
   readonly prefix: string;
+  /** The month and day on which a balance sheet's fiscal year begins in `timeZone`. Default: 01-01 in UTC. */
+  readonly fiscalYearStart?: string;
+  readonly timeZone?: string;
 }
 
 export interface ReportRow {
@@ -56,6 +62,10 @@ export interface Report {
   readonly total: ReportRow;
   readonly net_income: string;
   readonly closed: boolean;
+  /** How many accounts with postings match no entry of the chart, and the names of their first rows. */
+  readonly uncovered: { readonly accounts: number; readonly names: string[] };
+  /** In a balance sheet, the parts of `net_income` from before the fiscal year and from within it. */
+  readonly earnings?: { readonly year_start: number; readonly retained: string; readonly current_year: string };
 }
 
 interface TypedSums extends Sums {
@@ -67,16 +77,17 @@ export async function readReport(
   ledger: Ledger,
   request: ReportRequest,
   consistency: Consistency,
-  { access, budget }: CallContext,
+  { access, budget, quotaOwner }: CallContext,
 ): Promise<Read<Report>> {
-  const { from, to, by, depth } = request;
+  const { kind, from, by, depth } = request;
   const prefix = checkedPrefix(request);
   authorizeNames(access, request.ledger, prefix);
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
     scale: existingLedger(reader, request.ledger).scale,
     books: reader.books(request.ledger),
   }));
-  const { chart, closed } = chartOfRange(value.books, request);
+  const { chart, closed } = chartOfRange(value.books, request.to);
+  const { to, yearStart } = timesOf(request);
   const query = {
     ledger: request.ledger,
     by,
@@ -97,7 +108,30 @@ export async function readReport(
     const message = `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth, or a prefix.`;
     throw invalid('depth', 'REPORT_TOO_LARGE', message);
   }
-  return { value: { ...buildReport(request.kind, sums, value.scale), closed }, position };
+  const { scale } = value;
+  const report = { ...buildReport(kind, sums, scale), closed };
+  if (yearStart === undefined) return { value: report, position };
+  const earlierYears = { ledger: request.ledger, by, prefix, to: yearStart, chart, scale };
+  const sumsOf = await typeSums(ledger, earlierYears, { budget, quotaOwner });
+  const retained = closingOf(addSums(sumsOf('income'), sumsOf('expense')));
+  // The year's part is a difference, so that the sheet balances even if a transfer is made between the two queries.
+  const currentYear = netIncomeOf(sums) - retained;
+  const earnings = {
+    year_start: yearStart,
+    retained: formatMinor(retained, scale),
+    current_year: formatMinor(currentYear, scale),
+  };
+  return { value: { ...report, earnings }, position };
+}
+
+/** Returns the end of a report's range and, for a balance sheet, the start of the fiscal year. */
+function timesOf(request: ReportRequest): { to: number | undefined; yearStart?: number } {
+  const zone = checkedZone(request.timeZone ?? '');
+  if (request.kind !== 'balance-sheet') return { to: request.to };
+  const end = request.to ?? endOfPresent();
+  // Only effective times can lie in the future.
+  const to = request.by === 'effective' ? end : request.to;
+  return { to, yearStart: fiscalYearStart(end, request.fiscalYearStart ?? '', zone) };
 }
 
 function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string {
@@ -115,11 +149,14 @@ function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string
 
 /**
  * Returns the chart that applies to a report's range. A closed period keeps the chart that it was closed with, so that
- * setting a new chart does not change the reports of that period.
+ * setting a new chart does not change the reports of that period. A period that was closed without a chart has none.
  */
-function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart: Chart | undefined; closed: boolean } {
+export function chartOfRange(
+  { chart, periods }: Books,
+  to: number | undefined,
+): { chart: Chart | undefined; closed: boolean } {
   const period = periods.find(({ before }) => to !== undefined && to <= before);
-  return { chart: period?.chart ?? chart, closed: period !== undefined };
+  return { chart: period ? period.chart : chart, closed: period !== undefined };
 }
 
 /** Merges the sums of all partitions into one row per name and account type. */
@@ -162,8 +199,16 @@ function typeOrder({ type }: TypedSums): number {
   return type ? ACCOUNT_TYPES.indexOf(type) : ACCOUNT_TYPES.length;
 }
 
+function isIncomeOrExpense({ type }: TypedSums): boolean {
+  return type === 'income' || type === 'expense';
+}
+
+function netIncomeOf(sums: readonly TypedSums[]): bigint {
+  const { credits, debits } = sums.filter(isIncomeOrExpense).reduce(addSums, NO_SUMS);
+  return credits - debits;
+}
+
 function buildReport(kind: ReportKind, sums: readonly TypedSums[], scale: number): Omit<Report, 'closed'> {
-  const isIncomeOrExpense = ({ type }: TypedSums): boolean => type === 'income' || type === 'expense';
   const reportedSums = sums.filter((row) => kind === 'trial-balance' || isIncomeOrExpense(row) === (kind === 'income'));
   const formatAmount = (minor: bigint): string => formatMinor(minor, scale);
   const rowOf = (row: TypedSums): ReportRow => ({
@@ -177,11 +222,16 @@ function buildReport(kind: ReportKind, sums: readonly TypedSums[], scale: number
     amount: formatAmount(onNormalSide(row.type, kind === 'income' ? row.credits - row.debits : closingOf(row))),
   });
   const types = mergeRows(reportedSums, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
-  const income = sums.filter(isIncomeOrExpense).reduce(addSums, NO_SUMS);
+  // The row for money in transit has no type either, but it counts no accounts.
+  const uncovered = sums.filter(({ type, accounts }) => type === undefined && accounts > 0);
   return {
     rows: (kind === 'trial-balance' ? mergeRows(reportedSums, ({ name }) => name) : reportedSums).map(rowOf),
     types: types.map((row) => rowOf({ ...row, name: row.type ?? '' })),
     total: rowOf({ ...reportedSums.reduce(addSums, NO_SUMS), name: '', type: undefined }),
-    net_income: formatAmount(income.credits - income.debits),
+    net_income: formatAmount(netIncomeOf(sums)),
+    uncovered: {
+      accounts: uncovered.reduce(addSums, NO_SUMS).accounts,
+      names: uncovered.slice(0, MAX_UNCOVERED_NAMES).map(({ name }) => name),
+    },
   };
 }

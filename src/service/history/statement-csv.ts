@@ -1,6 +1,8 @@
 /** A statement as CSV (RFC 4180): opening balance, entries, closing balance. */
 
+import { type Labels } from '../../ledger/labels/labels';
 import { csvCell } from '../../text/csv-cell';
+import { descriptionOf } from '../../text/description';
 import { escapeFormula } from '../../text/spreadsheet-text';
 
 export interface StatementLine {
@@ -18,6 +20,8 @@ export interface StatementLine {
   readonly balance: string | undefined;
   readonly code: number;
   readonly userData: string;
+  /** Present if the statement has the columns `description` and `labels`. */
+  readonly details?: { readonly metadata: Buffer; readonly labels: Labels | undefined };
 }
 
 const COLUMNS = [
@@ -34,13 +38,14 @@ const COLUMNS = [
   'code',
   'user_data',
 ];
+const DETAILED_COLUMNS = [...COLUMNS, 'description', 'labels'];
 const MICROS_PER_MS = 1000;
 
-export function csvHeader(): string {
-  return csvLine(COLUMNS);
+export function csvHeader(withDetails: boolean): string {
+  return csvLine(withDetails ? DETAILED_COLUMNS : COLUMNS);
 }
 
-export function csvEntry(line: StatementLine): string {
+export function csvEntry({ details, ...line }: StatementLine): string {
   const { offset, timestamp, effectiveTime, id, kind, side, otherAccount, change, pendingChange, balance } = line;
   return csvLine([
     String(offset),
@@ -55,6 +60,7 @@ export function csvEntry(line: StatementLine): string {
     balance ?? '',
     String(line.code),
     line.userData,
+    ...(details ? [escapeFormula(descriptionOf(details.metadata)), JSON.stringify(details.labels ?? {})] : []),
   ]);
 }
 
@@ -62,8 +68,9 @@ export function csvEntry(line: StatementLine): string {
  * Formats the CSV line of the opening or closing balance.
  * @param kind `opening` or `closing`
  */
-export function csvBalance(kind: string, posted: string): string {
-  return csvLine(COLUMNS.map((column) => (column === 'kind' ? kind : column === 'balance' ? posted : '')));
+export function csvBalance(kind: string, posted: string, withDetails: boolean): string {
+  const columns = withDetails ? DETAILED_COLUMNS : COLUMNS;
+  return csvLine(columns.map((column) => (column === 'kind' ? kind : column === 'balance' ? posted : '')));
 }
 
 /** Formats microseconds since the Unix epoch as RFC 3339. */

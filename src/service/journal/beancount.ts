@@ -1,4 +1,5 @@
 import { formatMinor } from '../../ledger/commands/amounts';
+import { type Labels } from '../../ledger/labels/labels';
 import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
 
 const ROOT_ACCOUNT_BY_TYPE = {
@@ -14,6 +15,10 @@ const DAY_MS = 86_400_000;
 
 function quoted(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll(/\p{C}/gu, ' ')}"`;
+}
+
+function labelsLine(labels: Labels, indent: string): string {
+  return Object.keys(labels).length === 0 ? '' : `${indent}labels: ${quoted(JSON.stringify(labels))}\n`;
 }
 
 /**
@@ -63,12 +68,13 @@ export class BeancountFormat implements JournalFormat {
     return `${date} open ${name} ${this.currency}\n  name: ${quoted(account)}\n`;
   }
 
-  entry({ date, description, labels, postings }: JournalEntry): string {
-    const metadata = Object.keys(labels).length === 0 ? '' : `  labels: ${quoted(JSON.stringify(labels))}\n`;
+  entry({ date, title, description, labels, postings }: JournalEntry): string {
     const lines = postings.map(
-      ([account, amount]) => `  ${this.names.get(account)}  ${this.formatAmount(amount)} ${this.currency}\n`,
+      ([account, amount, own]) =>
+        `  ${this.names.get(account)}  ${this.formatAmount(amount)} ${this.currency}\n${labelsLine(own, '    ')}`,
     );
-    return `\n${date} * ${quoted(description)}\n${metadata}${lines.join('')}\n`;
+    const narration = description ? `${title} | ${description}` : title;
+    return `\n${date} * ${quoted(narration)}\n${labelsLine(labels, '  ')}${lines.join('')}\n`;
   }
 
   /**

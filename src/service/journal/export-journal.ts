@@ -1,8 +1,9 @@
 /** Exports the transfers of a ledger as a journal for hledger or Beancount, in the order of effective time. */
 import { type Consistency } from '../../group/node-port';
+import { checkedZone } from '../accounting/calendar';
 import { existingLedger } from '../accounting/ledger-lookup';
 import { authorizeNames } from '../accounting/readable-names';
-import { readReport, type Report } from '../accounting/reports';
+import { chartOfRange, readReport, type Report } from '../accounting/reports';
 import { type Backend } from '../backend';
 import { ApiError, invalid } from '../errors';
 import { withRetries, transferPages } from '../jobs/history-pages';
@@ -16,6 +17,8 @@ export interface JournalRequest {
   readonly format: string;
   readonly from: number | undefined;
   readonly to: number | undefined;
+  /** The zone in which entries are dated. Empty for UTC. */
+  readonly timeZone: string;
   readonly consistency: Consistency;
 }
 
@@ -25,18 +28,20 @@ export async function* exportJournal(
   request: JournalRequest,
   context: JobContext,
 ): AsyncGenerator<string> {
-  const { ledger: code, from, to } = request;
+  const { ledger: code, from, to, timeZone } = request;
   authorizeNames(context.access, code, '');
   const format = JOURNAL_FORMATS.find((name) => name === request.format);
   if (format === undefined)
     throw invalid('format', 'FILTER_INVALID', `format must be ${JOURNAL_FORMATS.join(' or ')}.`);
   if (from !== undefined && to !== undefined && from > to)
     throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
+  checkedZone(timeZone);
   const { value: setup, position } = await readAt(node.ledger, request.consistency, context.budget, (reader) => ({
     format,
     code,
     scale: existingLedger(reader, code).scale,
-    chart: reader.books(code).chart?.entries ?? [],
+    timeZone,
+    chart: chartOfRange(reader.books(code), to).chart?.entries ?? [],
   }));
   const consistency = atLeast(position.token);
   const trialBalance = (end: number | undefined): Promise<Report | undefined> =>
@@ -54,10 +59,12 @@ export async function* exportJournal(
     if (opening) text += await job.call('openingBalances', { time: from ?? 0, rows: opening.rows });
     const filter = { ledger: code, fromTime: from, toTime: to };
     for await (const page of transferPages(node.ledger, filter, consistency, context)) {
-      yield text + (await job.call('transfers', page));
-      text = '';
+      await job.call('add', page);
+      if (text !== '') yield text;
+      while ((text = await job.call('entries', { isEnd: false })) !== '') yield text;
     }
-    yield (await job.call('endEntry', undefined)) + (await comparisonComment(job, await trialBalance(to)));
+    while ((text = await job.call('entries', { isEnd: true })) !== '') yield text;
+    yield await comparisonComment(job, await trialBalance(to));
     while ((text = await job.call('assertions', undefined)) !== '') yield text;
   });
 }

@@ -1,4 +1,5 @@
 import { formatMinor } from '../../ledger/commands/amounts';
+import { type Labels } from '../../ledger/labels/labels';
 import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
 
 const TYPE_CODES = { asset: 'A', liability: 'L', equity: 'E', income: 'R', expense: 'X' } as const;
@@ -11,11 +12,22 @@ const NAME_ESCAPE_PATTERN = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
  * Characters that must be escaped in free text. For example, a comma would end a tag, and brackets would set a date.
  */
 const TEXT_ESCAPE_PATTERN = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;
+/** The note of an entry ends only at a comment or at the end of the line. */
+const NOTE_ESCAPE_PATTERN = /[%;\p{C}]/gu;
 
 function escapeSpecialCharacters(text: string, special: RegExp): string {
   const percentEncode = (character: string): string =>
     Buffer.from(character).toString('hex').toUpperCase().replaceAll(/../g, '%$&');
   return text.replaceAll(special, percentEncode);
+}
+
+/** Formats labels as tags. The prefix keeps a label from being read as one of hledger's own tags, such as `date`. */
+function tagLines(labels: Labels): string {
+  const lines = Object.entries(labels).map(
+    ([key, value]) =>
+      `    ; label-${escapeSpecialCharacters(key, /[^\w.-]/gu)}:${escapeSpecialCharacters(value, TEXT_ESCAPE_PATTERN)}\n`,
+  );
+  return lines.join('');
 }
 
 /**
@@ -38,14 +50,10 @@ export class HledgerFormat implements JournalFormat {
     return `account ${escapeSpecialCharacters(account, NAME_ESCAPE_PATTERN)}${type ? `  ; type:${TYPE_CODES[type]}` : ''}\n`;
   }
 
-  entry({ date, description, labels, postings }: JournalEntry): string {
-    // The prefix keeps a label from being read as one of hledger's own tags, such as `date`.
-    const tags = Object.entries(labels).map(
-      ([key, value]) =>
-        `    ; label-${escapeSpecialCharacters(key, /[^\w.-]/gu)}:${escapeSpecialCharacters(value, TEXT_ESCAPE_PATTERN)}\n`,
-    );
-    const lines = postings.map(([account, amount]) => `${this.formatPosting(account, amount)}\n`);
-    return `\n${date} ${escapeSpecialCharacters(description, TEXT_ESCAPE_PATTERN)}\n${tags.join('')}${lines.join('')}\n`;
+  entry({ date, title, description, labels, postings }: JournalEntry): string {
+    const note = description && ` | ${escapeSpecialCharacters(description, NOTE_ESCAPE_PATTERN)}`;
+    const lines = postings.map(([account, amount, own]) => `${this.formatPosting(account, amount)}\n${tagLines(own)}`);
+    return `\n${date} ${escapeSpecialCharacters(title, TEXT_ESCAPE_PATTERN)}${note}\n${tagLines(labels)}${lines.join('')}\n`;
   }
 
   *assertions(date: string, balances: ReadonlyMap<string, bigint>): Iterable<string> {

@@ -3,6 +3,7 @@
  * units.
  */
 import { type AccountType } from '../../ledger/accounting/chart';
+import { type Labels } from '../../ledger/labels/labels';
 
 export const JOURNAL_FORMATS = ['hledger', 'beancount'] as const;
 export type JournalFormatName = (typeof JOURNAL_FORMATS)[number];
@@ -14,11 +15,15 @@ export interface JournalLedger {
 }
 
 export interface JournalEntry {
-  /** The day in UTC, such as 2026-11-30. */
+  /** The day in the journal's time zone, such as 2026-11-30. */
   readonly date: string;
+  /** The id of the transaction or transfer, or what else the entry stands for. */
+  readonly title: string;
+  /** Empty if there is none. */
   readonly description: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly postings: readonly (readonly [account: string, amount: bigint])[];
+  /** The labels that all postings share. Each posting has only its other labels. */
+  readonly labels: Labels;
+  readonly postings: readonly (readonly [account: string, amount: bigint, labels: Labels])[];
 }
 
 /** Formats the elements of a journal. Each method returns complete lines. */

@@ -2,77 +2,78 @@
  * Turns transfers into the text of a journal. This code runs in a job's child process, because it keeps every account
  * in memory.
  */
-import { dateText } from '../../text/time-text';
 import { type AccountType } from '../../ledger/accounting/chart';
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type PastTransfer } from '../../ledger/history';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { type TimeZone } from '../../readers/formats/time-zone';
+import { descriptionOf } from '../../text/description';
+import { checkedZone } from '../accounting/calendar';
 import { BeancountFormat } from './beancount';
+import { EntryQueue } from './entry-queue';
 import { HledgerFormat } from './hledger';
 import { type JournalEntry, type JournalFormat, type JournalFormatName } from './journal-format';
 
 const FORMATS = { hledger: HledgerFormat, beancount: BeancountFormat };
 const ASSERTIONS_PER_PART = 1_000;
+const CHARACTERS_PER_PART = 2 ** 20;
 
 interface JournalSetup {
   readonly format: JournalFormatName;
   readonly code: string;
   readonly scale: number;
+  readonly timeZone: string;
   readonly chart: readonly { readonly pattern: string; readonly type: AccountType }[];
 }
 
 /** Rows of a trial balance. */
 type ClosingBalances = readonly { readonly name: string; readonly closing: string }[];
 
-/** Builds the text of a journal. Each method returns the next part of the text. `begin` is called first. */
+/** Builds the text of a journal. The methods return the text in parts. `begin` is called first. */
 export class JournalWriter {
   private format!: JournalFormat;
   private scale = 0;
   private readonly balances = new Map<string, bigint>();
-  private unfinishedEntry:
-    | { readonly transaction: string | undefined; readonly entry: JournalEntry & { postings: [string, bigint][] } }
-    | undefined;
+  private zone!: TimeZone;
+  private readonly queue = new EntryQueue();
   private lastDate: string | undefined;
   private remainingLines: Iterator<string> | undefined;
 
-  begin({ format, code, scale, chart }: JournalSetup): string {
+  begin({ format, code, scale, chart, timeZone }: JournalSetup): string {
     const patterns = new PatternList(chart.map(({ pattern }) => pattern));
     this.format = new FORMATS[format]({ code, scale, typeOf: (account) => chart[patterns.indexOf(account)]?.type });
     this.scale = scale;
+    this.zone = checkedZone(timeZone);
     return this.format.header();
   }
 
   openingBalances({ time, rows }: { readonly time: number; readonly rows: ClosingBalances }): string {
-    const postings = rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale)] as const);
+    const postings = rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale), {}] as const);
     return rows.length === 0
       ? ''
-      : this.write({ date: dateText(time), description: 'opening balances', labels: {}, postings });
+      : this.write({ date: this.zone.dateAt(time), title: 'opening balances', description: '', labels: {}, postings });
   }
 
-  /** Formats transfers as journal entries. Consecutive transfers of one transaction on one day form one entry. */
-  transfers(transfers: readonly PastTransfer[]): string {
-    let text = '';
+  /** Adds transfers, in the order of effective time. `entries` returns their text. */
+  add(transfers: readonly PastTransfer[]): void {
     for (const transfer of transfers) {
-      const { id, group: transaction, labels = {} } = transfer;
-      const moved = parseMinorUnits(transfer.moved, this.scale);
-      if (moved === 0n) continue;
-      const date = dateText(transfer.effectiveTime || transfer.timestamp);
-      if (
-        !transaction ||
-        transaction !== this.unfinishedEntry?.transaction ||
-        date !== this.unfinishedEntry.entry.date
-      ) {
-        text += this.endEntry();
-        this.unfinishedEntry = { transaction, entry: { date, description: transaction || id, labels, postings: [] } };
-      }
-      this.unfinishedEntry.entry.postings.push([transfer.debitAccount, moved], [transfer.creditAccount, -moved]);
+      const { id, group: transaction, debitAccount, creditAccount, labels = {} } = transfer;
+      const amount = parseMinorUnits(transfer.moved, this.scale);
+      if (amount === 0n) continue;
+      const date = this.zone.dateAt(transfer.effectiveTime || transfer.timestamp);
+      const description = descriptionOf(Buffer.from(transfer.metadata, 'hex'));
+      this.queue.add({ date, id, transaction, debitAccount, creditAccount, amount, description, labels });
     }
-    return text;
   }
 
-  endEntry(): string {
-    const text = this.unfinishedEntry ? this.write(this.unfinishedEntry.entry) : '';
-    this.unfinishedEntry = undefined;
+  /** Returns the next part of the complete entries, or an empty string when none are left. */
+  entries({ isEnd }: { readonly isEnd: boolean }): string {
+    let text = '';
+    while (text.length < CHARACTERS_PER_PART) {
+      const entry = this.queue.take(isEnd);
+      if (!entry) break;
+      text += this.write(entry);
+    }
     return text;
   }
 

@@ -11,6 +11,8 @@ export interface CommandResult {
 
 export interface CommandOptions {
   readonly stdin?: string | Readable;
+  /** Whether stdin and stderr claim to be a terminal. */
+  readonly isTerminal?: boolean;
   readonly signal?: AbortSignal;
   readonly environment?: Readonly<Record<string, string>>;
   /** Called with each piece of text as it is written to stdout. */
@@ -23,6 +25,7 @@ export async function ledger(args: readonly string[], options: CommandOptions = 
   const out = collector(options.onOutput);
   const err = collector();
   const input = typeof stdin === 'string' ? Readable.from([Buffer.from(stdin)]) : stdin;
+  if (options.isTerminal) for (const stream of [input, err.stream]) Object.assign(stream, { isTTY: true });
   const terminal = {
     stdin: input,
     stdout: out.stream,

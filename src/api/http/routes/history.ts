@@ -125,6 +125,7 @@ export const HISTORY_ROUTES = [
         .enum(['json', 'csv'])
         .default('json')
         .describe('With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.'),
+      details: z.boolean().default(false).describe('Adds the columns `description` and `labels` to CSV.'),
     },
     responses: { 200: ['One page.', StatementSchema, 'text/csv'], ...ERROR_RESPONSES },
     handle: getStatement,
@@ -195,9 +196,10 @@ async function getStatement(
  */
 function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLSearchParams): Reply<string> {
   const { opening, closing, transfers } = answer;
+  const details = enumParameter(query, 'details', ['true', 'false']) === 'true';
   const isFirstPage = !query.has('page_token');
-  const openingLine = opening ? csvBalance('opening', opening.posted) : '';
-  const closingLine = closing ? csvBalance('closing', closing.posted) : '';
+  const openingLine = opening ? csvBalance('opening', opening.posted, details) : '';
+  const closingLine = closing ? csvBalance('closing', closing.posted, details) : '';
   const [top, bottom] = parseNewestFirst(query) ? [closingLine, openingLine] : [openingLine, closingLine];
   const lines = transfers.map((past) => {
     const { side = '', change = '', pendingChange = '', balance } = past.entry ?? {};
@@ -210,9 +212,10 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
       balance,
       effectiveTime,
       otherAccount: counterpartyOf(past),
+      ...(details && { details: { metadata: Buffer.from(past.metadata, 'hex'), labels: past.labels } }),
     });
   });
-  const body = [...(isFirstPage ? [csvHeader(), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
+  const body = [...(isFirstPage ? [csvHeader(details), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
   return text(body.join(''), 'text/csv; charset=utf-8', {
     'Ledger-Offset': String(position.offset),
     'Ledger-Token': position.token,

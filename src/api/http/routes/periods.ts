@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { balanceProofJson, sealJson } from '../../../proof/balance-proof';
 import { CREATE_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { previewClose } from '../../../service/accounting/close-preview';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../../service/accounting/periods';
 import { invalid } from '../../../service/errors';
 import * as field from '../fields';
@@ -28,6 +29,21 @@ const SealSchema = namedSchema(
   }),
 );
 
+const TypeTotalsSchema = z.array(z.object({ type: AccountType.nullable(), closing: Decimal }));
+
+const ClosePreviewSchema = namedSchema(
+  'ClosePreview',
+  z.object({
+    ledger: Text,
+    before: Microseconds,
+    already_closed: z.boolean(),
+    accounts: Integer.describe('The number of accounts with postings.'),
+    uncovered_accounts: Integer.describe('How many of them match no entry of the chart.'),
+    totals: TypeTotalsSchema,
+    ...POSITION_FIELDS,
+  }),
+);
+
 const PERIOD_VIEW = view<PeriodView>()({
   before: [Microseconds, (period) => period.before],
   closed_at: [Microseconds, (period) => period.closedAt],
@@ -35,7 +51,7 @@ const PERIOD_VIEW = view<PeriodView>()({
     SealSchema.nullable().describe('Null until the close is repeated on a node with a projection.'),
     ({ seal }) => (seal ? sealJson(seal) : null),
   ],
-  totals: [z.array(z.object({ type: AccountType.nullable(), closing: Decimal })), (period) => period.totals],
+  totals: [TypeTotalsSchema, (period) => period.totals],
   totals_salt: [Text.nullable(), ({ totalsSalt }) => totalsSalt?.toString('hex') ?? null],
 });
 
@@ -59,7 +75,14 @@ const BalanceProofSchema = namedSchema(
 
 const ClosePeriodBody = requestBody(
   'CloseRequest',
-  { before: field.text('2026-12-01').default('').describe('A date or a time that is not in the future.') },
+  {
+    before: field.text('2026-12-01').default('').describe('A date or a time that is not in the future.'),
+    time_zone: field
+      .text('Europe/Paris')
+      .default('')
+      .describe('The zone of `before`, unless it has an offset. Default: UTC.'),
+    dry_run: field.flag.default(false).describe('Returns what would be sealed, and closes nothing.'),
+  },
   { required: ['before'], example: { before: '2020-01-01T00:00:00Z' } },
 );
 
@@ -70,16 +93,22 @@ export const PERIOD_ROUTES = [
     permission: CREATE_LEDGERS,
     body: ClosePeriodBody,
     responses: {
+      200: ['The result of a dry run.', ClosePreviewSchema],
       201: [
         'The closed period.',
         namedSchema('ClosedPeriod', z.object({ ledger: Text, ...PERIOD_VIEW.shape, ...POSITION_FIELDS })),
       ],
+      404: 'There is no such ledger, in a dry run.',
       422: 'There is no such ledger, the time is in the future, or a later period is closed.',
     },
     async handle(request, { node }) {
-      const before = parseTime(request.body.before, 'before');
+      const before = parseTime(request.body.before, 'before', request.body.time_zone);
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'before is missing: give a time such as 2026-12-01.');
       const { code } = request.params;
+      if (request.body.dry_run) {
+        const { value, position } = await previewClose(node.ledger, code, before, request);
+        return ok({ ledger: code, before, ...value, ...position });
+      }
       const { value, position, replayed } = await closePeriod(node, code, before, request);
       return ok({ ledger: code, ...PERIOD_VIEW.json(value), ...position }, 201, replayHeaders(replayed));
     },

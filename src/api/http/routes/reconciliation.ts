@@ -121,6 +121,7 @@ export const RECONCILIATION_ROUTES = [
         .meta({ description: 'The program that reads the journal.', examples: ['hledger'] }),
       from: optionalText('The first effective time. Earlier transfers become opening balances.'),
       to: optionalText('The effective time before which the journal ends.'),
+      time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
       ...CONSISTENCY_PARAMETERS,
     },
     responses: {
@@ -132,8 +133,9 @@ export const RECONCILIATION_ROUTES = [
       const request = {
         ledger: params.code,
         format: query.get('format') ?? '',
-        from: parseTime(query.get('from'), 'from'),
-        to: parseTime(query.get('to'), 'to'),
+        from: parseTime(query.get('from'), 'from', query.get('time_zone')),
+        to: parseTime(query.get('to'), 'to', query.get('time_zone')),
+        timeZone: query.get('time_zone') ?? '',
         consistency: consistencyOf(query),
       };
       return {

@@ -7,7 +7,7 @@ import { POINT_IN_TIME_PARAMETERS, parsePointInTime, parseTime, parseTimeBasis }
 import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route, type Route } from '../route';
-import { Decimal, Integer, namedSchema, POSITION_FIELDS, Text } from '../schemas';
+import { Decimal, Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 import { AccountType } from './charts';
 
 const LEDGER_PARAMETER = { ledger: Text.meta({ description: 'Code of the ledger.', examples: ['USD'] }) };
@@ -50,6 +50,13 @@ export const ReportSchema = namedSchema(
     total: ReportRowSchema,
     net_income: Decimal.describe('Income minus expenses: within the range, or up to its end in a balance sheet.'),
     closed: z.boolean().describe('Whether the whole range lies in closed periods.'),
+    uncovered: z
+      .object({ accounts: Integer, names: z.array(Text).describe('The first 100, shortened to `depth`.') })
+      .describe('The accounts with postings that match no entry of the chart.'),
+    earnings: z
+      .object({ year_start: Microseconds, retained: Decimal, current_year: Decimal })
+      .optional()
+      .describe('In a balance sheet, the parts of `net_income` from before the fiscal year and from within it.'),
     ...POSITION_FIELDS,
   }),
 );
@@ -57,6 +64,7 @@ export const ReportSchema = namedSchema(
 const END_TIME_PARAMETERS = {
   ...LEDGER_PARAMETER,
   to: optionalText('End of the range, exclusive: a date or a time.'),
+  time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
   by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
   depth: z.int().min(0).max(64).optional().describe('Groups accounts by this many segments of their names.'),
   prefix: optionalText('Only accounts whose names begin with this text.'),
@@ -70,7 +78,10 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
     permission: READ_ACCOUNTS,
     query:
       kind === 'balance-sheet'
-        ? END_TIME_PARAMETERS
+        ? {
+            ...END_TIME_PARAMETERS,
+            fiscal_year_start: optionalText('The month and day on which the fiscal year begins. Default: 01-01.'),
+          }
         : { ...END_TIME_PARAMETERS, from: optionalText('Start of the range: a date or a time.') },
     responses: { 200: ['The report.', ReportSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
@@ -78,9 +89,11 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
       const reportRequest = {
         kind,
         ledger: query.get('ledger') ?? '',
-        from: parseTime(query.get('from'), 'from'),
-        to: parseTime(query.get('to'), 'to'),
+        from: parseTime(query.get('from'), 'from', query.get('time_zone')),
+        to: parseTime(query.get('to'), 'to', query.get('time_zone')),
+        timeZone: query.get('time_zone') ?? '',
         by: query.has('by') ? parseTimeBasis(query) : 'effective',
+        fiscalYearStart: query.get('fiscal_year_start') ?? '',
         depth: wholeNumber(query, 'depth'),
         prefix: query.get('prefix') ?? '',
       };

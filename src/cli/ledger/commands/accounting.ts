@@ -1,18 +1,26 @@
 /** The commands for ledgers, charts of accounts, closed periods, journals and reconciliation. */
 import { once } from 'node:events';
 import { type Command } from 'commander';
-import { type ClosedPeriod, type JournalOptions, sealJson } from '../../../client';
-import { timeParser, wholeNumberParser } from '../arguments';
+import { type ClosedPeriod, sealJson } from '../../../client';
+import { wholeNumberParser } from '../arguments';
 import { addReadingOptions } from '../import/import-options';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { timeText } from '../output';
 import { readDocument } from '../read-document';
 import { type ReconcileFlags } from '../run-reconcile';
 import { oneOf, type Session } from '../session';
-import { UsageError } from '../terminal';
+import { confirmOnTerminal, UsageError } from '../terminal';
+import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags, zonedTime } from '../zoned-times';
 
 interface LedgerFlag {
   readonly ledger?: string;
+}
+
+interface CloseFlags extends LedgerFlag {
+  readonly before: string;
+  readonly timeZone?: string;
+  readonly dryRun: boolean;
+  readonly yes: boolean;
 }
 
 export function addAccountingCommands(program: Command, session: () => Session): void {
@@ -36,9 +44,12 @@ export function addAccountingCommands(program: Command, session: () => Session):
   period
     .command('close')
     .description('refuse transfers that are dated before a time, and seal the closing balances; this cannot be undone')
-    .requiredOption('--before <time>', 'end of the period, such as 2026-12-01 for November', timeParser('--before'))
+    .requiredOption('--before <time>', 'end of the period, such as 2026-12-01 for November')
+    .option(...TIME_ZONE_OPTION)
     .option(...LEDGER_OPTION)
-    .action(({ ledger, before }: LedgerFlag & { before: number }) => closePeriod(session(), ledger, before));
+    .option('--dry-run', 'show what would be sealed, and close nothing', false)
+    .option('--yes', 'do not ask for confirmation on a terminal', false)
+    .action((flags: CloseFlags) => closePeriod(session(), flags));
   period
     .command('list')
     .description('list the closed periods with their seals')
@@ -58,16 +69,18 @@ function addExportCommand(program: Command, session: () => Session): void {
       oneOf('--format', ['hledger', 'beancount']),
     )
     .option(...LEDGER_OPTION)
-    .option('--from <time>', 'first effective time; earlier transfers become opening balances', timeParser('--from'))
-    .option('--to <time>', 'effective time before which the journal ends', timeParser('--to'))
+    .option('--from <time>', 'first effective time; earlier transfers become opening balances')
+    .option('--to <time>', 'effective time before which the journal ends')
+    .option(...TIME_ZONE_OPTION)
     .action((flags: ExportFlags) => exportJournal(session(), flags));
 }
 
-type ExportFlags = LedgerFlag & JournalOptions & { readonly format: 'hledger' | 'beancount' };
+type ExportFlags = LedgerFlag & ZonedRangeFlags & { readonly format: 'hledger' | 'beancount' };
 
-async function exportJournal(session: Session, { ledger, format, ...range }: ExportFlags): Promise<void> {
+async function exportJournal(session: Session, { ledger, format, ...flags }: ExportFlags): Promise<void> {
   if (session.output.json)
     throw new UsageError('export: --format chooses the output, so --output json is not possible');
+  const range = zonedRange(flags);
   const { stdout, signal } = session.terminal;
   await session.connected(async (client) => {
     const { code } = await chosenLedger(client, ledger);
@@ -148,10 +161,27 @@ function periodJson({ seal, totalsSalt, ...period }: ClosedPeriod): object {
   return { ...period, totalsSalt: totalsSalt.toString('hex'), seal: seal ? sealJson(seal) : null };
 }
 
-async function closePeriod(session: Session, ledgerFlag: string | undefined, before: number): Promise<void> {
-  const period = await session.withClient(async (client) =>
-    client.accounting.closePeriod(ledgerFlag ?? (await chosenLedger(client, undefined)).code, before),
+async function previewClose(session: Session, ledger: string, before: number): Promise<void> {
+  const preview = await session.withClient((client) => client.accounting.previewClose(ledger, before));
+  session.output.record({ ledger, before, dryRun: true, ...preview }, [
+    [preview.alreadyClosed ? 'already closed before' : 'would close before', timeText(before)],
+    ['accounts', preview.accounts],
+    ['accounts outside the chart', preview.uncoveredAccounts],
+    ...preview.totals.map(({ type, closing }) => [type ?? 'no type', closing] as const),
+  ]);
+  if (session.output.json || preview.alreadyClosed || preview.uncoveredAccounts === 0) return;
+  session.output.printError(
+    'warning: a closed period keeps its chart, so complete the chart first; `ledger report income` names the missing accounts',
   );
+}
+
+async function closePeriod(session: Session, flags: CloseFlags): Promise<void> {
+  const before = zonedTime('--before', flags.before, flags.timeZone);
+  const ledger = flags.ledger ?? (await session.withClient((client) => chosenLedger(client, undefined))).code;
+  if (flags.dryRun) return previewClose(session, ledger, before);
+  const question = `Close ${ledger} before ${timeText(before)}, with its present chart? This cannot be undone.`;
+  if (!flags.yes) await confirmOnTerminal(session.terminal, question);
+  const period = await session.withClient((client) => client.accounting.closePeriod(ledger, before));
   session.output.record(periodJson(period), [
     ['closed before', timeText(period.before)],
     ['accounts', period.seal?.accounts],

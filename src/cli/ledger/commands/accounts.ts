@@ -20,13 +20,13 @@ import {
   wholeNumberParser,
 } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import { accountExportRow, accountListRow } from '../export-rows';
+import { accountExportRow, accountListRow, DETAILS_OPTION } from '../export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { CommandRefusedError, throwIfInterrupted, UsageError } from '../terminal';
 import { addAccountChangeCommands } from './account-changes';
 import { addLabel, labelRows } from '../label-options';
-import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS } from '../../../readers/sources/export-columns';
+import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS, exportColumns } from '../../../readers/sources/export-columns';
 
 const MAX_PAGE_SIZE = 1_000;
 
@@ -43,6 +43,7 @@ interface OpenOptions extends LimitOptions, UserDataOptions {
 
 interface ListOptions extends ConsistencyOptions {
   readonly ledger?: string;
+  readonly details: boolean;
   readonly limit?: number;
   readonly pageToken?: string;
   readonly prefix?: string;
@@ -87,6 +88,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option('--ledger <code>', 'only accounts of this ledger')
     .option('--prefix <text>', 'only accounts whose names start with this text')
     .option('--label <key=value>', 'only accounts with this label; may be repeated', addLabel)
+    .option(...DETAILS_OPTION)
     .option(
       '--limit <count>',
       'accounts per page (default: 100, or all for CSV output)',
@@ -147,8 +149,9 @@ async function listAccounts(session: Session, options: ListOptions): Promise<voi
   const { output } = session;
   const query = { consistency: consistencyOf(options), ledger, pageToken, prefix, ...(labels && { labels }) };
   const isCsv = output.format === 'csv';
+  const columns = exportColumns(ACCOUNT_EXPORT_COLUMNS, options.details);
   if (isCsv && limit === undefined) {
-    return session.connected((client) => output.longCsv(ACCOUNT_EXPORT_COLUMNS, exportRows(session, client, query)));
+    return session.connected((client) => output.longCsv(columns, exportRows(session, client, query, options.details)));
   }
   const page = await session.withClient((client) => client.listAccounts({ ...query, pageSize: limit ?? 100 }));
   const { nextPageToken, position } = page;
@@ -158,13 +161,18 @@ async function listAccounts(session: Session, options: ListOptions): Promise<voi
   }));
   output.list(
     { accounts, nextPageToken, ...position },
-    isCsv ? ACCOUNT_EXPORT_COLUMNS : ACCOUNT_LIST_COLUMNS,
-    page.accounts.map(isCsv ? accountExportRow : accountListRow),
+    isCsv ? columns : ACCOUNT_LIST_COLUMNS,
+    page.accounts.map((account) => (isCsv ? accountExportRow(account, options.details) : accountListRow(account))),
   );
   if (!output.json && nextPageToken !== '') output.note(`more: --page-token ${nextPageToken}`);
 }
 
-async function* exportRows(session: Session, client: LedgerClient, query: AccountQuery): AsyncGenerator<Cell[][]> {
+async function* exportRows(
+  session: Session,
+  client: LedgerClient,
+  query: AccountQuery,
+  withDetails: boolean,
+): AsyncGenerator<Cell[][]> {
   let { pageToken = '' } = query;
   let count = 0;
   do {
@@ -172,7 +180,7 @@ async function* exportRows(session: Session, client: LedgerClient, query: Accoun
     const page = await client.listAccounts({ ...query, pageSize: MAX_PAGE_SIZE, pageToken });
     count += page.accounts.length;
     session.reportPrinted(count, 'accounts');
-    yield page.accounts.map(accountExportRow);
+    yield page.accounts.map((account) => accountExportRow(account, withDetails));
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
 }

@@ -13,13 +13,13 @@ import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statem
 import { type Point } from '../../../text/time-text';
 import { rangeEndParser, rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import { kindOf, transferExportRow, transferListRow } from '../export-rows';
+import { DETAILS_OPTION, kindOf, transferExportRow, transferListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
 import { TIME_BASES } from './transfers';
 import { addLabel } from '../label-options';
-import { TRANSFER_EXPORT_COLUMNS, TRANSFER_LIST_COLUMNS } from '../../../readers/sources/export-columns';
+import { exportColumns, TRANSFER_EXPORT_COLUMNS, TRANSFER_LIST_COLUMNS } from '../../../readers/sources/export-columns';
 
 const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;
@@ -29,6 +29,7 @@ interface RangeOptions extends ConsistencyOptions {
   readonly to?: Point;
   readonly by: TimeBasis;
   readonly newestFirst: boolean;
+  readonly details: boolean;
   readonly label?: Labels;
 }
 
@@ -87,6 +88,7 @@ function addRangeOptions(command: Command): Command {
       'posting',
     )
     .option('--label <key=value>', 'only transfers with this label; may be repeated', addLabel)
+    .option(...DETAILS_OPTION)
     .option('--newest-first', 'reverse the order', false);
 }
 
@@ -127,30 +129,33 @@ async function* pagesOf(
 async function runStatement(session: Session, name: string, options: RangeOptions): Promise<void> {
   const query = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
   await session.connected(async (client) => {
-    if (session.output.format === 'csv')
-      return printCsv(session, pagesOf(session, client, query, options), options.newestFirst);
+    if (session.output.format === 'csv') return printCsv(session, pagesOf(session, client, query, options), options);
     const pages: TransferPage[] = [];
     for await (const page of pagesOf(session, client, query, options)) pages.push(page);
     printStatement(session, name, pages, options);
   });
 }
 
-async function printCsv(session: Session, pages: AsyncIterable<TransferPage>, newestFirst: boolean): Promise<void> {
+async function printCsv(
+  session: Session,
+  pages: AsyncIterable<TransferPage>,
+  { newestFirst, details }: RangeOptions,
+): Promise<void> {
   const { stdout } = session.terminal;
   let bottom: string | undefined;
   for await (const { closing, opening, transfers } of pages) {
     if (bottom === undefined) {
-      const openingLine = opening ? csvBalance('opening', opening.posted) : '';
-      const closingLine = closing ? csvBalance('closing', closing.posted) : '';
-      stdout.write(csvHeader() + (newestFirst ? closingLine : openingLine));
+      const openingLine = opening ? csvBalance('opening', opening.posted, details) : '';
+      const closingLine = closing ? csvBalance('closing', closing.posted, details) : '';
+      stdout.write(csvHeader(details) + (newestFirst ? closingLine : openingLine));
       bottom = newestFirst ? openingLine : closingLine;
     }
-    for (const transfer of transfers) stdout.write(csvLineOf(transfer));
+    for (const transfer of transfers) stdout.write(csvLineOf(transfer, details));
   }
   if (bottom) stdout.write(bottom);
 }
 
-function csvLineOf(transfer: ListedTransfer): string {
+function csvLineOf(transfer: ListedTransfer, withDetails: boolean): string {
   const { code, entry, id, offset, timestamp, userData } = transfer;
   const { side = '', change = '', pendingChange = '', balance } = entry ?? {};
   return csvEntry({
@@ -166,6 +171,7 @@ function csvLineOf(transfer: ListedTransfer): string {
     balance,
     code,
     userData: String(userData),
+    ...(withDetails && { details: { metadata: transfer.metadata, labels: transfer.labels } }),
   });
 }
 
@@ -260,9 +266,10 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   const { output } = session;
   const query = buildTransferQuery(options);
   const isCsv = output.format === 'csv';
+  const columns = exportColumns(TRANSFER_EXPORT_COLUMNS, options.details);
   if (isCsv && options.limit === undefined) {
     return session.connected((client) =>
-      output.longCsv(TRANSFER_EXPORT_COLUMNS, exportRows(pagesOf(session, client, query, options))),
+      output.longCsv(columns, exportRows(pagesOf(session, client, query, options), options.details)),
     );
   }
   const page = await session.withClient((client) => client.listTransfers({ ...query, pageSize: options.limit ?? 100 }));
@@ -270,16 +277,18 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   rejectTimesParsedAsOffsets(options, position.offset);
   output.list(
     { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
-    isCsv ? TRANSFER_EXPORT_COLUMNS : TRANSFER_LIST_COLUMNS,
-    page.transfers.map(isCsv ? transferExportRow : transferListRow),
+    isCsv ? columns : TRANSFER_LIST_COLUMNS,
+    page.transfers.map((transfer) =>
+      isCsv ? transferExportRow(transfer, options.details) : transferListRow(transfer),
+    ),
   );
   if (output.json) return;
   output.note(`as of offset ${position.offset}`);
   if (nextPageToken !== '') output.note(`more: --page-token ${nextPageToken}`);
 }
 
-async function* exportRows(pages: AsyncIterable<TransferPage>): AsyncGenerator<Cell[][]> {
-  for await (const page of pages) yield page.transfers.map(transferExportRow);
+async function* exportRows(pages: AsyncIterable<TransferPage>, withDetails: boolean): AsyncGenerator<Cell[][]> {
+  for await (const page of pages) yield page.transfers.map((transfer) => transferExportRow(transfer, withDetails));
 }
 
 const KINDS = ['plain', 'pending', 'post', 'void', 'adjust', 'reversal', 'expiry'];

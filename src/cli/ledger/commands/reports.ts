@@ -1,14 +1,15 @@
 /** The `totals` and `report` commands. */
 import { type Command } from 'commander';
-import { type Accounting, type Report, type ReportOptions, type TimeBasis } from '../../../client';
+import { type Accounting, type BalanceSheetOptions, type Report, type TimeBasis } from '../../../client';
 import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
-import { pointParser, timeParser, wholeNumberParser } from '../arguments';
+import { pointParser, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { type Cell, type Output } from '../output';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
+import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags } from '../zoned-times';
 
 const BY_OPTION = '--by <posting|effective>';
 const parseTimeBasis = oneOf('--by', ['posting', 'effective']);
@@ -20,7 +21,8 @@ interface TotalsFlags extends ConsistencyOptions {
 }
 
 type ReportFlags = ConsistencyOptions &
-  Pick<ReportOptions, 'from' | 'to' | 'by' | 'depth' | 'prefix'> & { readonly ledger?: string };
+  ZonedRangeFlags &
+  Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix'> & { readonly ledger?: string };
 
 interface ReportDefinition {
   readonly description: string;
@@ -34,8 +36,8 @@ const REPORTS: Readonly<Record<string, ReportDefinition>> = {
     method: 'trialBalance',
     print: printTrialBalance,
   },
-  'balance-sheet': { description: 'assets, liabilities and equity', method: 'balanceSheet', print: printByType },
-  income: { description: 'income and expenses', method: 'incomeStatement', print: printByType },
+  'balance-sheet': { description: 'assets, liabilities and equity', method: 'balanceSheet', print: printBalanceSheet },
+  income: { description: 'income and expenses', method: 'incomeStatement', print: printIncome },
 };
 
 export function addReportCommands(program: Command, session: () => Session): void {
@@ -54,9 +56,11 @@ export function addReportCommands(program: Command, session: () => Session): voi
       .command(name)
       .description(definition.description)
       .option(...LEDGER_OPTION);
-    if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range', timeParser('--from'));
+    if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range');
+    else command.option('--fiscal-year-start <MM-DD>', 'first day of the fiscal year (default: 01-01)');
     command
-      .option('--to <time>', 'time before which the range ends', timeParser('--to'))
+      .option('--to <time>', 'time before which the range ends')
+      .option(...TIME_ZONE_OPTION)
       .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseTimeBasis)
       .option(
         '--depth <number>',
@@ -86,8 +90,12 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
 }
 
 async function report(session: Session, { method, print }: ReportDefinition, flags: ReportFlags): Promise<void> {
-  const { from, to, by, depth, prefix } = flags;
-  const options = { ...definedFields({ from, to, by, depth, prefix }), consistency: consistencyOf(flags) };
+  const { by, depth, prefix, fiscalYearStart } = flags;
+  const options = {
+    ...zonedRange(flags),
+    ...definedFields({ by, depth, prefix, fiscalYearStart }),
+    consistency: consistencyOf(flags),
+  };
   const result = await session.withClient(async (client) =>
     client.accounting[method](flags.ledger ?? (await chosenLedger(client, undefined)).code, options),
   );
@@ -110,12 +118,30 @@ function printTrialBalance(output: Output, result: Report): void {
   output.list(result, ['account', 'type', 'opening', 'debits', 'credits', 'closing'], cells);
 }
 
-function printByType(output: Output, result: Report): void {
+function printBalanceSheet(output: Output, result: Report): void {
+  const { earnings, netIncome } = result;
+  // In a table, these rows follow the total of the equity accounts, which does not include them.
+  const type = output.format === 'csv' ? 'equity' : '';
+  printByType(output, result, [
+    ...(earnings ? [[type, 'retained earnings', earnings.retained]] : []),
+    [type, 'net income', earnings?.currentYear ?? netIncome],
+  ]);
+}
+
+function printIncome(output: Output, result: Report): void {
+  printByType(output, result, output.format === 'csv' ? [] : [['', 'net income', result.netIncome]]);
+}
+
+function printByType(output: Output, result: Report, lastRows: readonly Cell[][]): void {
   const isCsv = output.format === 'csv';
   const cells = result.types.flatMap(({ type, amount }): Cell[][] => {
     const rows = result.rows.filter((row) => row.type === type).map((row) => [type ?? undefined, row.name, row.amount]);
     return isCsv ? rows : [...rows, [type ?? undefined, 'total', amount]];
   });
-  if (!isCsv) cells.push(['', 'net income', result.netIncome]);
-  output.list(result, ['type', 'account', 'amount'], cells);
+  output.list(result, ['type', 'account', 'amount'], [...cells, ...lastRows]);
+  const { accounts = 0, names = [] } = result.uncovered ?? {};
+  if (accounts === 0 || output.json) return;
+  output.printError(
+    `warning: the net income leaves out accounts that the chart does not cover (${accounts} in all): ${names.join(', ')}`,
+  );
 }

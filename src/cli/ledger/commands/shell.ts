@@ -133,6 +133,7 @@ class Shell {
       ...this.terminal,
       stdin: Readable.from([Buffer.from(input)]),
       signal: this.command.signal,
+      ...(this.isInteractive && !this.isClosed && { lines: this.lines }),
       ...(!isOtherCluster && { seen: tokenTracker }),
     });
     this.command = undefined;

@@ -1,0 +1,59 @@
+import { decideClose } from '../../ledger/accounting/accounting-rules';
+import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type Ledger } from '../../partitions/ledger';
+import { systemClock } from '../../platform/environment';
+import { ledgerObject } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { type Read, readAt } from '../ledger/reads';
+import { requireAccounting } from '../ledger/require-rules';
+import { accountingRefusal } from './accounting-writes';
+import { checkLedgerCode, existingLedger } from './ledger-lookup';
+import { closingOf } from './partition-sums';
+import { type PeriodView } from './periods';
+import { authorizeNames } from './readable-names';
+import { chartOfRange } from './reports';
+import { typeSums } from './type-sums';
+
+export interface ClosePreview {
+  readonly already_closed: boolean;
+  /** The number of accounts with postings, and how many of them the chart does not cover. */
+  readonly accounts: number;
+  readonly uncovered_accounts: number;
+  readonly totals: PeriodView['totals'];
+}
+
+/**
+ * Returns what a close would seal, or throws the error with which it would be refused. The caller needs the permissions
+ * to close and to read the whole ledger.
+ */
+export async function previewClose(
+  ledger: Ledger,
+  code: string,
+  before: number,
+  context: CallContext,
+): Promise<Read<ClosePreview>> {
+  const { access, budget } = context;
+  checkLedgerCode(code);
+  const { value, position } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {
+    access.revalidate();
+    access.authorize('open', ledgerObject(code));
+    authorizeNames(access, code, '');
+    return { scale: existingLedger(reader, code).scale, books: reader.books(code) };
+  });
+  requireAccounting(ledger);
+  const { scale, books } = value;
+  const decision = decideClose(books.periods, before, systemClock.wallMicros());
+  if (decision !== ResultCode.OK && decision !== 'replayed') throw accountingRefusal(decision);
+  const { chart } = chartOfRange(books, before);
+  const sumsOf = await typeSums(ledger, { ledger: code, by: 'effective', to: before, chart, scale }, context);
+  const types = [undefined, ...ACCOUNT_TYPES];
+  const preview = {
+    already_closed: decision === 'replayed',
+    accounts: types.reduce((count, type) => count + sumsOf(type).accounts, 0),
+    uncovered_accounts: sumsOf(undefined).accounts,
+    totals: types.map((type) => ({ type: type ?? null, closing: formatMinor(closingOf(sumsOf(type)), scale) })),
+  };
+  return { value: preview, position };
+}

@@ -1,0 +1,27 @@
+import { checkedZone, fiscalYearStart } from '../../src/service/accounting/calendar';
+
+const time = (text: string): number => Date.parse(text) * 1000;
+
+test.each([
+  ['Asia/Kathmandu', '2024-04-01', '2024-03-31T18:15:00Z'],
+  ['Pacific/Kiritimati', '2024-04-01', '2024-03-31T10:00:00Z'],
+  // Midnight was skipped on the first of these days, and repeated on the second.
+  ['America/Asuncion', '2023-10-01', '2023-10-01T04:00:00Z'],
+  ['America/Havana', '2020-11-01', '2020-11-01T04:00:00Z'],
+  ['Europe/Paris', '2024-07-01 12:00', '2024-07-01T10:00:00Z'],
+  ['Europe/Paris', '2024-07-01T00:00:00Z', '2024-07-01T00:00:00Z'],
+  ['Europe/Paris', '1719792000000000', '2024-07-01T00:00:00Z'],
+  ['', '20240701T120000', '2024-07-01T12:00:00Z'],
+])('in the zone "%s", %s is %s', (zone, text, expected) => {
+  expect(checkedZone(zone).readTime(text)).toBe(time(expected));
+});
+
+test('a range that ends exactly at the start of a fiscal year belongs to the year before', () => {
+  const [zone, start] = [checkedZone('Europe/London'), time('2024-04-05T23:00:00Z')];
+  expect(fiscalYearStart(start, '04-06', zone)).toBe(time('2023-04-05T23:00:00Z'));
+  expect(fiscalYearStart(start + 1, '04-06', zone)).toBe(start);
+});
+
+test.each(['02-29', '13-01', '4', '2024-04-01'])('a fiscal year cannot start on %s', (firstDay) => {
+  expect(() => fiscalYearStart(time('2024-06-01'), firstDay, checkedZone(''))).toThrow('such as 04-01');
+});
