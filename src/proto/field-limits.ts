@@ -12,8 +12,8 @@ export const MAX_TEXT_BYTES = 4096;
 export const MAX_LIST_ITEMS = 8190;
 
 /**
- * Maximum number of fields, known or unknown, in one encoded request. A full batch with every field set has about a
- * third of this number.
+ * Maximum number of fields, known or unknown, in one encoded request. It bounds the lists of all items together. The
+ * largest batch that the client sends has about 300,000 fields.
  */
 export const MAX_WIRE_FIELDS = 500_000;
 
@@ -38,6 +38,9 @@ const LIMIT_OVERRIDES: Readonly<Record<string, number>> = {
   'SubmitBatchRequest.rows': Infinity,
   // The embedded request is checked later, against the limits of its own method.
   'BatchedCall.request': Infinity,
+  // The client sends labels of up to 48 KiB. Their validator refuses only the item that has them, not its batch.
+  'Label.key': 64 * 1024,
+  'Label.value': 64 * 1024,
   'ReconcileRequest.file': MAX_UPLOAD_BYTES,
   'ReconcileRequest.profile': 64 * 1024,
   'ReconcileRequest.options': 64 * 1024,

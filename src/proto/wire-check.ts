@@ -38,6 +38,9 @@ const MAX_DEPTH = 16;
 /** Up to this length in bytes, a JavaScript loop checks text faster than a call into C++. */
 const SHORT_TEXT_BYTES = 128;
 
+/** The message in which a client combines unrelated transfers. The text of one must not make all of them fail. */
+const COMBINED_CALLS_MESSAGE = 'SubmitBatchRequest';
+
 interface FieldShape {
   /** Full path of the field, such as `transfers.id`. */
   readonly name: string;
@@ -45,6 +48,8 @@ interface FieldShape {
   readonly path: string;
   readonly wire: number;
   readonly text: boolean;
+  /** True if U+0000 is left to the validator of the item that contains the field. */
+  readonly allowsNul: boolean;
   /** True for a repeated numeric field, whose values may be encoded individually or packed. */
   readonly packable: boolean;
   readonly message: WireShape | undefined;
@@ -78,6 +83,7 @@ export function compileShape(
   lookUp: (fullName: string) => object | undefined,
   depth = 0,
   path = '',
+  allowsNul = false,
 ): WireShape {
   if (depth > MAX_DEPTH) throw new Error(`The message type ${type.name} nests deeper than ${MAX_DEPTH} levels.`);
   const fields: FieldShape[] = [];
@@ -89,13 +95,14 @@ export function compileShape(
       const foundType = lookUp(`${scope}.${field.typeName}`) ?? lookUp(field.typeName);
       if (foundType === undefined)
         throw new Error(`The message type ${field.typeName} of ${field.name} is not defined.`);
-      message = compileShape(foundType as MessageType, scope, lookUp, depth + 1, `${name}.`);
+      const isCombined = allowsNul || type.name === COMBINED_CALLS_MESSAGE;
+      message = compileShape(foundType as MessageType, scope, lookUp, depth + 1, `${name}.`, isCombined);
     }
     const repeated = field.label === 'LABEL_REPEATED';
     const packable = repeated && wire !== LENGTH_DELIMITED;
     const text = field.type === 'TYPE_STRING';
     const maxBytes = message ? Infinity : maxBytesOf(type.name, field.name);
-    fields[field.number] = { name, path: `${name}.`, wire, text, packable, message, repeated, maxBytes };
+    fields[field.number] = { name, path: `${name}.`, wire, text, allowsNul, packable, message, repeated, maxBytes };
   }
   return fields;
 }
@@ -104,7 +111,7 @@ export function compileShape(
 export interface ExceededLimit {
   /** Path of the field, such as `filter.accounts`. */
   readonly field: string;
-  readonly unit: 'items' | 'bytes';
+  readonly unit: 'items' | 'bytes' | 'fields';
   readonly limit: number;
   /** The field's size, in items or bytes. Undefined if the exact size is unknown. */
   readonly size: number | undefined;
@@ -120,6 +127,14 @@ export function checkWire(bytes: Buffer, shape: WireShape): string | ExceededLim
     return undefined;
   } catch (error) {
     if (error instanceof WireFormatError) return error.message;
+    if (error instanceof BatchTooLargeError)
+      return {
+        field: error.list.name,
+        unit: 'fields',
+        limit: MAX_WIRE_FIELDS,
+        size: undefined,
+        containsMessages: true,
+      };
     if (!(error instanceof FieldTooLargeError)) throw error;
     const { name, maxBytes, message } = error.field;
     const containsMessages = message !== undefined;
@@ -173,6 +188,12 @@ class FieldTooLargeError extends Error {
   }
 }
 
+class BatchTooLargeError extends Error {
+  constructor(readonly list: FieldShape) {
+    super(`${list.name} has too many fields`);
+  }
+}
+
 class WireWalker {
   private at = 0;
   private fields = 0;
@@ -211,8 +232,7 @@ class WireWalker {
       const wire = tag & 7;
       if (number === 0 || tag > 0xffffffff)
         throw new WireFormatError(`${describePath(path)} has a field number out of range`);
-      if (++this.fields > MAX_WIRE_FIELDS)
-        throw new WireFormatError(`the message has more than ${MAX_WIRE_FIELDS} fields`);
+      if (++this.fields > MAX_WIRE_FIELDS) throw this.tooManyFieldsError();
       const field = shape[number];
       const name = field === undefined ? `${path}field ${number}` : field.name;
       if (field?.packable === true && wire === LENGTH_DELIMITED) {
@@ -225,6 +245,14 @@ class WireWalker {
       if (field !== undefined && (field.repeated || field.message !== undefined)) this.countItem(field);
       this.value(wire, field, end, name);
     }
+  }
+
+  /** A batch of well-formed items can reach this limit, and is then too large rather than malformed. */
+  private tooManyFieldsError(): Error {
+    const list = this.countedField;
+    return list?.repeated && this.count > 1
+      ? new BatchTooLargeError(list)
+      : new WireFormatError(`the message has more than ${MAX_WIRE_FIELDS} fields`);
   }
 
   private countItem(field: FieldShape): void {
@@ -247,12 +275,16 @@ class WireWalker {
       const length = this.readVarint(end, name);
       const start = this.at;
       if (field?.message !== undefined && length <= end - start) {
+        // Each item of a list has its own counts, so that no item is refused because of the other items.
+        const outerCounts = this.otherCounts;
+        if (field.repeated) this.otherCounts = undefined;
         this.message(field.message, start + length, field.path);
+        if (field.repeated) this.otherCounts = outerCounts;
       } else {
         this.skip(length, end, name);
       }
       if (field !== undefined && length > field.maxBytes) throw new FieldTooLargeError(field, length);
-      if (field?.text === true) this.text(start, this.at, name);
+      if (field?.text === true) this.text(start, this.at, field);
     } else throw new WireFormatError(`${name} has wire type ${wire}, which proto3 does not use`);
   }
 
@@ -265,11 +297,11 @@ class WireWalker {
     }
   }
 
-  private text(start: number, end: number, name: string): void {
+  private text(start: number, end: number, { name, allowsNul }: FieldShape): void {
     if (end - start <= SHORT_TEXT_BYTES && isPlainAscii(this.bytes, start, end)) return;
     const text = this.bytes.subarray(start, end);
     if (!isUtf8(text)) throw new WireFormatError(`${name} is not valid UTF-8`);
-    if (text.includes(0)) throw new WireFormatError(`${name} contains U+0000`);
+    if (!allowsNul && text.includes(0)) throw new WireFormatError(`${name} contains U+0000`);
   }
 
   private skip(length: number, end: number, name: string): void {

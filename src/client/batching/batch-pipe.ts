@@ -32,6 +32,13 @@ const MAX_BACKOFF_MS = 500;
 /** Upper limit on a retry delay that a server requests, because the delay also holds up other batches. */
 const MAX_RETRY_AFTER_MS = 2_000;
 
+/** The errors with which a server refuses a batch because of its content, before it writes any of it. */
+const CONTENT_ERROR_CODES: ReadonlySet<ErrorCode> = new Set([
+  'INVALID_ARGUMENT',
+  'PERMISSION_DENIED',
+  'FAILED_PRECONDITION',
+] as const);
+
 export interface Batch {
   /** Identifies the batch within this client. The server echoes it in the response. */
   readonly sequence: number;
@@ -42,6 +49,8 @@ export interface Batch {
   readonly timeoutMs: number;
   settle(response: BatchResponse): void;
   fail(error: LedgerError): void;
+  /** If present, it is called instead of `fail` when a single item may have caused the refusal of the whole batch. */
+  divide?(mayHaveBeenApplied: boolean): void;
 }
 
 export interface BatchPipeOptions {
@@ -152,7 +161,11 @@ export class BatchPipe {
     // The batch is already settled. This happens when it was sent twice and both attempts get a response.
     if (!entry) return;
     if (response.error) {
-      this.handleBatchError(entry, toLedgerError(response.error, entry.stream?.connection.address));
+      const error = toLedgerError(response.error, entry.stream?.connection.address);
+      if (entry.batch.divide && CONTENT_ERROR_CODES.has(error.code)) {
+        this.remove(entry);
+        entry.batch.divide(entry.unknown);
+      } else this.handleBatchError(entry, error);
       return;
     }
     this.failures = 0;

@@ -41,6 +41,8 @@ import { hasTimeForAnotherAttempt, IN_PROGRESS_RESULT, isUndecided } from '../un
 const MAX_ITEMS = 8190;
 const MAX_BYTES = 768 * 1024;
 const MAX_TRACES = 16;
+/** A refused batch is divided into parts of the next smaller of these sizes, and finally into single transfers. */
+const PART_SIZES = [256, 16];
 /** Interval between checks for transfers that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
 
@@ -70,6 +72,8 @@ interface TransferBatch extends Batch {
    * deadlines.
    */
   readonly earliestDeadline: number;
+  /** The sequence number of the batch in which the transfers were first sent. */
+  readonly origin: number;
   sentAt: number;
 }
 
@@ -163,10 +167,13 @@ export class TransferBatcher {
     this.waitQueue.rejectAll(closedError());
     for (;;) {
       this.flush();
-      if (this.queuedCount === 0) break;
-      await this.options.pipe.waitForCapacity();
+      if (this.queuedCount > 0 && !this.isAwaitingPart()) await this.options.pipe.waitForCapacity();
+      else {
+        await this.options.pipe.drain();
+        // A refused batch returns to the queue in parts.
+        if (this.queuedCount + this.sentBatches.size === 0) break;
+      }
     }
-    await this.options.pipe.drain();
     this.abandon();
   }
 
@@ -237,7 +244,7 @@ export class TransferBatcher {
   private flush(): void {
     this.isFlushScheduled = false;
     const { pipe, maxQueued } = this.options;
-    while (pipe.capacity > 0 && this.queuedCount > 0) {
+    while (pipe.capacity > 0 && this.queuedCount > 0 && !this.isAwaitingPart()) {
       if (this.sealedBatches.length === 0) this.seal();
       const batch = this.sealedBatches.shift()!;
       this.queuedCount -= batch.items.length;
@@ -249,7 +256,38 @@ export class TransferBatcher {
     this.waitQueue.admit(maxQueued - this.queuedCount);
   }
 
-  private createBatch(sequence: number, bytes: Buffer, items: readonly PendingTransfer[]): TransferBatch {
+  /** Whether a part that may be divided again is in flight. Later transfers wait, so that they do not overtake it. */
+  private isAwaitingPart(): boolean {
+    for (const { origin, sequence, items } of this.sentBatches)
+      if (origin !== sequence && items.length > 1) return true;
+    return false;
+  }
+
+  /** Queues a refused batch again in parts, so that only the transfers that would be refused alone fail. */
+  private divide(batch: TransferBatch, mayHaveBeenApplied: boolean): void {
+    this.sentBatches.delete(batch);
+    const items = mayHaveBeenApplied ? batch.items.map(withUnknownOutcome) : batch.items;
+    const transfers = encodedTransfersOf(batch.bytes);
+    const size = PART_SIZES.find((partSize) => partSize < items.length) ?? 1;
+    const writer = new ProtobufWriter(batch.bytes.length);
+    const parts: TransferBatch[] = [];
+    for (let first = 0; first < items.length; first += size) {
+      const sequence = this.options.nextSequence();
+      beginTransferBatch(writer, sequence);
+      for (const transfer of transfers.slice(first, first + size)) appendEncodedTransfer(writer, transfer);
+      parts.push(this.createBatch(sequence, writer.copy(), items.slice(first, first + size), batch.origin));
+    }
+    this.sealedBatches = [...parts, ...this.sealedBatches].sort((a, b) => a.origin - b.origin);
+    this.queuedCount += items.length;
+    this.flush();
+  }
+
+  private createBatch(
+    sequence: number,
+    bytes: Buffer,
+    items: readonly PendingTransfer[],
+    origin = sequence,
+  ): TransferBatch {
     let last = items[0]!;
     let earliestDeadline = last.deadline;
     for (const item of items) {
@@ -264,10 +302,12 @@ export class TransferBatcher {
       timeoutMs,
       items,
       earliestDeadline,
+      origin,
       sentAt: 0,
       settle: (response) => this.settle(batch, response),
       fail: (error) => this.fail(batch, error),
     };
+    if (items.length > 1) batch.divide = (mayHaveBeenApplied) => this.divide(batch, mayHaveBeenApplied);
     return batch;
   }
 
@@ -349,11 +389,18 @@ export class TransferBatcher {
  */
 function afterStart(item: PendingTransfer, started: TransferOutcome): PendingTransfer {
   return {
-    ...item,
+    ...withUnknownOutcome(item),
     resolve: (outcome) =>
       item.resolve(
         isUndecided(outcome.result) ? started : { ...outcome, replayed: outcome.replayed && started.replayed },
       ),
+  };
+}
+
+/** Adapts a transfer that an earlier attempt may have applied. */
+function withUnknownOutcome(item: PendingTransfer): PendingTransfer {
+  return {
+    ...item,
     reject: (error) =>
       item.reject(error.outcomeUnknown ? error : withRetryAdvice(unknownOutcome(error), retryWithId(item.id))),
   };

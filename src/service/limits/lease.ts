@@ -24,6 +24,8 @@ export const SMALL_MESSAGE_BYTES = 4096;
 
 /** Estimated heap size of one batch item until it is answered: its message, command, outcome and result. */
 export const ITEM_BYTES = 1024;
+/** Estimated heap size of one label or condition of a batch item. */
+export const NESTED_ITEM_BYTES = 192;
 
 /** Receiving this many bytes of a request counts as progress. */
 const PROGRESS_BYTES = 16 * 1024;

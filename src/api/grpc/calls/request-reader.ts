@@ -9,7 +9,13 @@ import { status } from '@grpc/grpc-js';
 import { type ApiError } from '../../../service/errors';
 import { PlainSend } from '../../../service/flows/plain-send';
 import { PlainTransfers } from '../../../service/ledger/plain-transfers';
-import { BufferShare, ITEM_BYTES, type Lease, SMALL_MESSAGE_BYTES } from '../../../service/limits/lease';
+import {
+  BufferShare,
+  ITEM_BYTES,
+  type Lease,
+  NESTED_ITEM_BYTES,
+  SMALL_MESSAGE_BYTES,
+} from '../../../service/limits/lease';
 import { MessageFramer } from './message-framer';
 import { type ServedMethod } from './served-method';
 
@@ -265,10 +271,7 @@ export class RequestReader {
   }
 }
 
-/**
- * Estimates the heap size of a decoded request from the lengths of its lists. List items contain no long lists
- * themselves.
- */
+/** Estimates the heap size of a decoded request from the lengths of its lists, and of the lists in their items. */
 export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
   if (request instanceof PlainTransfers || request instanceof PlainSend)
@@ -277,7 +280,19 @@ export function heapBytesOf(request: unknown): number {
   for (const name in request) {
     const value = (request as Record<string, unknown>)[name];
     if (!Array.isArray(value)) bytes += heapBytesOf(value);
-    else bytes += value.length * (typeof value[0] === 'object' ? ITEM_BYTES : SCALAR_BYTES);
+    else if (typeof value[0] !== 'object') bytes += value.length * SCALAR_BYTES;
+    else
+      for (const item of value as Record<string, unknown>[])
+        bytes += ITEM_BYTES + nestedItemCount(item) * NESTED_ITEM_BYTES;
   }
   return bytes;
+}
+
+function nestedItemCount(item: Record<string, unknown>): number {
+  let count = 0;
+  for (const name in item) {
+    const value = item[name];
+    if (Array.isArray(value)) count += value.length;
+  }
+  return count;
 }

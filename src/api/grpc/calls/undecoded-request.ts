@@ -12,6 +12,7 @@ export function undecodedRequestError(request: MalformedRequest): ApiError {
   if (unit === 'bytes') {
     return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.reason}.`);
   }
+  if (unit === 'fields') return invalid(field, 'BATCH_TOO_LARGE', `The list ${request.reason}. Send it in parts.`);
   // Use the same error reasons as the handlers, so that a list that is too long gets the same reason whether or not the
   // request was decoded.
   const { pageItems } = DEFAULT_LIMITS;
