@@ -3,20 +3,22 @@ import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
 import { resultName } from '../../../ledger/commands/result-codes';
 import { type FollowUp } from '../../../ledger/splits/split';
-import { type Transfer } from '../../../proto/ledger-v1';
+import { type Label, type Transfer } from '../../../proto/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
-import { errorForResult, refusalInfo } from '../../../service/errors';
+import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { followUp } from '../../../service/flows/follow-up';
 import { type FlowResult } from '../../../service/flows/run-flow';
 import { send } from '../../../service/flows/send';
 import { readableTransaction } from '../../../service/flows/transaction-state';
 import { dryRun } from '../../../service/ledger/dry-run';
-import { type ItemError } from '../../../service/ledger/item-error';
+import { type ItemError, unwrapOrThrow } from '../../../service/ledger/item-error';
+import { labelsOf } from '../../../service/ledger/label-items';
 import { readAt } from '../../../service/ledger/reads';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { decidingMember, type TransactionSpan, transferBatch } from '../../../service/ledger/transfer-batch';
 import { type TransferItem } from '../../../service/ledger/transfer-item';
+import { NESTED_ITEM_BYTES } from '../../../service/limits/lease';
 import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
 import { labelPairs, LabelsJson, parseConditions } from '../label-json';
@@ -44,6 +46,9 @@ import {
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/flows/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';
+
+/** A label takes at least this many bytes in the log, in addition to its key and value. */
+const MIN_LABEL_FRAMING_BYTES = 4;
 
 const FIELDS = {
   id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
@@ -146,7 +151,7 @@ export const TRANSACTION_ROUTES = [
           request,
         );
       }
-      const items = membersOf(request);
+      const items = membersOf(request, services.limits.batchBytes);
       checkCount(items.length, services.limits, 'transfers');
       return body.dry_run ? dryRunTransaction(services, items, request) : commitTransaction(services, items, request);
     },
@@ -213,21 +218,37 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
  * Returns the transfers of a transaction request. Each transfer inherits the transaction's labels. If both set the same
  * key, the transfer's value wins.
  */
-function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>>): Transfer[] {
+function membersOf(
+  { body, json, lease }: HttpRequest<BodyOf<typeof TransactionRequest>>,
+  batchBytes: number,
+): Transfer[] {
   const sendOnlyField = SEND_ONLY_FIELDS.find((name) => (json[name] ?? null) !== null);
   if (sendOnlyField !== undefined)
     throw invalidJson(`${sendOnlyField} belongs to a send, or into each of the transfers`);
-  const sharedLabels = labelPairs(body.labels);
   const conditions = parseConditions(body.if);
-  return parseTransfers(body.transfers ?? []).map((transfer, i) => ({
-    ...transfer,
-    group: body.id,
-    labels: [
-      ...sharedLabels.filter(({ key }) => !transfer.labels.some((label) => label.key === key)),
-      ...transfer.labels,
-    ],
-    group_conditions: i === 0 ? conditions : [],
-  }));
+  const sharedLabels = labelPairs(body.labels);
+  let inheritedBytes = 0;
+  return parseTransfers(body.transfers ?? []).map((transfer, i) => {
+    const inherited = labelsNotIn(transfer.labels, sharedLabels);
+    // The copies are counted as they are made, because their size is the product of two sizes in the request.
+    for (const { key, value } of inherited) inheritedBytes += MIN_LABEL_FRAMING_BYTES + key.length + value.length;
+    if (inheritedBytes > batchBytes) refuseSharedLabels(sharedLabels, batchBytes);
+    lease.claim(inherited.length * NESTED_ITEM_BYTES);
+    const labels = [...inherited, ...transfer.labels];
+    return { ...transfer, group: body.id, labels, group_conditions: i === 0 ? conditions : [] };
+  });
+}
+
+function labelsNotIn(own: readonly Label[], shared: readonly Label[]): readonly Label[] {
+  if (own.length === 0) return shared;
+  const ownKeys = new Set(own.map(({ key }) => key));
+  return shared.filter(({ key }) => !ownKeys.has(key));
+}
+
+function refuseSharedLabels(labels: readonly Label[], batchBytes: number): never {
+  unwrapOrThrow(labelsOf(labels));
+  const message = `Each transfer stores the transaction's labels, which takes more than ${batchBytes} bytes in the log. Use fewer labels or transfers.`;
+  throw invalid('transfers', 'BATCH_TOO_LARGE', message);
 }
 
 async function commitTransaction(
