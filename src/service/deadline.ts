@@ -1,6 +1,7 @@
 /** Time budgets: how long the server may work on a call, and which error it returns when time runs out. */
 import { NodeError } from '../errors/node-error';
 import { asError } from '../platform/error-text';
+import { type CallMemory } from './limits/call-memory';
 
 /** Fraction of the caller's deadline after which the node returns UNAVAILABLE instead of letting the call time out. */
 const WORK_FRACTION = 0.8;
@@ -15,6 +16,8 @@ export interface Budget {
   readonly workMs: number;
   /** Time after which the API stops waiting for the node and returns an error itself. */
   readonly timeoutMs: number;
+  /** The memory that the call may use. Undefined for streams and for the node's own calls. */
+  readonly memory?: CallMemory | undefined;
 }
 
 /**
@@ -24,6 +27,10 @@ export interface Budget {
 export function budgetOf(remainingMs: number, defaultMs: number): Budget {
   const totalMs = remainingMs === Infinity ? defaultMs / WORK_FRACTION : Math.max(remainingMs, 1);
   return { workMs: Math.max(1, totalMs * WORK_FRACTION), timeoutMs: Math.max(1, totalMs * TIMEOUT_FRACTION) };
+}
+
+export function withMemory({ workMs, timeoutMs }: Budget, memory: CallMemory | undefined): Budget {
+  return { workMs, timeoutMs, memory };
 }
 
 /** Returns the budget for one step of a stream: the time left until the caller's deadline, capped at the default. */

@@ -1,14 +1,14 @@
 /**
  * Sends oversized input to every field of every call of a node with a heap of 512 MB. Each request is refused, and
  * another caller is served at the same time. The tables come from the .proto files and the OpenAPI document, so they
- * cover new fields too.
+ * cover new fields too. Further tables try pairs of sizes that multiply, and small requests with large responses.
  */
 import { randomUUID } from 'node:crypto';
 import { Agent, request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { type BatchCallsResponse } from '../../src/proto/ledger-v1';
+import { type BatchCallsResponse, TransferKind } from '../../src/proto/ledger-v1';
 import { decodeRpcStatus } from '../../src/proto/rpc-status';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { framed, prefix, RawCall, type RawStatus } from '../api/grpc/raw-call';
@@ -16,6 +16,7 @@ import { eventually } from '../api/grpc/streams';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { delimited, type GrpcRow, grpcRowsOf, type Method, METHODS, VALID_ITEMS } from './oversized-input/grpc-table';
 import { type HttpRow, httpRowsOf, type OpenApi } from './oversized-input/http-table';
+import { accountNames, grpcPairs, httpPairs, labelList, payments, times } from './oversized-input/pair-table';
 
 /** An error response must not echo the input. */
 const MAX_RESPONSE_BYTES = 4096;
@@ -42,7 +43,8 @@ beforeAll(async () => {
     process.env['NODE_OPTIONS'] = before ?? '';
   }
   const url = `http://${cluster.node(0).addresses.rpc}`;
-  sessions = { root: connect(url), bystander: connect(url), anonymous: connect(url) };
+  // By default, this client resets streams once it has buffered 10 MB of responses.
+  sessions = { root: connect(url, { maxSessionMemory: 1000 }), bystander: connect(url), anonymous: connect(url) };
   await ask('root', 'CreateLedgers', { ledgers: [{ code: 'USD', scale: 2 }] });
   const accounts = ['bank', 'shop', 'Alice', 'Bob'].map((name) => ({ name, ledger: 'USD', no_min_balance: true }));
   await ask('root', 'OpenAccounts', { accounts });
@@ -67,6 +69,14 @@ async function ask(caller: Caller, name: string, request: object): Promise<objec
   const call = new RawCall(sessions[caller], method.path, { ...credentials[caller], 'grpc-timeout': '60S' });
   expect(await call.finish(framed(method.requestSerialize(request)))).toMatchObject({ code: status.OK });
   return method.responseDeserialize(call.messages[0]!);
+}
+
+/** Makes a call that may fail. `reason` is undefined if it succeeded. */
+async function sendGrpc(name: string, request: object): Promise<{ responses: Buffer[]; reason: string | undefined }> {
+  const method = methodNamed(name);
+  const call = new RawCall(sessions.root, method.path, { ...credentials.root, 'grpc-timeout': '100S' });
+  const { code, reason } = await call.finish(framed(method.requestSerialize(request)));
+  return { responses: call.messages, reason: status[code] === 'OK' ? undefined : (reason ?? `status ${code}`) };
 }
 
 /** Another caller makes a payment while `work` is in flight. */
@@ -216,6 +226,91 @@ test('HTTP: every parameter and field of every operation', async () => {
   const rows = httpRowsOf(JSON.parse(text) as OpenApi);
   expect(rows.length).toBeGreaterThan(300);
   expect(await mistakesOf(rows, httpMistake)).toEqual([]);
+});
+
+describe('pairs of sizes at and beyond their limits', () => {
+  beforeAll(async () => {
+    const accounts = accountNames(300).map((name) => ({ name, ledger: 'USD', no_min_balance: true }));
+    await ask('root', 'OpenAccounts', { accounts });
+  });
+
+  test.each(grpcPairs())('$call with $title: $outcome', async ({ call, request, outcome }) => {
+    const { responses, reason } = await whileAnotherPays(sendGrpc(call, request()));
+    const results = responses.flatMap((bytes) => resultsIn(methodNamed(call).responseDeserialize(bytes)));
+    expect(reason ?? [...new Set(results)].join()).toBe(outcome);
+  });
+
+  test.each(httpPairs())('POST $call with $title: $outcome', async ({ call, request, outcome }) => {
+    const body = (): string => JSON.stringify(request());
+    const { text } = await whileAnotherPays(sendHttp({ method: 'POST', url: `/api/v1/${call}`, body }));
+    expect(/"(?:code|result)":"(\w+)"/.exec(text)?.[1]).toBe(outcome);
+  });
+});
+
+describe('many small requests with large responses', () => {
+  let offset: string;
+
+  beforeAll(async () => {
+    const labels = labelList(32, 60);
+    const posts = times(3000, (i) => ({
+      id: `post-${i}-`.padEnd(64, '0'),
+      kind: TransferKind.POST,
+      pending_id: 'hold',
+      amount: '0.01',
+      keep_rest: true,
+    }));
+    const hold = payments(1, { id: 'hold', kind: TransferKind.PENDING, amount: '1000' });
+    for (const transfers of [hold, posts, payments(400, { group: 'large', labels }), payments(1000, { group: 'long' })])
+      expect(new Set(resultsIn(await ask('root', 'CreateTransfers', { transfers })))).toEqual(new Set(['ok']));
+    const accounts = times(400, (i) => ({ name: `labelled-${i}`, ledger: 'USD', labels }));
+    await ask('root', 'OpenAccounts', { accounts });
+    ({ offset } = (await ask('root', 'Produce', { record: { value: Buffer.alloc(1_000_000) } })) as { offset: string });
+  });
+
+  /** A call may be refused for lack of space or time. */
+  function expectAnswersOrRefusals(outcomes: readonly string[]): void {
+    expect(outcomes).toContain('ok');
+    expect(outcomes.filter((outcome) => !/^(ok|BUFFER_FULL|NO_ANSWER)$/i.test(outcome))).toEqual([]);
+  }
+
+  test.each([
+    ['GetTransfer', 8190, () => ({ id: 'hold' })],
+    ['GetBalances', 200, () => ({ accounts: times(1000, () => 'bank') })],
+    ['Consume', 8190, () => ({ offset })],
+  ])('%s %i times in one BatchCalls message', async (name, count, requestOf) => {
+    const method = methodNamed(name);
+    const request = method.requestSerialize(requestOf());
+    // Only the first call must succeed. The short timeout of the others keeps the test short.
+    const calls = times(count, (id) => ({ id, method: method.path, request, timeout_ms: id === 0 ? 60_000 : 1500 }));
+    const { responses } = await whileAnotherPays(sendGrpc('BatchCalls', { calls }));
+    const results = responses.flatMap(
+      (bytes) => (methodNamed('BatchCalls').responseDeserialize(bytes) as BatchCallsResponse).results,
+    );
+    expect(results).toHaveLength(count);
+    const statuses = results.map((result) => decodeRpcStatus(result.status));
+    const inTime = statuses.filter((ending) => status[ending?.code ?? 0] !== 'UNAVAILABLE');
+    expectAnswersOrRefusals(inTime.map((ending) => ending?.errorInfo?.reason ?? 'ok'));
+  });
+
+  test.each([
+    ['GetTransaction', 40, { id: 'large' }],
+    ['ListAccounts', 40, { page_size: 400, name_prefix: 'labelled' }],
+    ['ReverseTransaction', 1000, { id: 'refund', transaction: 'long' }],
+  ])('%s %i times at once', async (name, count, request) => {
+    const outcomes = times(count, async () => (await sendGrpc(name, request)).reason ?? 'ok');
+    expectAnswersOrRefusals(await whileAnotherPays(Promise.all(outcomes)));
+  });
+
+  test.each(['transactions/large', 'accounts?page_size=400&prefix=labelled'])(
+    'GET %s 20 times at once',
+    async (path) => {
+      const outcomes = times(20, async () => {
+        const reply = await sendHttp({ method: 'GET', url: `/api/v1/${path}`, body: () => '' });
+        return reply.status === 200 ? 'ok' : (/"code":"(\w+)"/.exec(reply.text)?.[1] ?? reply.text);
+      });
+      expectAnswersOrRefusals(await whileAnotherPays(Promise.all(outcomes)));
+    },
+  );
 });
 
 test('the node has had no unexpected error, and its log repeats none of the input', () => {

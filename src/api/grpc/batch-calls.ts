@@ -15,9 +15,10 @@ import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
-import { canShareDeadline } from '../../service/deadline';
+import { canShareDeadline, withMemory } from '../../service/deadline';
 import { runTraced } from '../../service/call-trace';
 import { ApiError } from '../../service/errors';
+import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
 import { FailedCall, type GroupHandler, MAX_GROUP_CALLS, MAX_GROUPED_REQUEST_BYTES } from './groups/call-group';
@@ -180,16 +181,23 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext): Promise<void> {
     const first = calls[0]!;
     let responses: readonly unknown[];
+    let memory: CallMemory | undefined;
     this.runningCallCount++;
     try {
       const context = this.contextOf(first.call, first.method, sharedContext);
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
+      // The responses of grouped calls are small, so only a single call is charged for its response.
+      if (isAlone && first.lease) {
+        memory = new CallMemory(first.lease, first.method.isUnaryRead);
+        context.budget = withMemory(context.budget, memory);
+      }
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
       if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
     }
     calls.forEach((call, i) => this.finish(call, responses[i]));
+    memory?.close();
     this.runningCallCount--;
   }
 

@@ -16,9 +16,10 @@ import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
 import { type CallContext } from '../../service/call-context';
 import { type CallTrace, type CallTracer, runTraced } from '../../service/call-trace';
-import { type Budget, budgetOf, stepBudget } from '../../service/deadline';
+import { type Budget, budgetOf, stepBudget, withMemory } from '../../service/deadline';
 import { type ApiError, toApiError, type OnUnexpectedError, shuttingDownError } from '../../service/errors';
 import { type FeedClock, systemFeedClock } from '../../service/follow/wait-for-record';
+import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease } from '../../service/limits/lease';
 import { type Limits } from '../../group/limits';
 import { Partitions } from '../../service/streams/partitions';
@@ -29,6 +30,7 @@ import { type StreamingCall } from './calls/stream-writer';
 import { type GroupHandler } from './groups/call-group';
 import { InFlightCalls } from './calls/in-flight-calls';
 import { ResponsePacer } from './calls/response-pacer';
+import { isReadMethod } from './calls/served-method';
 import { undecodedRequestError } from './calls/undecoded-request';
 import { type Backend } from '../../service/backend';
 
@@ -142,12 +144,18 @@ export class GrpcApi {
     trace?: CallTrace,
   ): Promise<Response> {
     if (this.calls.stopping) throw shuttingDownError();
-    const context = this.contextOf(call, this.budget(call), trace);
-    const response = await handler(requireDecoded(call.request), context);
-    await context.access.checkBeforeResponse();
-    const turn = this.pacer.turn();
-    if (turn) await turn;
-    return response;
+    const lease = this.leaseOf(call);
+    const memory = lease && new CallMemory(lease, isReadMethod(call.getPath()));
+    const context = this.contextOf(call, withMemory(this.budget(call), memory), trace);
+    try {
+      const response = await handler(requireDecoded(call.request), context);
+      await context.access.checkBeforeResponse();
+      const turn = this.pacer.turn();
+      if (turn) await turn;
+      return response;
+    } finally {
+      memory?.close();
+    }
   }
 
   /** Runs the task at the end of the event loop iteration. */

@@ -2,8 +2,8 @@
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type ConsumeResponseOut, type GetServersResponse } from '../../proto/log-v1';
 import { streamObject } from '../../security/permissions/objects';
-import { type GroupPort } from '../../group/node-port';
-import { withTimeout } from '../../service/deadline';
+import { type GroupPort, type RecordPage } from '../../group/node-port';
+import { type Budget, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { offsetOutOfRange } from '../../service/streams/log-range';
 import { FailedCall } from './groups/call-group';
@@ -33,7 +33,7 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
           throw invalid('filter', 'FILTER_NOT_TAKEN', message);
         }
         const log = await api.partitions.find(stream, partition, budget);
-        return withTimeout(consumeOne(api, log, offsetOf(offset), budget.workMs), budget.timeoutMs, 'read');
+        return withTimeout(consumeOne(api, log, offsetOf(offset), budget), budget.timeoutMs, 'read');
       },
       GetServers: () => getServers(api),
     } satisfies UnaryHandlers<'partial'>),
@@ -45,13 +45,23 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
   };
 }
 
-async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: number): Promise<ConsumeResponseOut> {
+async function consumeOne(
+  api: GrpcApi,
+  log: GroupPort,
+  offset: number,
+  { workMs, memory }: Budget,
+): Promise<ConsumeResponseOut> {
   const startedAt = api.time.now();
   const remainingMs = (): number => Math.max(1, workMs - (api.time.now() - startedAt));
-  let page = await log.readRecords(offset, 1, remainingMs());
+  const readPage = async (): Promise<RecordPage> => {
+    if (memory) await memory.reserveLogRead();
+    return log.readRecords(offset, 1, remainingMs());
+  };
+  let page = await readPage();
   if (page.records.length === 0 && offset >= page.nextOffset) {
+    memory?.releaseLogRead();
     // The record may already be committed even though this node does not know it yet, so ask the leader.
-    if ((await log.leaderOffset(remainingMs())) > offset) page = await log.readRecords(offset, 1, remainingMs());
+    if ((await log.leaderOffset(remainingMs())) > offset) page = await readPage();
   }
   const record = page.records[0];
   if (record === undefined) throw offsetOutOfRange(offset, page);

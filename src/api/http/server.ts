@@ -8,9 +8,10 @@ import { type CallContext } from '../../service/call-context';
 import { type CallTrace, type CallTracer, runTraced } from '../../service/call-trace';
 import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
-import { type Budget, budgetOf } from '../../service/deadline';
+import { type Budget, budgetOf, withMemory } from '../../service/deadline';
 import { truncateEcho } from '../../service/text/echoed-text';
 import { ApiError, toApiError, type OnUnexpectedError, shuttingDownError } from '../../service/errors';
+import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease } from '../../service/limits/lease';
 import { Limiter } from '../../service/limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
@@ -315,7 +316,9 @@ class HttpApi {
     const { caller } = access;
     const trace = this.traceOf(request, route.call);
     const owner = quotaOwner(caller, request.socket.remoteAddress);
-    const context = { caller, access, quotaOwner: owner, budget: this.budget, receivedAt: performance.now(), trace };
+    const memory = new CallMemory(lease, READ_METHODS.has(request.method ?? ''));
+    const budget = withMemory(this.budget, memory);
+    const context = { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
     const receivedInputs = {
       lastEventId: request.headers['last-event-id']?.toString(),
       idempotencyKey,
@@ -323,11 +326,15 @@ class HttpApi {
       lease,
     };
     const run = (): ReturnType<Route['handle']> => this.runRoute({ route, params, query }, receivedInputs, context);
-    const reply = await (trace ? runTraced(trace, run) : run());
-    // A streamed reply checks the caller's permissions itself, while it produces its parts.
-    if ('parts' in reply) return { ...reply, lease, access };
-    await access.checkBeforeResponse();
-    return 'follow' in reply ? { ...reply, lease, access } : limitedRequest.encode(reply);
+    try {
+      const reply = await (trace ? runTraced(trace, run) : run());
+      // A streamed reply checks the caller's permissions itself, while it produces its parts.
+      if ('parts' in reply) return { ...reply, lease, access };
+      await access.checkBeforeResponse();
+      return 'follow' in reply ? { ...reply, lease, access } : limitedRequest.encode(reply);
+    } finally {
+      memory.close();
+    }
   }
 
   private runRoute(

@@ -10,6 +10,7 @@ import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { knownState } from '../ledger/submit-items';
+import { retained } from '../limits/call-memory';
 import { runAcrossPartitions, runInAnyPartitions } from './cross-partition-split';
 import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
@@ -43,17 +44,19 @@ export async function followUp(
   const { access, budget } = context;
   if (
     action === 'reverse' ||
-    !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction, NO_PARTS)))
+    !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction, NO_PARTS) !== undefined))
   )
     await knownState(ledger, budget).catchUp();
-  const candidates = await ledger.lookUp(budget.workMs, (reader) => {
-    ledger.prefetch(() => touchAccountsOf(reader, transaction));
-    const usable = usableTransaction(reader, access, action, transaction);
-    const needsPosts = action === 'reverse' && usable.members.some(({ transfer }) => transfer.hold);
-    const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : usable;
-    if (listed === undefined) throw transactionNotFound();
-    return targetsOf(reader, action, listed);
-  });
+  const candidates = await ledger.lookUp(budget.workMs, (reader) =>
+    retained(budget.memory, () => {
+      ledger.prefetch(() => touchAccountsOf(reader, transaction));
+      const usable = usableTransaction(reader, access, action, transaction);
+      const needsPosts = action === 'reverse' && usable.members.some(({ transfer }) => transfer.hold);
+      const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : usable;
+      if (listed === undefined) throw transactionNotFound();
+      return targetsOf(reader, action, listed);
+    }),
+  );
   const found =
     candidates.length > MAX_TARGETS
       ? await targetsOfRetry(services, action, sharedFields.id, candidates, context)

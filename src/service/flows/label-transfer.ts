@@ -31,8 +31,11 @@ export async function labelTransfer(
   const change = unwrapOrThrow(labelChangeOf(request.labels, request.delete_labels));
   if (change === undefined)
     throw fieldError('labels_invalid', 'labels', 'Give at least one label to set or to delete.');
-  const findTransfer = (reader: LedgerReader): TransferView =>
-    readableTransfer(reader, access, reader.transferById(id, NO_PARTS));
+  const findTransfer = (reader: LedgerReader): TransferView => {
+    // The response is charged now, because the call cannot be refused after its write.
+    budget.memory?.retain(() => transferWithParts(reader, access, id, RESPONSE_PAGE));
+    return readableTransfer(reader, access, reader.transferById(id, NO_PARTS));
+  };
   const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findTransfer);
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
   const payeeCommands = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));

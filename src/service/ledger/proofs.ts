@@ -29,6 +29,7 @@ export async function proofOf(
   // A proof that contains a whole batch requires permission to read the log, because the batch also holds other
   // callers' transfers and produced values.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
+  if (budget.memory) await withTimeout(budget.memory.reserveLogRead(), budget.workMs, 'read');
   return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
 }
 

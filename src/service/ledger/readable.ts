@@ -46,11 +46,12 @@ export function accountIfReadable(
 ): AccountView | undefined {
   if (account && access.mayRead(account)) return account;
   const { grants } = access;
+  if (grants.allowsAll('read')) return undefined;
   const ledgers = reader.ledgers();
   const isReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, name));
   const isWhollyReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, '*'));
   const isRefused = account !== undefined && ledgers.some(isWhollyReadable);
-  if (grants.allowsAll('read') || (!isRefused && ledgers.some(isReadable))) return undefined;
+  if (!isRefused && ledgers.some(isReadable)) return undefined;
   throw access.refusal('read', objectInAnyLedger('read', ledgers, name));
 }
 

@@ -4,6 +4,7 @@
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
 import { type Budget, withTimeout } from '../deadline';
 import { invalid } from '../errors';
+import { type CallMemory } from '../limits/call-memory';
 import { type Consistency, type ReadPort } from '../../group/node-port';
 import { MAX_TOKEN_LENGTH } from '../../group/consistency-token';
 import { normaliseName } from '../../ledger/commands/identifiers';
@@ -28,8 +29,27 @@ export async function readAt<T>(
   budget: Budget,
   read: (reader: LedgerReader) => T,
 ): Promise<Read<T>> {
-  const { value, position } = await withTimeout(port.read(consistency, budget.workMs, read), budget.timeoutMs, 'read');
+  const { memory, workMs } = budget;
+  const reading = memory?.chargesReads
+    ? readWithin(memory, port, consistency, workMs, read)
+    : port.read(consistency, workMs, read);
+  const { value, position } = await withTimeout<Read<T>>(reading, budget.timeoutMs, 'read');
   return { value, position: { token: position.token, offset: position.offset } };
+}
+
+/** Like `port.read`, but starts again later if the caller has no memory left for the result. */
+async function readWithin<T>(
+  memory: CallMemory,
+  port: ReadPort,
+  consistency: Consistency,
+  workMs: number,
+  read: (reader: LedgerReader) => T,
+): Promise<Read<T>> {
+  for (;;) {
+    const { value, position } = await port.read(consistency, workMs, (reader) => memory.tryBuild(() => read(reader)));
+    if (value) return { value: value.built, position };
+    await memory.waitToBuild();
+  }
 }
 
 /** Returns the port for reading one account, which involves only that account's partition. */

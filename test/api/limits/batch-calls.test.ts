@@ -70,6 +70,16 @@ test('a batch is not decoded beyond the buffer of its caller', async () => {
   expect(reasonsOf(stream).slice(4)).toEqual(Array(96).fill('BUFFER_FULL'));
 });
 
+test('large lookups wait for their turn, are all answered, and leave nothing charged', async () => {
+  const stream = await open();
+  const request = GetBalances.requestSerialize({ accounts: Array<string>(1000).fill('a') });
+  await stream.finish(
+    batchOf(Array<BatchedCallOut>(50).fill({ method: GetBalances.path, request, timeout_ms: 60_000 })),
+  );
+  expect(reasonsOf(stream)).toEqual(Array(50).fill('ok'));
+  await eventually('the buffer to empty', () => node.limiter.node.bufferBytes === 0);
+});
+
 test('the server stops reading from a caller that does not read its results', async () => {
   const stream = await open();
   const request = GetBalances.requestSerialize({ accounts: Array<string>(100).fill('a'.repeat(100)) });

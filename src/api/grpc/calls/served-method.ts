@@ -29,6 +29,11 @@ export interface ServedMethod {
   readonly encode: (response: unknown) => Buffer;
 }
 
+/** Whether the unary method with this path changes nothing. */
+export function isReadMethod(path: string): boolean {
+  return READ_METHOD_PATTERN.test(path);
+}
+
 export function servedMethod(definition: MethodDefinition<unknown, unknown>, limits: Limits): ServedMethod {
   const { path, requestStream, responseStream } = definition;
   const name = path.slice(1);
@@ -41,7 +46,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     responseStream,
     isSubscription: responseStream && !requestStream,
     answersEachRequest: RESPONSE_PER_REQUEST_PATTERN.test(path),
-    isUnaryRead: !responseStream && READ_METHOD_PATTERN.test(path),
+    isUnaryRead: !responseStream && isReadMethod(path),
     // Health and reflection requests contain only a name, so a small limit is enough.
     maxRequestBytes: needsNoCredentials
       ? SMALL_MESSAGE_BYTES
