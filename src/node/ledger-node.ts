@@ -16,6 +16,7 @@ import { type NodeConfig } from './config/node-config';
 import { isLoopback } from './config/units';
 import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
+import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
 import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
@@ -441,6 +442,7 @@ export class LedgerNode {
     const group = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.group = group;
     expectProjection(this.config, group);
+    keepLogForConsumers(group, group);
     this.lifecycle.started('Raft group 0', () => group.stop());
     const livePeers = (): NodeId[] => cluster.livePeers(data.nodeId);
     this.groups = new NodeGroups({
@@ -455,6 +457,7 @@ export class LedgerNode {
       emptyReader: this.emptyReader,
       onOpen: (opened) => {
         if (opened.id < data.partitions) expectProjection(this.config, opened);
+        keepLogForConsumers(group, opened);
       },
       events: this.events,
     });

@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Budget } from '../service/deadline';
 import { recordFeed } from '../service/follow/record-feed';
 import { type RecordFilter } from '../service/follow/record-filter';
+import { lostRecordsError } from '../service/streams/lost-records';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
@@ -115,6 +116,7 @@ export class WebhookDelivery {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.stopController.signal]);
     const ended = this.send(member, assigned, signal)
+      .catch((error: unknown) => this.pauseIfRecordsLost(error, assigned.partition, signal))
       .catch((error: unknown) => {
         if (!signal.aborted) this.failure = asError(error);
       })
@@ -125,6 +127,13 @@ export class WebhookDelivery {
     return { stop, ended };
   }
 
+  /** Pauses the webhook if the error says that retention has deleted its next record. Rethrows any other error. */
+  private async pauseIfRecordsLost(error: unknown, partition: number, signal: AbortSignal): Promise<void> {
+    const lost = lostRecordsError(error, consumerOfWebhook(this.webhook.name), '', partition);
+    if (!lost || signal.aborted) throw error;
+    await this.pause(`${lost.message} Then resume the webhook.`);
+  }
+
   /** Delivers the records of one partition. Resolves when the webhook is paused. */
   private async send(
     member: ConsumerMembership,
@@ -132,10 +141,8 @@ export class WebhookDelivery {
     signal: AbortSignal,
   ): Promise<void> {
     const log = this.options.node.streams.group(partition);
-    const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, CALL_BUDGET.workMs);
     const filter = this.options.filter();
-    const from = Math.max(nextOffset, firstOffset);
-    for await (const { record, nextOffset: next } of recordFeed(from, {
+    for await (const { record, nextOffset: next } of recordFeed(nextOffset, {
       port: log,
       filter,
       budget: () => CALL_BUDGET,

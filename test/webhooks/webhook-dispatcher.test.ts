@@ -10,6 +10,7 @@ import {
   pauseWebhook,
   resumeWebhook,
 } from '../../src/service/streams/webhooks';
+import { WebhookState } from '../../src/ledger/metadata/webhook-table';
 import { encodeValues } from '../../src/log/chunk';
 import { type TargetRules } from '../../src/security/allowed-targets';
 import { WebhookDispatcher } from '../../src/webhooks/webhook-dispatcher';
@@ -105,6 +106,34 @@ async function until(what: string, condition: () => Promise<boolean> | boolean):
     await pause(10);
   }
 }
+
+test('a webhook whose next record was deleted pauses, also after a resume, until it is reset', async () => {
+  await dispatcher.stop();
+  await create();
+  await produce('lost', 'kept');
+  port.firstOffset = 1;
+  for (let round = 0; round < 2; round++) {
+    dispatcher = start();
+    await until('the pause', () => port.ledger.catalog.webhook('shop')?.state === WebhookState.PAUSED);
+    const reason: unknown = expect.stringContaining('reset-consumer webhook.shop --partition 0 --to earliest');
+    expect(await state()).toMatchObject({ reason, lag: 2 });
+    await dispatcher.stop();
+    await resumeWebhook(port.backend, 'shop', CONTEXT);
+  }
+  const to = [{ partition: 0, nextOffset: 1 }];
+  await port.backend.streams.changeConsumer({ consumer: 'webhook.shop', stream: '', to }, 5_000);
+  dispatcher = start();
+  await until('the retained record', () => arrived.length > 0);
+  expect(valuesOf(arrived)).toEqual(['kept']);
+});
+
+test('a new webhook from offset 0 starts at the first retained record', async () => {
+  await produce('deleted', 'kept');
+  port.firstOffset = 1;
+  await createWebhook(port.backend, { name: 'shop', url, filter: undefined, from: 0 }, CONTEXT);
+  await until('the retained record', () => arrived.length > 0);
+  expect(valuesOf(arrived)).toEqual(['kept']);
+});
 
 test('records from the creation on arrive in order, signed', async () => {
   await produce('before');

@@ -14,6 +14,7 @@ import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid } from '../../service/errors';
 import { recordFeed } from '../../service/follow/record-feed';
+import { lostRecordsError } from '../../service/streams/lost-records';
 import { MemberProgress } from '../../streams/member-progress';
 import { serveStream } from './calls/subscription-stream';
 import { requireDecoded, type GrpcApi } from './grpc-api';
@@ -58,6 +59,7 @@ class ConsumerCall {
   /** Aborted when the call is over, whatever the reason. */
   private readonly finishController = new AbortController();
   private failure: Error | undefined;
+  private consumer = '';
   private stream = '';
   private assignmentNumber = 0;
   /** Wakes the feeds that wait until the caller may be sent more records. */
@@ -85,6 +87,7 @@ class ConsumerCall {
     try {
       const request = requireDecoded(await this.firstRequest());
       const { consumer, stream, confirms_assignments: confirmsAssignments } = request;
+      this.consumer = consumer;
       this.stream = stream;
       api.accessOf(call).authorize('consume', streamObject(stream));
       if (isConsumerOfWebhook(consumer)) {
@@ -219,6 +222,8 @@ class ConsumerCall {
       progress.revoke(assignment.partition, this.assignmentNumber);
     }
     for (const [i, assignment] of addedAssignments.entries()) {
+      // Store a new consumer's start even if it processes nothing, because the next owner resumes from there.
+      member.done(assignment.partition, startOffsets[i]!);
       progress.assign(assignment.partition, startOffsets[i]!, releases[i]!);
       this.markSent(assignment.partition, startOffsets[i]!);
       this.feeds.set(assignment, { nextOffset: startOffsets[i]!, stop: new AbortController() });
@@ -234,14 +239,15 @@ class ConsumerCall {
   }
 
   /**
-   * Returns the start offset. A new consumer, or one that has fallen behind retention, starts at the first retained
-   * record.
+   * Returns the start offset. Only a partition's first owner starts at the first retained record. For any later owner,
+   * that would silently skip the records that retention has deleted since.
    */
-  private async startOffset({ partition, nextOffset }: AssignedPartition): Promise<number> {
+  private async startOffset({ partition, epoch, nextOffset }: AssignedPartition): Promise<number> {
+    if (epoch > 1 || nextOffset > 0) return nextOffset;
     const budget = this.api.stepBudget(this.call);
     const log = await this.api.partitions.find(this.stream, partition, budget);
     const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, budget.workMs);
-    return Math.max(nextOffset, firstOffset);
+    return firstOffset;
   }
 
   private read(progress: MemberProgress, partition: number, feed: Feed): void {
@@ -250,7 +256,7 @@ class ConsumerCall {
     this.finishController.signal.addEventListener('abort', stop, { once: true });
     this.send(progress, partition, feed)
       .catch((error: unknown) => {
-        if (!signal.aborted) this.fail(error);
+        if (!signal.aborted) this.fail(lostRecordsError(error, this.consumer, this.stream, partition) ?? error);
       })
       .finally(() => this.finishController.signal.removeEventListener('abort', stop));
   }

@@ -1,7 +1,7 @@
 /**
- * Tracks the part of the log that readers still need. A reader is this node's projection, or a peer that was sent a
- * snapshot. Retention keeps this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual limit, so that a
- * slow reader cannot fill the disk.
+ * Tracks the part of the log that readers still need. A reader is this node's projection, a named consumer, or a peer
+ * that was sent a snapshot. Retention keeps this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual
+ * limit, so that a slow reader cannot fill the disk.
  */
 export class UnreadLog {
   private readonly readers = new Map<string, () => number | undefined>();

@@ -69,13 +69,14 @@ export async function createWebhook(node: Backend, spec: NewWebhook, context: Ca
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
   const { subject: createdBy } = context.caller;
   const [, ...ends] = node.ledger.partitionCount > 1 ? await endOffsets(node, context) : [];
-  const otherPartitionOffsets = ends.map((end) => Math.min(from ?? end, end));
+  const starts = from === undefined ? [] : await retainedOffsets(node, from, context);
+  const otherPartitionOffsets = ends.map((end, i) => Math.min(starts[i + 1] ?? end, end));
   const fields = {
     name,
     url,
     secret,
     filter: filter ? encodeFilter(filter) : Buffer.alloc(0),
-    from,
+    from: starts[0],
     others: otherPartitionOffsets,
     createdBy,
   };
@@ -144,6 +145,15 @@ export async function listWebhooks(
     const lag = ends.reduce((sum, end, partition) => sum + Math.max(0, end - (nextOffsets[partition] as number)), 0);
     return viewOf(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }, nextOffsets, lag);
   });
+}
+
+/** Returns the first retained offset at or after `from` in each partition of the ledger. */
+function retainedOffsets(node: Backend, from: number, { budget }: CallContext): Promise<readonly number[]> {
+  const offsets = Array.from({ length: node.ledger.partitionCount }, async (_, partition) => {
+    const { records, firstOffset } = await node.streams.group(partition).readRecords(from, 1, budget.workMs);
+    return records.length > 0 ? from : Math.max(from, firstOffset);
+  });
+  return withTimeout(Promise.all(offsets), budget.timeoutMs, 'read');
 }
 
 /** Returns the next offset of each partition of the ledger. */

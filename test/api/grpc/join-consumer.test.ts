@@ -82,6 +82,7 @@ test('begins with the first record that is retained', async () => {
   expect(record).toMatchObject({ record: { offset: '1' } });
   member.call.end();
   expect(await member.ending()).toBe('OK');
+  expect(offset()).toBe(1);
 });
 
 test('reports where a member resumes in a partition that it keeps', async () => {
