@@ -44,6 +44,8 @@ export interface RowOrigin {
   /** Whether the id comes from the file. */
   readonly hasBankId: boolean;
   readonly hasContentId: boolean;
+  /** The content from which the id was derived, if it was. */
+  readonly contentKey?: string | undefined;
   /** Position among the rows with identical content, starting at 1. */
   readonly occurrence: number | undefined;
 }

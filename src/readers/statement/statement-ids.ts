@@ -27,12 +27,23 @@ export class ContentIds {
    * Returns the id of the next row.
    * @param known the occurrence number given in a file of refused rows
    */
-  next(content: RowContent, known: number | undefined): { readonly id: string; readonly occurrence: number } {
-    const { account, localTime, amount, text } = content;
-    const key = JSON.stringify(['statement', account, localTime, amount, comparableText(text)]);
+  next(
+    content: RowContent,
+    known: number | undefined,
+  ): { readonly id: string; readonly occurrence: number; readonly key: string } {
+    const key = contentKey(content);
     const occurrence = known ?? this.seenContents.count(key);
-    return { id: hashedId(`${key}\n${occurrence}`), occurrence };
+    return { id: contentId(key, occurrence), occurrence, key };
   }
+}
+
+/** Returns a text that is equal for identical rows. */
+export function contentKey({ account, localTime, amount, text }: RowContent): string {
+  return JSON.stringify(['statement', account, localTime, amount, comparableText(text)]);
+}
+
+export function contentId(key: string, occurrence: number): string {
+  return hashedId(`${key}\n${occurrence}`);
 }
 
 /**

@@ -238,9 +238,9 @@ export class StatementReader {
       ledger === undefined ? {} : { ledger },
     ) as unknown as NamedTransfer;
     const hasBankId = values['id'] !== undefined;
-    const { id, occurrence, hasContentId = false } = this.idOf(transfer, entry, cells, line);
+    const { id, occurrence, key, hasContentId = false } = this.idOf(transfer, entry, cells, line);
     values['id'] = id;
-    const origin = { ownAccount, occurrence, hasContentId, hasBankId };
+    const origin = { ownAccount, occurrence, hasContentId, hasBankId, contentKey: hasContentId ? key : undefined };
     const transaction = texts.get('transaction') ?? '';
     if (!payment || !fee) return { record, line, transfer, transaction, origin };
     return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
@@ -262,7 +262,7 @@ export class StatementReader {
     { texts, ownAccount, gross, balance }: StatementEntry,
     cells: readonly string[],
     line: number,
-  ): { readonly id: string; readonly occurrence?: number; readonly hasContentId?: boolean } {
+  ): { readonly id: string; readonly occurrence?: number; readonly key?: string; readonly hasContentId?: boolean } {
     const { table, rules, namespace, earlier } = this.options;
     const date = texts.get('effective_time');
     if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasDates) {
@@ -285,9 +285,9 @@ export class StatementReader {
       amount: gross.toFixed(),
       text,
     };
-    const derivedContentId = this.ids.next(content, this.header.occurrenceIn(cells));
+    const { id: contentId, occurrence, key } = this.ids.next(content, this.header.occurrenceIn(cells));
     const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
-    return { id: id ?? derivedContentId.id, occurrence: derivedContentId.occurrence, hasContentId: id === undefined };
+    return { id: id ?? contentId, occurrence, key, hasContentId: id === undefined };
   }
 }
 

@@ -24,7 +24,12 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     profile,
     folder,
     isResumed: options.resume,
-    statementFlags: { 'opening-balance': options.openingBalance, 'check-balance': options.checkBalance || undefined },
+    statementFlags: {
+      'opening-balance': options.openingBalance,
+      'check-balance': options.checkBalance || undefined,
+      'money-in': options.moneyIn,
+      overlap: options.overlap,
+    },
     haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
   });
   const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;

@@ -7,6 +7,8 @@ import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-
 import { SIGNS } from '../../../readers/statement/column-sign';
 import { ROW_ORDERS } from '../../../readers/statement/row-order';
 import { DIRECTIONS, STATUS_CHOICES } from '../../../readers/statement/words';
+import { type Side, SIDES } from '../../../readers/statement/money-in';
+import { OVERLAP_CHOICES, type OverlapChoice } from './statement/overlap';
 
 export interface ImportOptions {
   readonly format?: string;
@@ -18,6 +20,8 @@ export interface ImportOptions {
   readonly rowByRow: boolean;
   readonly openingBalance?: string;
   readonly checkBalance: boolean;
+  readonly moneyIn?: Side;
+  readonly overlap?: OverlapChoice;
   readonly resume: boolean;
   readonly state?: string;
   readonly refused?: string;
@@ -62,6 +66,16 @@ export function addImportOptions(command: Command): Command {
       'transfer the opening balance from this account, unless --own-account already has earlier transfers',
     )
     .option('--check-balance', 'import only if the account would end at the closing balance of the statement', false)
+    .option(
+      '--money-in <debit|credit>',
+      'side on which the account books money that comes in (default: as in earlier imports, or by the chart)',
+      oneOf('--money-in', SIDES),
+    )
+    .option(
+      '--overlap <skip|take>',
+      'what to do with rows that the account may already have, if no balance decides (default: stop)',
+      oneOf('--overlap', OVERLAP_CHOICES),
+    )
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)

@@ -101,13 +101,19 @@ function isForeign(view: TransferView | undefined, transfer: NamedTransfer, ownA
 }
 
 function withScopedId(row: ImportRow): ImportRow {
-  const { transfer, fee, origin, transaction } = row;
-  if (!transfer || !origin) return row;
-  const payment = { ...transfer, id: scopedId(origin.ownAccount.normalize('NFC'), transfer.id) };
-  const rowWithScopedId = {
+  const { transfer, origin } = row;
+  return transfer && origin ? withId(row, scopedId(origin.ownAccount.normalize('NFC'), transfer.id)) : row;
+}
+
+/** Returns the row with another id, from which the ids of its fee and its transaction follow. */
+export function withId(row: ImportRow, id: string): ImportRow {
+  const { transfer, fee, transaction } = row;
+  if (!transfer) return row;
+  const payment = { ...transfer, id };
+  const renamedRow = {
     ...row,
     transfer: payment,
     transaction: transaction === transfer.id ? payment.id : transaction,
   };
-  return fee ? { ...rowWithScopedId, fee: feeOf(payment, fee) } : rowWithScopedId;
+  return fee ? { ...renamedRow, fee: feeOf(payment, fee) } : renamedRow;
 }

@@ -1,4 +1,5 @@
 /** Transfers the opening balance of a statement to an account that has no earlier transfers. */
+import { type Decimal } from 'decimal.js';
 import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
 import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
@@ -7,7 +8,7 @@ import { type RowResult, type RowSink } from '../row-sender';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { openingId } from '../../../../readers/statement/statement-ids';
-import { balancesOf } from './statement-report';
+import { type AccountSides, hasTransfers } from './account-sides';
 
 /**
  * Returns the rows that transfer the opening balances. Throws a UsageError if it is unclear whether an opening balance
@@ -16,6 +17,7 @@ import { balancesOf } from './statement-report';
  */
 export async function openingRows(
   client: LedgerClient,
+  sides: AccountSides,
   figures: readonly AccountFigures[],
   firstTransferOf: (account: string) => NamedTransfer | undefined,
   source: string | undefined,
@@ -25,33 +27,50 @@ export async function openingRows(
     throw new UsageError('--opening-balance: the file states no balance from which the opening balance follows');
   }
   const candidates = figures.filter(({ openingRow }) => source !== undefined || openingRow !== undefined);
-  const balances = await balancesOf(client, candidates);
+  const balances = await sides.balances(client, candidates);
   return candidates.flatMap((figure) => {
-    const { account, opening, openingRow } = figure;
+    const { account, opening, openingRow: line = 1 } = figure;
     const balance = balances.get(account);
-    const isEmpty = !balance || !/[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
-    const isOpeningMissing = isEmpty || (source !== undefined && wasImportedWithoutOpening(balance, figure));
+    const isOpeningMissing =
+      !hasTransfers(balance) || (source !== undefined && wasImportedWithoutOpening(balance, figure));
     if (!opening || opening.isZero() || !isOpeningMissing) return [];
     if (source === undefined) {
       const advice = 'add --opening-balance ACCOUNT to book it from that account, or --opening-balance none';
       throw new UsageError(
-        `import: line ${openingRow} opens with ${formatDecimal(opening)}, but ${account} is empty: ${advice}`,
+        `import: line ${line} opens with ${formatDecimal(opening)}, but ${account} is empty: ${advice}`,
       );
     }
     const { ledger, effectiveTime } = firstTransferOf(account) ?? {};
     const counterAccount = source.replace(/\{currency\}/gi, ledger ?? '');
-    const transfer = {
-      id: openingId(account.normalize('NFC')),
-      debitAccount: opening.isNegative() ? account : counterAccount,
-      creditAccount: opening.isNegative() ? counterAccount : account,
-      amount: opening.abs().toFixed(),
-      metadata: Buffer.from('Opening balance'),
-      ...(ledger === undefined ? {} : { ledger }),
-      ...(effectiveTime === undefined ? {} : { effectiveTime }),
-    };
-    const line = openingRow ?? 1;
-    return { record: { line, bytes: Buffer.alloc(0), raw: Buffer.alloc(0) }, line, transfer, transaction: '' };
+    const id = openingId(account.normalize('NFC'));
+    return openingRow({ id, account, counterAccount, amount: opening, ledger, time: effectiveTime, line });
   });
+}
+
+interface Opening {
+  readonly id: string;
+  readonly account: string;
+  readonly counterAccount: string;
+  /** The amount, with the sign of the statement. */
+  readonly amount: Decimal;
+  readonly ledger: string | undefined;
+  readonly time: number | undefined;
+  readonly line: number;
+}
+
+export function openingRow(opening: Opening, text = 'Opening balance'): ImportRow {
+  const { id, account, counterAccount, amount, ledger, time, line } = opening;
+  const transfer = {
+    id,
+    debitAccount: amount.isNegative() ? account : counterAccount,
+    creditAccount: amount.isNegative() ? counterAccount : account,
+    amount: amount.abs().toFixed(),
+    metadata: Buffer.from(text),
+    ...(ledger === undefined ? {} : { ledger }),
+    ...(time === undefined ? {} : { effectiveTime: time }),
+  };
+  const origin = { ownAccount: account, hasBankId: false, hasContentId: false, occurrence: undefined };
+  return { record: { line, bytes: Buffer.alloc(0), raw: Buffer.alloc(0) }, line, transfer, transaction: '', origin };
 }
 
 /** Whether an earlier import added this statement's rows to an empty account, but left out the opening balance. */

@@ -16,12 +16,27 @@ import { type CheckedFile } from '../checked-file';
 import { type ImportRow } from '../../../../readers/import-row';
 import { type ScannedFile } from '../../../../readers/scanned-file';
 import { checkAccounts } from '../account-check';
+import { CommandRefusedError } from '../../terminal';
+import { ifReadable } from './account-history';
+import { AccountPlan } from './account-plan';
+import { AccountSides, hasTransfers } from './account-sides';
+import { readFileRows, surveyFile } from './file-rows';
+import { PlannedRows, type RowChanges } from './planned-rows';
+import { normaliseName } from '../../../../ledger/commands/identifiers';
+
+/** Maximum number of accounts that are compared with their history, which takes several queries for each. */
+const MAX_COMPARED_ACCOUNTS = 100;
+const CONCURRENT_ACCOUNTS = 8;
+const MAX_SHOWN_PROBLEMS = 20;
 
 export class CheckedStatement implements CheckedFile {
   passes: FilePasses;
   readonly skipped: number;
   private readonly notes: string[];
   private openingBalanceRows: readonly ImportRow[] = [];
+  private readonly sides = new AccountSides();
+  private readonly plans = new Map<string, AccountPlan | undefined>();
+  private readonly changes = new Map<string, RowChanges>();
 
   constructor(
     private readonly scanned: ScannedFile,
@@ -45,17 +60,88 @@ export class CheckedStatement implements CheckedFile {
     const mismatch = errors.firstMismatch;
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
+    const statements = await this.decideSides(client);
     const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
-    this.openingBalanceRows = await openingRows(client, this.figures, firstTransferOf, options.openingBalance);
+    this.openingBalanceRows = await openingRows(
+      client,
+      this.sides,
+      this.figures,
+      firstTransferOf,
+      options.openingBalance,
+    );
+    await this.planAccounts(client, statements);
     if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
+    if (!options.dryRun) await this.sides.record(client);
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
-    return new OpeningRowsSink(this.openingBalanceRows, new ImportedRows(client, sink));
+    return new OpeningRowsSink(
+      this.openingBalanceRows,
+      new PlannedRows(this.sides, this.changes, new ImportedRows(client, sink)),
+    );
   }
 
   report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
-    return statementReport(isDone ? client : undefined, this.figures, this.notes);
+    return statementReport(isDone ? client : undefined, this.sides, this.plans, this.figures, this.notes);
+  }
+
+  /** Decides the side of each account, and returns the accounts whose rows can be compared one by one. */
+  private async decideSides(client: LedgerClient): Promise<readonly AccountFigures[]> {
+    const { moneyIn } = this.context.options;
+    const { firstTransfers, hasTransactions } = await surveyFile(this.passes, this.figures.length);
+    // A journal names an account in each row, and its debits and credits are already those of the books.
+    const namesAccounts = this.passes.reader.table?.mapping.map.has('own_account') === true;
+    const isJournal = namesAccounts && (hasTransactions || this.figures.every(({ closing }) => !closing));
+    if (isJournal && !moneyIn) return [];
+    const statements = this.figures.filter(({ account }) => firstTransfers.has(account) && normaliseName(account));
+    for (let i = 0; i < statements.length; i += CONCURRENT_ACCOUNTS) {
+      const part = statements.slice(i, i + CONCURRENT_ACCOUNTS);
+      await Promise.all(
+        part.map((each) => this.sides.decide(client, each, firstTransfers.get(each.account)!, moneyIn)),
+      );
+    }
+    if (this.sides.hasDebitAccounts) this.notes.push('money that comes in is booked as a debit');
+    return hasTransactions ? [] : statements;
+  }
+
+  /** Compares the rows with the transfers that the accounts already have. Throws Refused if the outcome is in doubt. */
+  private async planAccounts(client: LedgerClient, statements: readonly AccountFigures[]): Promise<void> {
+    const {
+      sides,
+      passes,
+      context: { options },
+    } = this;
+    const balances = await ifReadable(sides.balances(client, statements));
+    const opened = new Set(this.openingBalanceRows.map(({ origin }) => origin?.ownAccount));
+    const used = statements.filter(
+      ({ account }) => !balances || (hasTransfers(balances.get(account)) && !opened.has(account)),
+    );
+    for (const { account } of used) this.plans.set(account, undefined);
+    if (!balances || used.length === 0 || used.length > MAX_COMPARED_ACCOUNTS) return;
+    const rowsByAccount = await readFileRows(client, passes, sides, [...this.plans.keys()]);
+    const isBankFile = passes.reader.table?.statement?.isBankFile === true;
+    const problems = new ValidationErrors();
+    for (const figures of used) {
+      const { account } = figures;
+      const rows = rowsByAccount.get(account);
+      if (!rows) continue;
+      const plan = new AccountPlan(
+        client,
+        { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account), isBankFile },
+        options,
+      );
+      await plan.compute();
+      this.plans.set(account, plan);
+      this.changes.set(account, plan.changes);
+      this.openingBalanceRows = [...this.openingBalanceRows, ...plan.openings];
+      this.notes.push(...plan.notes);
+      for (const { line, message } of plan.problems) problems.add(line, message);
+    }
+    const list = problems.list(MAX_SHOWN_PROBLEMS);
+    if (list === '') return;
+    const advice =
+      '--overlap take imports the rows anyway, and --overlap skip leaves out those that resemble a transfer';
+    throw new CommandRefusedError('file_has_mistakes', `${list}\nNothing was done and no id was used. ${advice}`);
   }
 
   private async findEarlierImport(client: LedgerClient): Promise<void> {
@@ -92,7 +178,7 @@ export class CheckedStatement implements CheckedFile {
         }
       }
       refusals.throwIfAny();
-      if (options.checkBalance) await requireClosingBalances(client, this.figures, dryRunner.balances());
+      if (options.checkBalance) await requireClosingBalances(client, this.sides, this.figures, dryRunner.balances());
     } catch (error) {
       if (options.checkBalance || !isDryRunUnavailable(error)) throw error;
       refusals.throwIfAny();
@@ -105,6 +191,8 @@ export class CheckedStatement implements CheckedFile {
   private adviceFor(result: string): string {
     if (result.startsWith('exists'))
       return " If the row is another payment, give it another id, as with --set 'id=2026-{COLUMN}'.";
+    if (result === 'insufficient_funds' && this.sides.hasDebitAccounts)
+      return ' Money that comes in is a debit, so both accounts may need a minimum balance of none.';
     const lacksOpening = this.openingBalanceRows.length === 0 && this.figures.some(({ opening }) => opening?.gt(0));
     return result === 'insufficient_funds' && lacksOpening
       ? ' --opening-balance ACCOUNT books the opening balance.'

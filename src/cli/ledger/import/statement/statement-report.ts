@@ -7,10 +7,12 @@ import { type Output } from '../../output';
 import { CommandRefusedError } from '../../terminal';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
+import { type AccountPlan } from './account-plan';
+import { type AccountSides } from './account-sides';
 
 /** Maximum number of accounts in the report. A journal can have many more accounts than a user would want to read. */
 const MAX_REPORTED_ACCOUNTS = 100;
-const NAMES_PER_CALL = 1000;
+const NOT_COMPARED = "the rows could not be compared with the account's history, so only their ids were checked";
 
 export interface AccountReport {
   readonly account: string;
@@ -19,7 +21,7 @@ export interface AccountReport {
   /** The opening and closing balances according to the file. */
   readonly opening: string | null;
   readonly closing: string | null;
-  /** The balance in the ledger after the import. */
+  /** The balance in the ledger after the import, with the sign of the statement. */
   readonly balance: string | null;
   readonly checks: readonly string[];
 }
@@ -29,33 +31,21 @@ export interface ImportReport {
   readonly notes: readonly string[];
 }
 
-/** Returns the balances of those accounts that exist. */
-export async function balancesOf(
-  client: LedgerClient,
-  figures: readonly AccountFigures[],
-): Promise<Map<string, BalanceView>> {
-  const balanceByAccount = new Map<string, BalanceView>();
-  for (let i = 0; i < figures.length; i += NAMES_PER_CALL) {
-    const names = figures.slice(i, i + NAMES_PER_CALL).map(({ account }) => account);
-    const { balances } = await client.balances(names);
-    for (const [n, balance] of balances.entries())
-      if (balance.ledger !== '') balanceByAccount.set(names[n] ?? '', balance);
-  }
-  return balanceByAccount;
-}
-
 /**
  * Builds the report of a statement import.
  * @param client undefined if the rows were not applied, in which case the ledger's balances are irrelevant
+ * @param plans has a key for each account that had transfers before the import
  */
 export async function statementReport(
   client: LedgerClient | undefined,
+  sides: AccountSides,
+  plans: ReadonlyMap<string, AccountPlan | undefined>,
   allFigures: readonly AccountFigures[],
   initialNotes: readonly string[],
 ): Promise<ImportReport> {
   const figures = allFigures.slice(0, MAX_REPORTED_ACCOUNTS);
   const notes = [...initialNotes];
-  const balances = await (client && balancesOf(client, figures))?.catch((error: unknown) => {
+  const balances = await (client && sides.balances(client, figures))?.catch((error: unknown) => {
     if (!(error instanceof LedgerError)) throw error;
     // Don't fail here: the rows have been applied, and their results must still be reported.
     notes.push(`the resulting balance could not be read: ${error.message}`);
@@ -73,13 +63,17 @@ export async function statementReport(
   }
   const statements = figures.map(({ account, moneyIn, moneyOut, opening, closing, checks }) => {
     const balance = balances?.get(account)?.posted;
+    const plan = plans.get(account);
+    const isUncompared = plans.has(account) && plan?.isCompared !== true;
     if (closing && balance !== undefined && !closing.equals(balance)) {
-      const hint =
-        'unless the account has later transfers, an earlier statement or the opening balance (--opening-balance) is missing';
+      const facts = `${account} holds ${balance}, but the statement closes at ${formatDecimal(closing)}`;
+      const cause = isUncompared
+        ? NOT_COMPARED
+        : 'an earlier statement or the opening balance (--opening-balance) is missing, or the account has transfers that the bank lacks';
       notes.push(
-        `warning: ${account} holds ${balance}, but the statement closes at ${formatDecimal(closing)}; ${hint}`,
+        plan?.difference?.isZero() ? `${facts}; later transfers explain the difference` : `warning: ${facts}; ${cause}`,
       );
-    }
+    } else if (!closing && isUncompared) notes.push(`${account}: ${NOT_COMPARED}`);
     return {
       account,
       moneyIn: formatDecimal(moneyIn),
@@ -110,13 +104,14 @@ export function printReport(output: Output, { statements = [], notes }: ImportRe
  */
 export async function requireClosingBalances(
   client: LedgerClient,
+  sides: AccountSides,
   figures: readonly AccountFigures[],
   dryRunBalances: AsyncIterable<readonly BalanceView[]>,
 ): Promise<void> {
-  const balances = await balancesOf(client, figures);
+  const balances = await sides.balances(client, figures);
   const names = new Set(figures.map(({ account }) => account));
   for await (const page of dryRunBalances)
-    for (const view of page) if (names.has(view.account)) balances.set(view.account, view);
+    for (const view of page) if (names.has(view.account)) balances.set(view.account, sides.stated(view.account, view));
   for (const { account, closing } of figures) {
     const posted = balances.get(account)?.posted || '0';
     if (closing?.equals(posted)) continue;

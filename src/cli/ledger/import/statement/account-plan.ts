@@ -1,0 +1,191 @@
+/** Computes the outcome of importing a statement into an account that already has transfers. It only reads. */
+import { type Decimal } from 'decimal.js';
+import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
+import { type ImportRow } from '../../../../readers/import-row';
+import { ExactDecimal, formatDecimal, ZERO } from '../../../../readers/statement/exact';
+import { type AccountFigures } from '../../../../readers/statement/statement-audit';
+import { contentId } from '../../../../readers/statement/statement-ids';
+import { dateText } from '../../../../text/time-text';
+import { type ImportOptions } from '../import-options';
+import { lookUp } from '../known-ids';
+import { listHistory, otherAccount, provenSideOf } from './account-history';
+import { cancellationId, leadsTo, readOpenings, replacementId } from './earlier-opening';
+import { type AccountRows, MAX_COMPARED } from './file-rows';
+import { openingRow } from './opening-balance';
+import {
+  DAY,
+  dayOf,
+  type FileRow,
+  findOverlap,
+  MARGIN,
+  netOf,
+  type OtherTransfer,
+  type Period,
+  type Problem,
+} from './overlap';
+import { RowChanges } from './planned-rows';
+
+const MAX_NAMED_LINES = 10;
+
+export interface PlannedAccount extends AccountRows {
+  readonly figures: AccountFigures;
+  /** The current balance, with the sign of the statement. */
+  readonly balance: BalanceView;
+  readonly sign: 1 | -1;
+  readonly isBankFile: boolean;
+}
+
+export class AccountPlan {
+  readonly changes = new RowChanges();
+  readonly openings: ImportRow[] = [];
+  readonly notes: string[] = [];
+  problems: readonly Problem[] = [];
+  isCompared = false;
+  /** What the account will lack at the end of the statement, if that is known. */
+  difference: Decimal | undefined;
+  private readonly name: string;
+  private readonly rows: readonly FileRow[];
+  private readonly period: Period;
+  /** The changes of the balance that replacing the opening balance will cause. */
+  private readonly adjustments: { readonly time: number; readonly amount: Decimal }[] = [];
+
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly account: PlannedAccount,
+    private readonly options: ImportOptions,
+  ) {
+    this.name = account.balance.account;
+    this.rows = [...account.rows.values()].sort((a, b) => a.time - b.time);
+    this.period = { start: dayOf(this.rows[0]!.time), end: dayOf(this.rows.at(-1)!.time) + DAY };
+  }
+
+  async compute(): Promise<void> {
+    const { client, name, rows, period, options } = this;
+    const { figures, balance, paidIds, sign } = this.account;
+    const openings = await readOpenings(client, name);
+    if (openings.current) await this.replaceOpening(openings.current);
+    const filter = { account: name, fromTime: Math.max(1, period.start - MARGIN), toTime: period.end + MARGIN };
+    const history = await listHistory(client, filter, MAX_COMPARED);
+    if (!history) return;
+    this.isCompared = true;
+    const atEnd = await client.balance(name, { at: { time: period.end - 1, by: 'effective' } });
+    const adjusted = (value: Decimal, end: number): Decimal =>
+      this.adjustments.reduce((sum, { time, amount }) => (time < end ? sum.plus(amount) : sum), value);
+    const comparison = {
+      ...period,
+      rows,
+      others: this.describe(history.filter(({ id }) => !paidIds.has(id) && !openings.ids.has(id))),
+      closing: figures.closing,
+      balanceAtEnd: adjusted(new ExactDecimal(atEnd.posted).times(sign), period.end),
+      balanceNow: adjusted(new ExactDecimal(balance.posted), Infinity),
+    };
+    const {
+      skipped = [],
+      repeated = [],
+      similar = [],
+      problems = [],
+      difference,
+    } = findOverlap(comparison, options.overlap);
+    this.difference = difference;
+    this.problems = [...this.problems, ...problems];
+    for (const { row } of skipped) this.changes.skipped.add(row.id);
+    this.renumber(repeated, new Set(history.map(({ id }) => id)));
+    this.noteLines(
+      skipped.map(({ row }) => row),
+      `${name} has these payments under other ids, so they are not paid again`,
+    );
+    this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
+    this.noteLines(similar, 'warning: these rows count as new, but other transfers have the same date and amount');
+    const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
+    if (!hasNewRows || this.problems.length > 0 || options.overlap) return;
+    if (/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted)) this.checkSoleBalance();
+    else if (!openings.current) await this.checkManualOpening();
+  }
+
+  private amountOf({ creditAccount, amountMoved }: TransferView): Decimal {
+    return new ExactDecimal(amountMoved || 0).times(this.account.sign * (creditAccount === this.name ? 1 : -1));
+  }
+
+  private describe(views: readonly TransferView[]): OtherTransfer[] {
+    return views
+      .map((view) => ({
+        id: view.id,
+        time: view.effectiveTime || view.timestamp,
+        amount: this.amountOf(view),
+        text: view.metadata.toString('utf8'),
+        isMove: provenSideOf(otherAccount(this.name, view), view) !== undefined,
+      }))
+      .filter(({ amount }) => !amount.isZero());
+  }
+
+  private async replaceOpening(current: TransferView): Promise<void> {
+    const { rows, options } = this;
+    const { account, opening } = this.account.figures;
+    const { effectiveTime: time, ledger } = current;
+    const [first, amount] = [rows[0]!, this.amountOf(current)];
+    if (first.time > time || (first.time === time && opening?.equals(amount) !== false)) return;
+    const [replacement] = await lookUp(this.client, [replacementId(current.id)]);
+    if (!replacement && !options.resume && rows.every((row) => row.isPaid || row.time > time)) return;
+    if (!opening || options.openingBalance === 'none' || !leadsTo(rows, opening, amount, time)) {
+      if (options.overlap === 'take') return;
+      const message = `the opening balance of ${account} (${formatDecimal(amount)} on ${dateText(time)}) already contains this payment; first import the statement whose balances lead up to it`;
+      this.problems = rows.filter((row) => !row.isPaid && row.time < time).map(({ line }) => ({ line, message }));
+      return;
+    }
+    const common = { account, counterAccount: otherAccount(this.name, current), ledger, line: first.line };
+    if (!opening.isZero() && replacement?.result !== 'ok') {
+      this.openings.push(openingRow({ ...common, id: replacementId(current.id), amount: opening, time: first.time }));
+      this.adjustments.push({ time: first.time, amount: opening });
+    }
+    // The cancellation follows the rows, because the balance could otherwise fall below its minimum.
+    const cancellation = { ...common, id: cancellationId(current.id), amount: amount.negated(), time };
+    this.changes.followedBy.set(
+      rows.at(-1)!.id,
+      openingRow(cancellation, 'Opening balance, replaced by an earlier statement'),
+    );
+    this.adjustments.push(cancellation);
+    this.notes.push(`this statement replaces the opening balance of ${account} of ${dateText(time)}`);
+  }
+
+  /** Gives each row the id that it would have in an export of the whole day, so that such an export pays nothing. */
+  private renumber(rows: readonly FileRow[], usedIds: ReadonlySet<string>): void {
+    const occurrences = new Map<string, number>();
+    for (const { id, contentKey = '' } of rows) {
+      let occurrence = occurrences.get(contentKey) ?? 1;
+      let newId: string;
+      do newId = contentId(contentKey, ++occurrence);
+      while (usedIds.has(newId) || this.account.rows.has(newId));
+      occurrences.set(contentKey, occurrence);
+      this.changes.newIds.set(id, newId);
+    }
+  }
+
+  /** An OFX file cannot check itself, so a difference may mean that its rows are wrong. */
+  private checkSoleBalance(): void {
+    const {
+      figures: { closing, checks },
+      isBankFile,
+    } = this.account;
+    const { difference = ZERO } = this;
+    if (!isBankFile || !closing || checks.length > 0 || difference.isZero()) return;
+    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing`;
+    this.problems = [{ line: this.rows.at(-1)!.line, message }];
+  }
+
+  /** Detects an opening balance that was booked by hand, and that already contains the rows. */
+  private async checkManualOpening(): Promise<void> {
+    const { closing } = this.account.figures;
+    if (!closing || netOf(this.rows).isZero()) return;
+    const [first] = (await this.client.listTransfers({ account: this.name, by: 'effective', pageSize: 1 })).transfers;
+    if (!first || provenSideOf(this.name, first) || !this.amountOf(first).equals(closing)) return;
+    const message = `${this.name} starts with transfer ${first.id} of ${formatDecimal(closing)}, the closing balance of this statement, so the rows would count twice`;
+    this.problems = [{ line: this.rows.at(-1)!.line, message }];
+  }
+
+  private noteLines(rows: readonly FileRow[], text: string): void {
+    if (rows.length === 0) return;
+    const lines = rows.map(({ line }) => line).sort((a, b) => a - b);
+    const rest = lines.length > MAX_NAMED_LINES ? ` and ${lines.length - MAX_NAMED_LINES} more` : '';
+    this.notes.push(`${text}: line${lines.length > 1 ? 's' : ''} ${lines.slice(0, MAX_NAMED_LINES).join(', ')}${rest}`);
+  }
+}

@@ -1,0 +1,180 @@
+/** Decides on which side each account of a statement books money that comes in, and converts rows and balances. */
+import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
+import { type AccountType } from '../../../../ledger/accounting/chart';
+import { PatternList } from '../../../../ledger/accounting/name-pattern';
+import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
+import { ExactDecimal } from '../../../../readers/statement/exact';
+import { isDerivedId, labelledSide, MONEY_IN_LABEL, type Side } from '../../../../readers/statement/money-in';
+import { type AccountFigures } from '../../../../readers/statement/statement-audit';
+import { openingId } from '../../../../readers/statement/statement-ids';
+import { CommandRefusedError, UsageError } from '../../terminal';
+import { lookUp } from '../known-ids';
+import { ifReadable, otherAccount, provenSideOf } from './account-history';
+
+const NAMES_PER_CALL = 1000;
+type TypeLookup = (account: string) => AccountType | undefined;
+
+export function hasTransfers(balance: BalanceView | undefined): balance is BalanceView {
+  return balance !== undefined && /[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
+}
+
+export class AccountSides {
+  private readonly debitAccounts = new Set<string>();
+  private readonly charts = new Map<string, TypeLookup>();
+  private readonly unrecorded: { name: string; side: Side; ledger: string; exists: boolean }[] = [];
+
+  /**
+   * Decides the side of one account. Throws a UsageError if the side is unclear, or if `given` contradicts the label.
+   * @param first the account's first transfer in the file
+   */
+  async decide(
+    client: LedgerClient,
+    figures: AccountFigures,
+    first: NamedTransfer,
+    given: Side | undefined,
+  ): Promise<void> {
+    const name = figures.account;
+    const existing = await ifReadable(client.account(name));
+    let side = labelledSide(existing?.account.labels);
+    if (side && given && side !== given) {
+      throw new UsageError(
+        `import: the label ${MONEY_IN_LABEL} of ${name} says ${side}; leave out --money-in, or change the label`,
+      );
+    }
+    if (!side) {
+      const ledger =
+        existing?.account.ledger ??
+        first.ledger ??
+        (await ifReadable(client.account(otherAccount(name, first))))?.account.ledger ??
+        '';
+      side = given ?? chartSide(await this.typeOf(client, ledger, name), figures);
+      if (!given && side === 'debit' && hasTransfers(existing?.balance))
+        side = await sideInUse(client, existing.balance, figures, first);
+      if (given || side === 'debit') this.unrecorded.push({ name, side, ledger, exists: existing !== undefined });
+    }
+    if (side === 'debit') this.debitAccounts.add(name);
+  }
+
+  /** Labels the accounts. Call this before any money moves, so that an interrupted import keeps its side. */
+  async record(client: LedgerClient): Promise<void> {
+    for (const { name, side, ledger, exists } of this.unrecorded.splice(0)) {
+      const labels = { [MONEY_IN_LABEL]: side };
+      const write = exists
+        ? client.updateAccounts([{ account: name, labels }])
+        : client.openAccounts([{ name, ledger, labels }]);
+      const [outcome] = (await ifReadable(write)) ?? [];
+      // Credit is what an account with imports and without a label uses anyway.
+      if (outcome?.result === 'ok' || side === 'credit') continue;
+      const reason = outcome?.result ?? 'not permitted';
+      throw new CommandRefusedError(
+        'file_has_mistakes',
+        `${name} needs the label ${MONEY_IN_LABEL}=${side}, which could not be set (${reason}). Have it set, and import again. No money was moved`,
+      );
+    }
+  }
+
+  get hasDebitAccounts(): boolean {
+    return this.debitAccounts.size > 0;
+  }
+
+  /** The factor that converts credits minus debits to the sign of the statement. */
+  signOf(account: string): 1 | -1 {
+    return this.debitAccounts.has(account) ? -1 : 1;
+  }
+
+  /** Converts a row from the readers, which always credit money that comes in. */
+  booked(row: ImportRow): ImportRow {
+    const { transfer, fee, origin } = row;
+    if (!transfer || !origin || !this.debitAccounts.has(origin.ownAccount)) return row;
+    return { ...row, transfer: swapped(transfer), ...(fee && { fee: swapped(fee) }) };
+  }
+
+  /** Returns the posted amounts as the bank would state them. */
+  stated(account: string, view: BalanceView): BalanceView {
+    if (!this.debitAccounts.has(account)) return view;
+    const posted = /^-|^[0.]*$/.test(view.posted) ? view.posted.replace('-', '') : `-${view.posted}`;
+    return { ...view, posted, debitsPosted: view.creditsPosted, creditsPosted: view.debitsPosted };
+  }
+
+  /** Returns the balances of those accounts that exist, as the bank would state them. */
+  async balances(client: LedgerClient, figures: readonly AccountFigures[]): Promise<Map<string, BalanceView>> {
+    const balanceByAccount = new Map<string, BalanceView>();
+    for (let i = 0; i < figures.length; i += NAMES_PER_CALL) {
+      const names = figures.slice(i, i + NAMES_PER_CALL).map(({ account }) => account);
+      const { balances } = await client.balances(names);
+      for (const [n, name] of names.entries()) {
+        const balance = balances[n];
+        if (balance?.ledger) balanceByAccount.set(name, this.stated(name, balance));
+      }
+    }
+    return balanceByAccount;
+  }
+
+  private async typeOf(client: LedgerClient, ledger: string, account: string): Promise<AccountType | undefined> {
+    if (/^[\w.-]{1,32}$/.test(ledger) && !this.charts.has(ledger)) {
+      const entries = (await ifReadable(client.accounting.chart(ledger)))?.accounts ?? [];
+      const patterns = new PatternList(entries.map(({ pattern }) => pattern));
+      this.charts.set(ledger, (name) => entries[patterns.indexOf(name)]?.type);
+    }
+    return this.charts.get(ledger)?.(account.normalize('NFC'));
+  }
+}
+
+function swapped(transfer: NamedTransfer): NamedTransfer {
+  return { ...transfer, debitAccount: transfer.creditAccount ?? '', creditAccount: transfer.debitAccount ?? '' };
+}
+
+/** A liability grows with credits: spending in the statement of a card, but deposits in that of a customer's wallet. */
+function chartSide(type: AccountType | undefined, { opening, closing, moneyIn, moneyOut }: AccountFigures): Side {
+  const balance = [closing, opening].find((value) => value?.isZero() === false) ?? moneyIn.minus(moneyOut);
+  return type === 'asset' || (type === 'liability' && balance.lte(0)) ? 'debit' : 'credit';
+}
+
+/** Finds the side of an account that has transfers but no label, and for which the chart says debit. */
+async function sideInUse(
+  client: LedgerClient,
+  { account, posted }: BalanceView,
+  figures: AccountFigures,
+  first: NamedTransfer,
+): Promise<Side> {
+  const [sameRow, opening] = await lookUp(client, [first.id, openingId(account)]);
+  if (opening?.result === 'ok') return 'credit';
+  if (sameRow?.result === 'ok' && new ExactDecimal(sameRow.amount || 0).equals(first.amount ?? 0)) {
+    const isMoneyIn = first.creditAccount === figures.account;
+    if (sameRow.creditAccount === account) return isMoneyIn ? 'credit' : 'debit';
+    if (sameRow.debitAccount === account) return isMoneyIn ? 'debit' : 'credit';
+  }
+  const recent = (await ifReadable(client.listTransfers({ account, newestFirst: true })))?.transfers;
+  const proven = recent?.map((view) => provenSideOf(account, view)).find(Boolean);
+  if (proven) return proven;
+  if (figures.opening?.isZero() === false && figures.opening.abs().equals(posted.replace('-', ''))) {
+    return figures.opening.equals(posted) ? 'credit' : 'debit';
+  }
+  const candidates = recent && (await possibleImports(client, account, recent, otherAccount(account, first)));
+  if (candidates?.length === 0) return 'debit';
+  if (new ExactDecimal(posted).gt(0) && figures.closing?.isNegative() !== true) return 'credit';
+  if (candidates?.every(({ metadata }) => metadata.length === 0)) return 'debit';
+  throw new UsageError(
+    `import: it is not clear on which side ${account} books money that comes in; add --money-in credit if it has earlier imports, and --money-in debit otherwise`,
+  );
+}
+
+/** Returns the transfers that an earlier import may have made with money coming in as a credit. */
+async function possibleImports(
+  client: LedgerClient,
+  account: string,
+  transfers: readonly TransferView[],
+  counterAccount: string,
+): Promise<TransferView[]> {
+  const candidates = transfers.filter(
+    (view) =>
+      isDerivedId(view.id) ||
+      otherAccount(account, view) === counterAccount ||
+      (view.effectiveTime > 0 && view.metadata.length > 0),
+  );
+  const others = new Set(candidates.map((view) => otherAccount(account, view)));
+  for (const name of others) {
+    if (labelledSide((await ifReadable(client.account(name)))?.account.labels) === 'debit') others.delete(name);
+  }
+  return candidates.filter((view) => others.has(otherAccount(account, view)));
+}

@@ -1,0 +1,107 @@
+/** Collects the rows of a statement for the comparison with the ledger. */
+import { type Decimal } from 'decimal.js';
+import { type LedgerClient } from '../../../../client';
+import { formatId, normaliseId } from '../../../../ledger/commands/identifiers';
+import { type FilePasses } from '../../../../readers/file-passes';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../readers/import-row';
+import { ExactDecimal } from '../../../../readers/statement/exact';
+import { type RowSink } from '../row-sender';
+import { type AccountSides } from './account-sides';
+import { ImportedRows } from './imported-rows';
+import { type FileRow } from './overlap';
+import { unitOf } from './planned-rows';
+
+/** Maximum number of rows, and of transfers of one account, that are compared. They are kept in memory. */
+export const MAX_COMPARED = 200_000;
+
+export interface AccountRows {
+  readonly rows: Map<string, FileRow>;
+  /** The ids under which the ledger has rows of the file, and their fees. */
+  readonly paidIds: Set<string>;
+}
+
+export interface FileSurvey {
+  readonly firstTransfers: ReadonlyMap<string, NamedTransfer>;
+  /** Whether the file groups its rows into transactions, as a journal does. */
+  readonly hasTransactions: boolean;
+}
+
+/** Reads the file until each of its accounts has had a row. */
+export async function surveyFile(passes: FilePasses, accounts: number): Promise<FileSurvey> {
+  const firstTransfers = new Map<string, NamedTransfer>();
+  let hasTransactions = false;
+  for await (const rows of passes.rows()) {
+    for (const { transfer, origin, transaction } of rows) {
+      if (!transfer || !origin) continue;
+      hasTransactions ||= transaction !== '' && transaction !== transfer.id;
+      if (!firstTransfers.has(origin.ownAccount)) firstTransfers.set(origin.ownAccount, transfer);
+    }
+    if (firstTransfers.size >= accounts) break;
+  }
+  return { firstTransfers, hasTransactions };
+}
+
+const UNSENT: RowSink = {
+  submit: (units) =>
+    Promise.resolve(
+      units.flatMap(({ rows }) => rows.map((row) => ({ row, result: 'ok', message: '', replayed: false }))),
+    ),
+};
+
+/** Returns the rows of each account. The result is empty if there are too many rows, and omits accounts without dates. */
+export async function readFileRows(
+  client: LedgerClient,
+  passes: FilePasses,
+  sides: AccountSides,
+  accounts: readonly string[],
+): Promise<Map<string, AccountRows>> {
+  const byAccount = new Map<string, AccountRows>(
+    accounts.map((name) => [name, { rows: new Map(), paidIds: new Set() }]),
+  );
+  const probe = new ImportedRows(client, UNSENT);
+  const lastTimes = new Map<string, number>();
+  let count = 0;
+  for await (const page of passes.rows()) {
+    const rows = page.filter(({ origin, transfer }) => transfer && origin && byAccount.has(origin.ownAccount));
+    if ((count += rows.length) > MAX_COMPARED) return new Map();
+    const results = await probe.submit(
+      rows.map((row) => unitOf(sides.booked(row))),
+      false,
+    );
+    for (const [i, { row: sentRow, replayed }] of results.entries()) {
+      const row = rows[i] as ImportRow & Required<Pick<ImportRow, 'transfer' | 'origin'>>;
+      const {
+        transfer,
+        fee,
+        origin: { ownAccount, contentKey },
+      } = row;
+      // Some banks write the date only in the first row of a day.
+      const time = transfer.effectiveTime ?? lastTimes.get(ownAccount);
+      const collected = byAccount.get(ownAccount);
+      if (time === undefined || !collected) {
+        byAccount.delete(ownAccount);
+        continue;
+      }
+      lastTimes.set(ownAccount, time);
+      const amount = creditedTo(ownAccount, transfer);
+      const net = fee ? amount.plus(creditedTo(ownAccount, fee)) : amount;
+      const text = Buffer.from(transfer.metadata ?? []).toString('utf8');
+      collected.rows.set(transfer.id, {
+        id: transfer.id,
+        line: row.record.line,
+        time,
+        amount,
+        net,
+        text,
+        isPaid: replayed,
+        contentKey,
+      });
+      if (replayed) for (const { id } of transfersOf(sentRow)) collected.paidIds.add(formatId(normaliseId(id)!));
+    }
+  }
+  return byAccount;
+}
+
+function creditedTo(account: string, { creditAccount, amount = '0' }: NamedTransfer): Decimal {
+  return new ExactDecimal(creditAccount === account ? amount : `-${amount}`);
+}

@@ -1,0 +1,213 @@
+/**
+ * Compares the rows of a statement with an account's transfers, to find payments that their ids do not identify. All
+ * amounts have the sign of the statement, and times are in microseconds.
+ */
+import { type Decimal } from 'decimal.js';
+import { formatDecimal, ZERO } from '../../../../readers/statement/exact';
+import { dateText } from '../../../../text/time-text';
+
+export const DAY = 86_400_000_000;
+/** The differences in days at which a transfer can be the same payment as a row, most likely first. */
+const DAY_SHIFTS = [0, -1, 1, -2, 2, -3, 3, -4, 4];
+export const MARGIN = 4 * DAY;
+export const OVERLAP_CHOICES = ['skip', 'take'] as const;
+export type OverlapChoice = (typeof OVERLAP_CHOICES)[number];
+
+interface Payment {
+  readonly id: string;
+  readonly time: number;
+  readonly amount: Decimal;
+  readonly text: string;
+}
+
+export interface FileRow extends Payment {
+  readonly line: number;
+  /** The amount after the fee. */
+  readonly net: Decimal;
+  /** Whether the ledger has the row under the row's own id. */
+  readonly isPaid: boolean;
+  readonly contentKey: string | undefined;
+}
+
+export interface OtherTransfer extends Payment {
+  /** Whether the transfer is known to come from the statement of its other account. */
+  readonly isMove: boolean;
+}
+
+/** From the start of the first row's day to the end of the last row's day, in UTC. */
+export interface Period {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface Comparison extends Period {
+  readonly rows: readonly FileRow[];
+  /** The transfers in and near the period that no row identifies by id, oldest first. */
+  readonly others: readonly OtherTransfer[];
+  readonly closing: Decimal | undefined;
+  /** The account's balances before the import. */
+  readonly balanceAtEnd: Decimal;
+  readonly balanceNow: Decimal;
+}
+
+export interface Twin {
+  readonly row: FileRow;
+  readonly transfer: OtherTransfer;
+}
+
+export interface Problem {
+  readonly line: number;
+  readonly message: string;
+}
+
+export interface Overlap {
+  /** Rows that the account has under another id. */
+  readonly skipped?: readonly Twin[];
+  /** New payments whose derived id belongs to an identical earlier payment. */
+  readonly repeated?: readonly FileRow[];
+  /** Rows that are paid although another transfer has the same date and amount. */
+  readonly similar?: readonly FileRow[];
+  readonly problems?: readonly Problem[];
+  /** What the account would lack at the end of the period. Undefined if the file states no balance. */
+  readonly difference?: Decimal | undefined;
+}
+
+export function dayOf(time: number): number {
+  return Math.floor(time / DAY) * DAY;
+}
+
+export function netOf(rows: readonly FileRow[]): Decimal {
+  return rows.reduce((sum, { net }) => sum.plus(net), ZERO);
+}
+
+/** Uses the closing balance to decide which rows are new. Where it cannot decide, `choice` does, or there are problems. */
+export function findOverlap(comparison: Comparison, choice: OverlapChoice | undefined): Overlap {
+  const { rows, others } = comparison;
+  const newRows = rows.filter(({ isPaid }) => !isPaid);
+  const [sameDay, nearby] = twinsOf(newRows, others);
+  const isListable = ({ transfer }: Twin): boolean => transfer.isMove || isInside(transfer, comparison);
+  const likely = [...sameDay, ...nearby.filter(isListable)];
+  // The readings that pay less come first, because a payment that is made twice cannot be taken back.
+  for (const skipped of [likely, sameDay, [], [...sameDay, ...nearby]]) {
+    if (differenceOf(comparison, skipped)?.isZero()) return { skipped, difference: ZERO };
+  }
+  const difference = differenceOf(comparison, []);
+  const repeated = choice === 'skip' ? [] : repeatedRows(comparison, difference);
+  if (repeated.length > 0) {
+    if (newRows.length > 0 || choice === 'take') return { repeated, difference: ZERO };
+    const message = 'an identical row was imported before, but the balance suggests that this is another payment';
+    return { problems: repeated.map(({ line }) => ({ line, message })), difference };
+  }
+  if (choice === 'take' || newRows.length === 0) return { difference };
+  if (choice === 'skip') return { skipped: likely, difference: differenceOf(comparison, likely) };
+  const moves = new Set(sameDay.filter(({ transfer }) => transfer.isMove));
+  const filesOverlap = newRows.length < rows.length || new Set(sameDay.map(({ row }) => dayOf(row.time))).size > 1;
+  const doubts = likely.filter(
+    (twin) =>
+      !moves.has(twin) && (difference !== undefined || filesOverlap || isListable(twin) || haveSimilarText(twin)),
+  );
+  const skipped = [...moves];
+  const problems = doubts.map(({ row, transfer }) => ({
+    line: row.line,
+    message: `this may be the same payment as ${describe(transfer)}`,
+  }));
+  const remaining = differenceOf(comparison, skipped);
+  return {
+    skipped,
+    similar: sameDay.filter((twin) => !moves.has(twin)).map(({ row }) => row),
+    difference: remaining,
+    problems: problems.length > 0 || !remaining ? problems : unlistedTransfers(comparison, skipped, remaining),
+  };
+}
+
+/** Whether the file must list a payment of this date. An export can start or end in the middle of a day. */
+function isInside({ time }: Payment, { start, end }: Period): boolean {
+  return time >= start + DAY && time < end - DAY;
+}
+
+/** Pairs rows with transfers of the same amount: those of the same time or day, and then those a few days apart. */
+function twinsOf(rows: readonly FileRow[], transfers: readonly OtherTransfer[]): [Twin[], Twin[]] {
+  const paired = new Set<Payment>();
+  const pair = (timeOf: (time: number) => number, shifts: readonly number[]): Twin[] => {
+    const keyOf = ({ amount, time }: Payment, days: number): string =>
+      `${amount.toFixed()} ${timeOf(time) + days * DAY}`;
+    const byKey = new Map<string, OtherTransfer[]>();
+    for (const transfer of transfers.filter((each) => !paired.has(each))) {
+      const key = keyOf(transfer, 0);
+      if (!byKey.get(key)?.push(transfer)) byKey.set(key, [transfer]);
+    }
+    if (byKey.size === 0) return [];
+    return shifts.flatMap((days) =>
+      rows.flatMap((row) => {
+        const transfer = paired.has(row) ? undefined : byKey.get(keyOf(row, days))?.pop();
+        if (!transfer) return [];
+        paired.add(row).add(transfer);
+        return { row, transfer };
+      }),
+    );
+  };
+  const twins = [...pair((time) => time, [0]), ...pair(dayOf, DAY_SHIFTS)];
+  // Two different times of day mean two payments, whereas midnight stands for the whole day.
+  const isSameDay = ({ row: { time: a }, transfer: { time: b } }: Twin): boolean =>
+    a === b || a === dayOf(b) || b === dayOf(a);
+  return [twins.filter(isSameDay), twins.filter((twin) => !isSameDay(twin))];
+}
+
+/** Returns what the account would lack if all new rows except `skipped` were paid. */
+function differenceOf(
+  { rows, others, closing, balanceAtEnd, balanceNow, end }: Comparison,
+  skipped: readonly Twin[],
+): Decimal | undefined {
+  if (!closing) return undefined;
+  const needed = closing.minus(netOf(rows.filter(({ isPaid }) => !isPaid))).plus(netOf(skipped.map(({ row }) => row)));
+  // An opening balance that was booked by hand may have no date, and is then only part of the current balance.
+  if (needed.equals(balanceNow)) return ZERO;
+  const datedLater = skipped.filter(({ transfer }) => transfer.time >= end).map(({ row }) => row);
+  const difference = needed.minus(balanceAtEnd).minus(netOf(datedLater));
+  // Payments of the last day may have followed the export, and a move may still be on its way.
+  const matched = new Set(skipped.map(({ transfer }) => transfer));
+  let rest = difference;
+  for (const transfer of [...others].reverse()) {
+    const { time, isMove, amount } = transfer;
+    if (matched.has(transfer) || time >= end || time < end - (isMove ? MARGIN : DAY)) continue;
+    rest = rest.plus(amount);
+    if (rest.isZero()) return ZERO;
+  }
+  return difference;
+}
+
+/** Returns the rows that seem paid, if the balance shows that the file continues a day that an earlier file began. */
+function repeatedRows({ rows, start }: Comparison, difference: Decimal | undefined): FileRow[] {
+  const paidRows = rows.filter(({ isPaid }) => isPaid);
+  const continuesDay = paidRows.every(({ time, contentKey }) => contentKey !== undefined && dayOf(time) === start);
+  return continuesDay && difference?.equals(netOf(paidRows)) ? paidRows : [];
+}
+
+function haveSimilarText({ row, transfer }: Twin): boolean {
+  const [a, b] = [row.text.toLowerCase(), transfer.text.toLowerCase()];
+  return a.includes(b) || b.includes(a) || (a.match(/[\p{L}\d]{4,}/gu) ?? []).some((word) => b.includes(word));
+}
+
+/** Reports the transfers of the period that the statement lacks, each at the first row that is not older. */
+function unlistedTransfers(comparison: Comparison, skipped: readonly Twin[], difference: Decimal): Problem[] {
+  const { rows, others, start, end } = comparison;
+  const matched = new Set(skipped.map(({ transfer }) => transfer));
+  const sumOf = (list: readonly Payment[]): Decimal => list.reduce((sum, { amount }) => sum.plus(amount), ZERO);
+  const inPeriod = others.filter((each) => !matched.has(each) && each.time >= start && each.time < end);
+  const unlisted = sumOf(inPeriod).plus(difference).isZero()
+    ? inPeriod
+    : inPeriod.filter((each) => isInside(each, comparison));
+  if (difference.isZero() || sumOf(unlisted).isZero()) return [];
+  let next = 0;
+  return unlisted.map((transfer) => {
+    while (next < rows.length - 1 && rows[next]!.time < transfer.time) next++;
+    return {
+      line: rows[next]!.line,
+      message: `the statement lacks ${describe(transfer)}, so the balances would differ`,
+    };
+  });
+}
+
+function describe({ id, amount, time, text }: Payment): string {
+  return `transfer ${id} (${formatDecimal(amount)} on ${dateText(time)}, ${JSON.stringify(text.slice(0, 60))})`;
+}

@@ -1,0 +1,177 @@
+/** Statement imports that depend on the chart or on the account's history, on real nodes. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LedgerClient } from '../../src/client';
+import { camt, mt940, ofx } from '../cli/ledger/import/bank-files';
+import { type Statement } from '../cli/ledger/import/random-statement';
+import { ledger } from '../cli/ledger/run-command';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { start, type TestPostgres } from '../support/postgres';
+
+/** Rows are separated by `|`, and their dates have no year. */
+const csv = (header: string) => (rows: string) => [header, ...rows.split('|').map((row) => `2025-${row}`)].join('\n');
+const plain = csv('Date,Description,Amount');
+const running = csv('Date,Description,Amount,Balance');
+const numbered = csv('Date,Description,Amount,Balance,Transaction ID');
+const statement = (closing: number, ...amounts: number[]): Statement => ({
+  opening: 0,
+  closing,
+  payments: amounts.map((gross, i) => ({
+    id: `${closing}-${i}`,
+    day: `2025-03-1${i}`,
+    text: `Text ${closing}`,
+    gross,
+    fee: 0,
+    isBooked: true,
+    balance: 0,
+  })),
+});
+const OPENING = ['--opening-balance', 'equity'];
+const MARCH = running('03-05,Wages,150,200');
+const APRIL = running('04-05,Wages,900,1100|04-20,Rent,-100,1000');
+const MAY = running('05-05,Shop,-100,900|05-20,Shop,-50,850');
+
+/** A file, the balance after its import or the refusal, and options. */
+type Step = [file: string, expected: number | RegExp, ...options: string[]];
+const STORIES: Record<string, Step[]> = {
+  'an identical payment in the next file is paid once': [
+    [running('05-04,Fee,30,30'), 30],
+    [running('05-04,Fee,30,60|05-05,Balls,-5,55'), 55],
+    [running('05-04,Fee,30,60|05-05,Balls,-5,55'), 55],
+    [running('05-04,Fee,30,30|05-04,Fee,30,60|05-05,Balls,-5,55'), 55],
+  ],
+  'an identical payment alone needs a decision': [
+    [running('05-04,Fee,30,30'), 30],
+    [running('05-04,Fee,30,60'), /line 2: an identical row/],
+    [running('05-04,Fee,30,60'), 60, '--overlap', 'take'],
+  ],
+  'renumbered rows are not paid again': [
+    [numbered('05-01,Wages,100,100,OWN1|05-04,Shop,-30,70,OWN2'), 70],
+    [numbered('05-04,Shop,-30,70,OWN1|05-06,Shop,-30,40,OWN3'), 40],
+  ],
+  'another format of the same payments is not paid again': [
+    [camt(statement(500, 700, -200), 2), 5],
+    [mt940(statement(400, 700, -200, -100), false), 4],
+    [ofx(statement(300, 700, -200, -100, -100), 1), 3],
+    [ofx(statement(900, 700, -200, -100, -100, 50), 1), /line \d+/],
+  ],
+  'reworded rows without a balance need a decision': [
+    [plain('05-01,Wages,100|05-04,Shop pending,-30'), 70],
+    [plain('05-04,SHOP 12,-30|05-06,Tea,-1'), /line 2: this may be the same payment/],
+    [plain('05-04,SHOP 12,-30|05-06,Tea,-1'), 69, '--overlap', 'skip'],
+    [plain('05-06,Bus,-1|05-07,Tea,-1'), 67],
+  ],
+  'a changed amount stops the import': [
+    [running('05-01,Wages,100,100|05-04,Meal,-20,80'), 80],
+    [running('05-04,Meal,-24,76|05-06,Tea,-1,75'), /line 2: the statement lacks transfer .*-20.00/],
+  ],
+  'earlier months replace the opening balance': [
+    [MAY, 850, ...OPENING],
+    [MARCH, /line 2: the opening balance .* already contains/],
+    [APRIL, 850, ...OPENING],
+    [MARCH, 850],
+    [APRIL, 850, ...OPENING],
+  ],
+  'a missing month can follow later': [
+    [MARCH, 200, ...OPENING],
+    [MAY, 50],
+    [APRIL, 850],
+  ],
+  'equal payments on both sides of a month end are both paid, in any order': [
+    [running('05-01,Fee,30,60'), 30],
+    [running('04-30,Fee,30,30'), 60],
+    [running('05-02,Fee,30,90'), 90],
+  ],
+};
+
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  let postgres: TestPostgres;
+  let cluster: ClusterProcess;
+  let client: LedgerClient;
+  let count = 0;
+
+  const posted = async (name: string) => Number((await client.balances([name])).balances[0]!.posted);
+  const setChart = (...assets: string[]) =>
+    client.accounting.setChart('home', {
+      accounts: [
+        ...assets.map((pattern) => ({ pattern, type: 'asset' as const, minBalance: null })),
+        { pattern: 'card', type: 'liability', minBalance: null },
+      ],
+    });
+  async function play(own: string, sign: number, ...steps: Step[]): Promise<void> {
+    for (const [text, expected, ...options] of steps) {
+      const path = join(cluster.folder, `statement-${++count}`);
+      writeFileSync(path, text.replaceAll('OWN', own));
+      const before = await posted(own);
+      const reading = `--profile bank --derive-ids x --ledger home --own-account ${own} --set counter_account=other`;
+      const { exitCode, stderr } = await ledger([
+        '--addr',
+        cluster.addresses.join(','),
+        '--timeout',
+        '120s',
+        'import',
+        path,
+        ...reading.split(' '),
+        ...options,
+      ]);
+      expect(`${exitCode} ${stderr}`).toMatch(typeof expected === 'number' ? /^0/ : expected);
+      expect(await posted(own)).toBe(typeof expected === 'number' ? sign * expected : before);
+    }
+  }
+
+  beforeAll(async () => {
+    postgres = await start();
+    cluster = await ClusterProcess.start({
+      nodes: 1,
+      flags: [...STEADY, '--partitions', String(partitions)],
+      database: postgres.url,
+    });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    await client.createLedgers([{ code: 'home', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+    await setChart('bank:*');
+  });
+  afterAll(async () => {
+    await client?.close();
+    await cluster?.close();
+    await postgres?.stop();
+  });
+
+  test.each(Object.entries(STORIES))('%s', async (_, steps) => {
+    if (partitions === 1) await play(`plain:${++count}`, 1, ...steps);
+    else await play(`bank:${++count}`, -1, ...steps);
+  });
+
+  test('a move between own accounts is made once', async () => {
+    const to = (name: string) => ['--set', `counter_account=${name}`];
+    await play('bank:a', -1, [plain('05-04,Saving,-50|05-20,Saving,-70'), -120, ...to('bank:b')]);
+    await play(
+      'bank:b',
+      -1,
+      [plain('05-04,Deposit,50'), 120, ...to('bank:a')],
+      [running('05-22,Deposit,70,120|05-23,Interest,1,121'), 121],
+    );
+  });
+
+  test('an opening balance that was booked by hand does not count twice', async () => {
+    await client.transfer({ debitAccount: 'bank:manual', creditAccount: 'equity', amount: '1000', ledger: 'home' });
+    await play('bank:manual', -1, [APRIL, /would count twice/], [MAY, 850, '--check-balance']);
+  });
+
+  test('--money-in works without a chart, and a statement may lie in the future', () =>
+    play('chosen', -1, [MARCH, 200, '--money-in', 'debit', ...OPENING], [APRIL.replaceAll('2025', '2095'), 1000]));
+
+  test('spending on a card increases the liability', () => play('card', -1, [plain('05-04,Shop,-80'), -80]));
+
+  test('an account keeps the side of its imports when the chart changes', async () => {
+    await play('old:a', 1, [plain('01-04,Shop,-80'), -80]);
+    await play('bank:new', -1, [plain('01-04,Shop,-80'), -80]);
+    await setChart('old:*');
+    for (const [own, sign] of [
+      ['old:a', 1],
+      ['bank:new', -1],
+    ] as const) {
+      await play(own, sign, [plain('01-04,Shop,-80'), -80], [plain('02-04,Shop,-5'), -85]);
+    }
+    await play('bank:new', -1, [MAY, /says debit/, '--money-in', 'credit']);
+  });
+});
