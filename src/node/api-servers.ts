@@ -58,7 +58,8 @@ export class ApiServers {
     return createHttpServer(this.node, {
       host,
       port,
-      allowedHosts: [...advertisedHosts(this.config), ...this.config.httpAllowedHosts],
+      allowedHosts: this.config.httpAllowedHosts,
+      advertisedHosts: advertisedHosts(this.config),
       admission: this.openedAdmission(),
       refusalQuota: this.quota,
       limiter: this.limiter,

@@ -12,6 +12,7 @@ const WILDCARD_ADDRESSES = new Set(['0.0.0.0', '::']);
 
 export class RequestGuard {
   private readonly allowedHostNames: ReadonlySet<string>;
+  private readonly listedNames: ReadonlySet<string>;
   /** Allowed domain suffixes, each with a leading dot. */
   private readonly domains: readonly string[];
   private readonly allowsAnyAddress: boolean;
@@ -23,15 +24,18 @@ export class RequestGuard {
    * @param cors decides which other origins may read: the consoles of the cluster's members
    * @param bindHost the configured listen address
    * @param allowedHosts additional host names of this server, without ports; `*.example.com` matches every subdomain
+   * @param advertisedHosts further names of this machine. Unlike `allowedHosts`, they are not taken to be proxies
    */
   constructor(
     private readonly cors: Pick<ConsoleCors, 'mayRead'>,
     bindHost: string,
     allowedHosts: readonly string[],
+    advertisedHosts: readonly string[] = [],
   ) {
     this.allowedHostNames = new Set(
-      ['localhost', bindHost, ...allowedHosts].map((name) => withoutBrackets(name.toLowerCase())),
+      ['localhost', bindHost, ...advertisedHosts].map((name) => withoutBrackets(name.toLowerCase())),
     );
+    this.listedNames = new Set(allowedHosts.map((name) => withoutBrackets(name.toLowerCase())));
     this.domains = allowedHosts.filter((name) => name.startsWith('*.')).map((name) => name.slice(1).toLowerCase());
     // If the server listens on all addresses, accept any IP address as the host. This is safe, because a page has an IP
     // address as its origin only if the page was served from that address.
@@ -43,10 +47,29 @@ export class RequestGuard {
     const host = request.headers.host ?? '';
     if (host !== this.knownHost) this.checkHost(host);
     const { origin } = request.headers;
-    if (origin !== undefined && !isSameOrigin(origin, host) && !this.cors.mayRead(request)) {
-      const message = `Pages of ${JSON.stringify(origin)} may not use this server.`;
+    if (
+      origin !== undefined &&
+      !isSameOrigin(origin, host) &&
+      !this.isProxiedPage(origin, request) &&
+      !this.cors.mayRead(request)
+    ) {
+      const message = `Pages of ${JSON.stringify(origin)} may not use this server. If that is a proxy for this server, add its name to --http-allowed-hosts.`;
       throw new ApiError('ORIGIN_NOT_ALLOWED', message);
     }
+  }
+
+  /** Whether the request comes from this server's own page, through a proxy that replaced `Host` or dropped its port. */
+  private isProxiedPage(origin: string, { headers }: IncomingMessage): boolean {
+    const name = parseHostName(/^https?:\/\/(.*)$/i.exec(origin)?.[1] ?? '');
+    if (name === undefined) return false;
+    // Pages cannot set this header (W3C Fetch Metadata). The name is still checked, because of DNS rebinding.
+    const site = headers['sec-fetch-site'];
+    if (site !== undefined) return site === 'same-origin' && this.isAllowedHostName(name);
+    // Browsers send it only to HTTPS and loopback addresses. Otherwise, a listed name is trusted, unless `Host` shows
+    // that the page is on another port of that name.
+    const { host = '' } = headers;
+    if (parseHostName(host) !== name || !/:\d+$/.test(host)) return this.isListed(name);
+    return isSameOrigin(`${origin}:${origin.startsWith('https:') ? 443 : 80}`, host);
   }
 
   private checkHost(host: string): void {
@@ -65,8 +88,12 @@ export class RequestGuard {
       this.allowedHostNames.has(name) ||
       isLoopback(name) ||
       (this.allowsAnyAddress && isIP(name) !== 0) ||
-      this.domains.some((domain) => name.endsWith(domain))
+      this.isListed(name)
     );
+  }
+
+  private isListed(name: string): boolean {
+    return this.listedNames.has(name) || this.domains.some((domain) => name.endsWith(domain));
   }
 }
 

@@ -59,6 +59,8 @@ export interface HttpServerOptions {
   readonly port: number;
   /** Additional host names, without ports, under which callers may reach this server. */
   readonly allowedHosts?: readonly string[];
+  /** The host names that the node advertises. They are accepted in `Host`, but are not taken to be proxies. */
+  readonly advertisedHosts?: readonly string[];
   readonly limits?: Partial<Limits>;
   /** Overrides how long a caller may take to send its headers and its whole request. */
   readonly headersTimeoutMs?: number;
@@ -146,7 +148,7 @@ class HttpApi {
     this.limiter = options.limiter ?? new Limiter();
     this.sockets = new ClientSockets(this.limiter);
     this.cors = new ConsoleCors(node.cluster);
-    this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? []);
+    this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? [], options.advertisedHosts);
     const partitions = new Partitions(node);
     const metrics = new MetricsHistory(node);
     metrics.start();

@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 describe('who may use this server', () => {
-  beforeEach(() => start({ allowedHosts: ['ledger.example', '*.pods.example'] }));
+  beforeEach(() => start({ allowedHosts: ['ledger.example', '*.pods.example'], advertisedHosts: ['node.example'] }));
 
   test.each(['localhost', '127.0.0.1', '127.1.2.3', '[::1]', 'LOCALHOST', 'ledger.example', 'Node-0.Pods.example'])(
     '%s may',
@@ -68,6 +68,23 @@ describe('who may use this server', () => {
       expect(port.submitted).toEqual([]);
     },
   );
+
+  test.each([
+    ['https://ledger.example', '127.0.0.1:8000', 'same-origin', 201],
+    ['https://ledger.example:8443', 'ledger.example', 'same-origin', 201],
+    ['http://localhost:8080', '127.0.0.1:8000', 'same-origin', 201],
+    ['http://ledger.example:8080', '127.0.0.1:8000', undefined, 201],
+    ['http://ledger.example:8080', 'ledger.example', undefined, 201],
+    ['http://ledger.example', 'ledger.example:80', undefined, 201],
+    ['http://ledger.example:3000', 'ledger.example:8080', undefined, 403],
+    ['https://ledger.example:3000', 'ledger.example', 'same-site', 403],
+    ['http://node.example:3000', '127.0.0.1:8000', undefined, 403],
+    ['https://evil.example', '127.0.0.1:8000', 'same-origin', 403],
+    ['null', 'ledger.example', 'same-origin', 403],
+  ])('behind a proxy, a page of %s with Host %s and Sec-Fetch-Site %s gets %d', async (origin, host, site, status) => {
+    const headers = { Origin: origin, Host: host, ...(site && { 'Sec-Fetch-Site': site }) };
+    expect((await rawRequest(server.port, 'POST', '/api/v1/transfers', headers, PAYMENT)).status).toBe(status);
+  });
 
   test('its own page may', async () => {
     const headers = { Origin: `http://localhost:${server.port}` };
