@@ -3,7 +3,7 @@ import { type Member } from '../proto/cluster-v1';
 import type * as wire from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
 import { type Directory } from './directory';
-import { type ServerConnection } from './environment';
+import { type NodeRoute } from './node-route';
 import { LedgerError } from './errors';
 
 const CLUSTER_SERVICE = clientDefinition('cluster.v1.Cluster');
@@ -68,9 +68,10 @@ export type ServerStatus =
   | { readonly address: string; readonly status?: undefined; readonly error: LedgerError };
 
 /** Returns the status of every server, or an error for each server that does not respond. */
-export function status(directory: Directory, timeoutMs: number, stateHash: boolean): Promise<ServerStatus[]> {
-  return Promise.all(
-    [...directory.connections(), ...directory.foreignConnections()].map(async (server): Promise<ServerStatus> => {
+export async function status(directory: Directory, timeoutMs: number, stateHash: boolean): Promise<ServerStatus[]> {
+  const refreshError = await directory.tryRefresh();
+  const statuses = await Promise.all(
+    (await directory.routes()).map(async (server): Promise<ServerStatus> => {
       const { address } = server;
       try {
         const response = await server.unary(CLUSTER_SERVICE.Status, { state_hash: stateHash }, timeoutMs);
@@ -81,6 +82,8 @@ export function status(directory: Directory, timeoutMs: number, stateHash: boole
       }
     }),
   );
+  if (refreshError && statuses.every(({ error }) => error !== undefined)) throw refreshError;
+  return statuses;
 }
 
 /** A partition of the ledger and the nodes that hold it. */
@@ -118,7 +121,7 @@ export interface AccessKeyView {
 }
 
 /** Takes a snapshot on one server and returns the index of its last entry. */
-export async function takeSnapshot(server: ServerConnection, timeoutMs: number): Promise<number> {
+export async function takeSnapshot(server: NodeRoute, timeoutMs: number): Promise<number> {
   const { index } = await server.unary(CLUSTER_SERVICE.TakeSnapshot, {}, timeoutMs);
   return Number(index);
 }
@@ -136,8 +139,8 @@ export interface SqlRows {
 }
 
 export async function readRows(
-  server: ServerConnection,
-  request: wire.SqlRequest,
+  server: NodeRoute,
+  request: wire.SqlRequestOut,
   timeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<SqlRows> {

@@ -192,6 +192,8 @@ export class Connection {
  */
 class Link {
   readonly client: Client;
+  /** Cancels the handshake, which would keep the process alive if the address accepts connections but never answers. */
+  private readonly closeController = new AbortController();
   /** Resolves once the server has reported its cluster id. Rejects with a LedgerError. */
   readonly handshake: Promise<void>;
   clusterId = '';
@@ -222,7 +224,10 @@ class Link {
     this.stopWatchingToken();
     // The channel cannot be closed from its own state callback. Deferring is safe, because the channel does not
     // reconnect before the next event loop iteration.
-    process.nextTick(() => this.client.close());
+    process.nextTick(() => {
+      this.closeController.abort();
+      this.client.close();
+    });
   }
 
   /**
@@ -245,7 +250,7 @@ class Link {
         address,
         STATUS_METHOD,
         { state_hash: false },
-        { deadline },
+        { deadline, signal: this.closeController.signal },
       );
       if (this.state !== 'handshake') {
         const message = `${address}: the connection was lost right after it was made.`;

@@ -2,12 +2,17 @@
  * Tracks the servers of the cluster, which one is the leader, and which ones are healthy. The directory finds every
  * server that recovers, because it never drops the seed addresses, refreshes the member list periodically, and avoids a
  * failed server only temporarily.
+ *
+ * Behind a proxy or a forwarded port, only the seed addresses may be reachable. They take all calls until an advertised
+ * address has answered a refresh.
  */
+import { setMaxListeners } from 'node:events';
 import { type Placement, SINGLE_PARTITION } from '../partitions/account-placement';
 import { clientDefinition } from '../proto/load';
 import { type GetServersResponse } from '../proto/log-v1';
 import { type ClientEnvironment, type ServerConnection } from './environment';
 import { ClientReason, closedError, isAuthError, LedgerError } from './errors';
+import { forwardedRoute, type NodeRoute } from './node-route';
 import { type ServerView } from './types';
 import { messageOf } from '../platform/error-text';
 
@@ -29,6 +34,8 @@ const DISCOVERY_TIMEOUT_MS = 1_000;
  * belongs to a different cluster.
  */
 const CLUSTER_CONFLICT_WAIT_MS = 250;
+/** How long a new client waits for doubted addresses, so that its first calls go directly to those that work. */
+const FIRST_PROBE_WAIT_MS = 250;
 /** Upper limit on the length of a server list. Real clusters are far smaller. */
 const MAX_SERVERS = 64;
 
@@ -40,6 +47,11 @@ interface Entry {
   readonly seed: boolean;
   /** The server's entry in the cluster's member list, or undefined if the list does not contain this address. */
   listed: ServerView | undefined;
+  /**
+   * Whether the client can reach the address. An advertised address that has never answered is `doubted`, and gets no
+   * calls, if it has failed or if the cluster advertises none of the seed addresses.
+   */
+  reach: 'answered' | 'assumed' | 'doubted';
   failures: number;
   avoidUntil: number;
 }
@@ -70,6 +82,7 @@ export class Directory {
   private pendingRefresh: Promise<void> | undefined;
   private roundRobinCounter = 0;
   private closed = false;
+  private readonly closeController = new AbortController();
   private leaderAddress: string | undefined;
   /** The address of each ledger partition's leader. It is empty if every server holds every partition. */
   private partitionLeaders: readonly (string | undefined)[] = [];
@@ -81,6 +94,8 @@ export class Directory {
 
   constructor(private readonly options: DirectoryOptions) {
     this.ownClusterId = options.clusterId;
+    // Every port check listens to this signal, for a second at most.
+    setMaxListeners(0, this.closeController.signal);
     for (const address of options.addresses) this.add(address, true);
     this.stopRefreshing = options.environment.timers.everyInBackground(options.refreshIntervalMs, () => {
       // Ignore background failures. A call that needs the member list does its own refresh and gets the error.
@@ -105,16 +120,20 @@ export class Directory {
     await Promise.any(requests).catch((error: unknown) => {
       throw noClusterError(error);
     });
-    await new Promise<void>((resolve) => {
-      const cancel = this.options.environment.timers.after(CLUSTER_CONFLICT_WAIT_MS, resolve);
-      void Promise.allSettled(requests).then(() => {
+    await this.waitAtMost(Promise.allSettled(requests), CLUSTER_CONFLICT_WAIT_MS);
+    const [ownClusterId, otherClusterId] = new Set(found.values());
+    if (otherClusterId !== undefined) throw multipleClustersError(found);
+    this.ownClusterId = ownClusterId;
+  }
+
+  private waitAtMost(work: Promise<unknown>, ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.options.environment.timers.after(ms, resolve);
+      void work.then(() => {
         cancel();
         resolve();
       });
     });
-    const [ownClusterId, otherClusterId] = new Set(found.values());
-    if (otherClusterId !== undefined) throw multipleClustersError(found);
-    this.ownClusterId = ownClusterId;
   }
 
   /** The servers that the cluster lists. */
@@ -122,33 +141,50 @@ export class Directory {
     return [...this.entries.values()].flatMap((entry) => (entry.listed ? [entry.listed] : []));
   }
 
-  /** Returns the connections to seed addresses that belong to another cluster. */
-  foreignConnections(): ServerConnection[] {
+  /** Returns a route to every member, and to the seed addresses that belong to another cluster. */
+  routes(): Promise<NodeRoute[]> {
     const entries = [...this.entries.values()];
-    return entries
-      .filter((entry) => !entry.listed && this.foreignClusterIds.has(entry.connection.address))
-      .map((entry) => entry.connection);
+    const foreign = entries.filter((entry) => !entry.listed && this.foreignClusterIds.has(entry.connection.address));
+    return Promise.all([...entries.filter((entry) => entry.listed), ...foreign].map((entry) => this.routeOf(entry)));
   }
 
   /**
-   * Returns the connections to the cluster's members or, until the first member list arrives, to the seed addresses.
+   * Returns the connections to the cluster's members and to the seed addresses that have answered or, until the first
+   * member list arrives, to all seed addresses.
    */
   connections(): ServerConnection[] {
     const entries = [...this.entries.values()];
-    const listed = entries.filter((entry) => entry.listed);
-    return (listed.length > 0 ? listed : entries).map((entry) => entry.connection);
+    const known = entries.filter((entry) => entry.listed !== undefined || entry.reach === 'answered');
+    return (known.length > 0 ? known : entries).map((entry) => entry.connection);
   }
 
   /** Finds a server by name or address. An empty name means the first seed address. */
-  connectionTo(name: string): ServerConnection {
+  async routeTo(name: string): Promise<NodeRoute> {
     const found = [...this.entries.values()].find(({ listed, connection }) =>
       name === ''
         ? connection.address === this.options.addresses[0]
         : listed?.id === name || connection.address === name,
     );
-    if (found) return found.connection;
+    if (found) return this.routeOf(found);
     const message = `No server is named "${name}", and none has that address; see the members.`;
     throw new LedgerError('NOT_FOUND', 'MEMBER_NOT_FOUND', message);
+  }
+
+  private async routeOf(entry: Entry): Promise<NodeRoute> {
+    if (entry.reach === 'assumed' && !entry.seed) await this.probe([entry]);
+    const via = entry.reach === 'doubted' ? (this.forwarder() ?? this.forRead()) : undefined;
+    if (!via || !entry.listed) return entry.connection;
+    return forwardedRoute(entry.listed.id, entry.connection, via, () => this.options.environment.now());
+  }
+
+  /**
+   * Returns the server that takes the calls for members that this client cannot reach. It stays the same until it
+   * fails, so that writes keep their order.
+   */
+  private forwarder(): ServerConnection | undefined {
+    for (const { connection, failures, reach } of this.entries.values())
+      if (reach === 'answered' && failures === 0) return connection;
+    return undefined;
   }
 
   /**
@@ -173,11 +209,12 @@ export class Directory {
 
   /**
    * Returns the connection to the leader of the cluster or of a ledger partition, or undefined if the leader is unknown
-   * or has recently failed.
+   * or has recently failed. If this client cannot reach the leader at all, returns a server that forwards to it.
    */
   leader(partition = 0): ServerConnection | undefined {
     const address = partition === 0 ? this.leaderAddress : this.partitionLeaders[partition];
     const leader = address === undefined ? undefined : this.entries.get(address);
+    if (leader?.reach === 'doubted') return this.forwarder();
     return leader && this.isHealthy(leader) ? leader.connection : undefined;
   }
 
@@ -185,6 +222,7 @@ export class Directory {
   failed(connection: ServerConnection): void {
     const entry = this.entries.get(connection.address);
     if (entry?.connection !== connection) return;
+    if (entry.reach === 'assumed' && !entry.seed) entry.reach = 'doubted';
     entry.failures += 1;
     const backoffMs = Math.min(MAX_AVOID_MS, MIN_AVOID_MS * 2 ** Math.min(entry.failures - 1, 8));
     const avoidMs = entry.failures < FAILURES_BEFORE_LONG_AVOID ? backoffMs : LONG_AVOID_MS;
@@ -193,7 +231,8 @@ export class Directory {
 
   answered(connection: ServerConnection): void {
     const entry = this.entries.get(connection.address);
-    if (!entry || entry.failures === 0) return;
+    if (!entry) return;
+    entry.reach = 'answered';
     entry.failures = 0;
     entry.avoidUntil = 0;
   }
@@ -207,8 +246,23 @@ export class Directory {
     return this.pendingRefresh;
   }
 
+  /**
+   * Like `refresh`, but resolves to the error if no server answered, and keeps the old list. A server that was too busy
+   * for the refresh may still answer a call with a longer timeout.
+   */
+  async tryRefresh(): Promise<LedgerError | undefined> {
+    try {
+      await this.refresh();
+      return undefined;
+    } catch (error) {
+      if (error instanceof LedgerError && error.reason === ClientReason.NO_CLUSTER && !this.closed) return error;
+      throw error;
+    }
+  }
+
   close(): void {
     this.closed = true;
+    this.closeController.abort();
     this.stopRefreshing();
     for (const entry of this.entries.values()) entry.connection.close();
     this.entries.clear();
@@ -219,7 +273,7 @@ export class Directory {
       leaderNamed: (name) => this.handleLeaderHint(name),
       admit: (from, clusterId) => this.admit(from, clusterId),
     });
-    const entry: Entry = { connection, seed, listed: undefined, failures: 0, avoidUntil: 0 };
+    const entry: Entry = { connection, seed, listed: undefined, reach: 'assumed', failures: 0, avoidUntil: 0 };
     this.entries.set(address, entry);
     return entry;
   }
@@ -239,22 +293,31 @@ export class Directory {
   }
 
   private isHealthy(entry: Entry): boolean {
+    if (entry.reach === 'doubted') return false;
     return entry.avoidUntil === 0 || entry.avoidUntil <= this.options.environment.now();
   }
 
   /**
    * Picks a healthy server in round-robin order. The first choice is a server that satisfies `preferred`, then a listed
-   * member, then any other server. If no server is healthy, picks the server whose avoidance period ends first.
+   * member, then a seed address that has answered, then any other. If no server is healthy,
+   * picks the server whose avoidance period ends first.
    */
   private pick(isPreferred: (entry: Entry) => boolean): ServerConnection {
     const healthyEntries: Entry[] = [];
     for (const entry of this.entries.values()) if (this.isHealthy(entry)) healthyEntries.push(entry);
-    const tiers = [isPreferred, (entry: Entry) => entry.listed !== undefined, () => true];
+    const tiers = [
+      isPreferred,
+      (entry: Entry) => entry.listed !== undefined,
+      (entry: Entry) => entry.reach === 'answered',
+      () => true,
+    ];
     for (const tier of tiers) {
       const candidates = healthyEntries.filter(tier);
       if (candidates.length > 0) return candidates[this.roundRobinCounter++ % candidates.length]!.connection;
     }
-    const soonestAvailable = [...this.entries.values()].sort((a, b) => a.avoidUntil - b.avoidUntil)[0];
+    const soonestAvailable = [...this.entries.values()]
+      .filter(({ reach }) => reach !== 'doubted')
+      .sort((a, b) => a.avoidUntil - b.avoidUntil)[0];
     if (!soonestAvailable) throw closedError();
     return soonestAvailable.connection;
   }
@@ -272,11 +335,23 @@ export class Directory {
     if (this.ownClusterId === undefined) await this.discoverClusterId();
     const requests = [...this.entries.values()].map((entry) => this.fetchServersFrom(entry));
     const answer = await bestServerList(requests, (servers) => this.hasHealthyLeader(servers));
-    if (!this.closed) this.updateServers(answer);
+    if (this.closed) return;
+    const isFirst = this.refreshedAt === -Infinity;
+    this.updateServers(answer);
+    const doubted = [...this.entries.values()].filter(({ reach }) => reach === 'doubted');
+    if (isFirst && doubted.length > 0) await this.waitAtMost(this.probe(doubted), FIRST_PROBE_WAIT_MS);
+  }
+
+  /** Finds out which of the servers answer, and records it in their entries. */
+  private async probe(entries: readonly Entry[]): Promise<void> {
+    await Promise.allSettled(entries.map((entry) => this.fetchServersFrom(entry)));
   }
 
   private async fetchServersFrom(entry: Entry): Promise<ServerList> {
     try {
+      const { address, isReady } = entry.connection;
+      if (entry.reach === 'doubted' && !isReady)
+        await this.options.environment.checkPort?.(address, DISCOVERY_TIMEOUT_MS, this.closeController.signal);
       const response: GetServersResponse = await entry.connection.unary(GET_SERVERS_METHOD, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
       if (response.ledger_partitions > 1)
@@ -299,20 +374,22 @@ export class Directory {
 
   /**
    * Returns true if the list names a healthy leader. A server may still name a leader that this client has just failed
-   * to reach.
+   * to reach. Failures say nothing about a leader that this client has never reached.
    */
   private hasHealthyLeader(servers: readonly ServerView[]): boolean {
     const leader = servers.find((server) => server.isLeader);
     if (!leader) return false;
     const entry = this.entries.get(leader.address);
-    return entry === undefined || this.isHealthy(entry);
+    return entry === undefined || entry.reach === 'doubted' || this.isHealthy(entry);
   }
 
   private updateServers({ servers, partitionLeaders }: ServerList): void {
     for (const entry of this.entries.values()) entry.listed = undefined;
+    const isOutside = !servers.some(({ address }) => this.options.addresses.includes(address));
     for (const server of servers) {
       const entry = this.entries.get(server.address) ?? this.add(server.address, false);
       entry.listed = server;
+      if (isOutside && entry.reach === 'assumed') entry.reach = 'doubted';
     }
     for (const [address, entry] of this.entries) {
       if (entry.seed || entry.listed) continue;

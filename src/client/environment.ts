@@ -5,6 +5,7 @@ import { type ServiceError } from '@grpc/grpc-js';
 import { raceAbort } from '../platform/waiting';
 import { Connection, type ConnectionEvents } from './connection';
 import { abortedError, ClientReason, LedgerError, unknownOutcome } from './errors';
+import { checkPort } from './port-check';
 
 /** Timers, with times in milliseconds. Each returned function cancels its timer. */
 export interface Timers {
@@ -45,6 +46,8 @@ export interface ClientEnvironment {
   warn(code: string, message: string): void;
   /** Creates a lazy connection, which connects on first use. */
   connect(address: string, events: ConnectionEvents): ServerConnection;
+  /** Rejects unless the address accepts TCP connections. Undefined if the network is simulated. */
+  readonly checkPort?: typeof checkPort;
 }
 
 export const systemEnvironment: ClientEnvironment = {
@@ -70,6 +73,7 @@ export const systemEnvironment: ClientEnvironment = {
   },
   warn: (code, message) => process.emitWarning(message, { type: 'LedgerClientWarning', code }),
   connect: (address, events) => new Connection(address, events),
+  checkPort,
 };
 
 export function sleep(timers: Timers, ms: number): Promise<void> {

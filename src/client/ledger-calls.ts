@@ -11,7 +11,7 @@ import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './bat
 import { type Caller, type CallLimits } from './caller';
 import { type UnaryMethod } from './connection';
 import { dryRunRequest, dryRunOutcomes } from './dry-run';
-import { type ServerConnection } from './environment';
+import { type NodeRoute } from './node-route';
 import { LedgerError } from './errors';
 import { type SeenPosition } from './seen-position';
 import {
@@ -347,12 +347,12 @@ export class LedgerCalls {
  * Returns one server's signed head, which covers all entries that the server has applied. There is no failover, because
  * the head is a statement by that particular node.
  */
-export async function signedHead(server: ServerConnection, partition: number, timeoutMs: number): Promise<SignedHead> {
+export async function signedHead(server: NodeRoute, partition: number, timeoutMs: number): Promise<SignedHead> {
   return toSignedHead(await server.unary(LEDGER_SERVICE.GetHead, { partition }, timeoutMs));
 }
 
 /** Like `signedHead`, but in the signed note format of a checkpoint. */
-export async function checkpoint(server: ServerConnection, partition: number, timeoutMs: number): Promise<string> {
+export async function checkpoint(server: NodeRoute, partition: number, timeoutMs: number): Promise<string> {
   return (await server.unary(LEDGER_SERVICE.GetCheckpoint, { partition }, timeoutMs)).checkpoint;
 }
 

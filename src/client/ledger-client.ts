@@ -9,7 +9,7 @@ import { type TransferProof } from '../proof/transfer-proof';
 import * as args from './arguments';
 import { balanceStream } from './streams/balance-stream';
 import { BatchPipe } from './batching/batch-pipe';
-import { type Attempt, Caller, type CallLimits, MAX_WAITING_CALLS } from './caller';
+import { Caller, type CallLimits, MAX_WAITING_CALLS } from './caller';
 import {
   accessKeyView,
   type AccessKeyView,
@@ -43,6 +43,7 @@ import {
 } from './errors';
 import { type ResumeOptions } from './streams/resumable-stream';
 import { checkpoint, type FollowUpMethod, LedgerCalls, signedHead } from './ledger-calls';
+import { type NodeRoute } from './node-route';
 import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
 import { LogStream, streamDescription, streamView } from './streams/log-stream';
 import { filterToWire, recordStream } from './streams/record-stream';
@@ -681,7 +682,7 @@ export class LedgerClient {
    * for await (const offset of client.produceStream(['first', 'second'])) console.log(offset);
    */
   async *produceStream(values: Values<KeyedValue>): AsyncGenerator<number, void, undefined> {
-    const recordPlaces = produceStream(this.directory.forWrite(), values, this.defaultLimits.timeoutMs, '');
+    const recordPlaces = produceStream(this.caller, values, this.defaultLimits.timeoutMs, '');
     for await (const { offset } of recordPlaces) yield offset;
   }
 
@@ -746,7 +747,6 @@ export class LedgerClient {
       caller: this.caller,
       timed: (shape, options) => this.timed(shape, options),
       resumeOptions: (options) => this.resumeOptions(options),
-      forWrite: () => this.directory.forWrite(),
       adviseOnFailure: (call) => adviseOnFailure(call, LOG_RETRY_ADVICE),
     });
   }
@@ -923,8 +923,7 @@ export class LedgerClient {
    */
   async status(options: StatusOptions = {}): Promise<ServerStatus[]> {
     const { signal, stateHash = false, timeoutMs } = this.timed(args.statusOptions, options);
-    const statuses = this.directory.refresh().then(() => status(this.directory, timeoutMs, stateHash));
-    return unlessAborted(statuses, signal);
+    return unlessAborted(status(this.directory, timeoutMs, stateHash), signal);
   }
 
   /**
@@ -1189,9 +1188,16 @@ export class LedgerClient {
   }
 
   /** Calls one specific server, without failing over to another. */
-  private async callServer<T>(name: string, { signal, timeoutMs }: CallLimits, attempt: Attempt<T>): Promise<T> {
-    if (checked(args.text, name, 'server') !== '') await this.directory.refresh();
-    return unlessAborted(attempt(this.directory.connectionTo(name), timeoutMs), signal);
+  private async callServer<T>(
+    name: string,
+    { signal, timeoutMs }: CallLimits,
+    attempt: (route: NodeRoute, timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
+    if (checked(args.text, name, 'server') !== '') await this.directory.tryRefresh();
+    return unlessAborted(
+      this.directory.routeTo(name).then((route) => attempt(route, timeoutMs)),
+      signal,
+    );
   }
 
   private followLeader(): void {

@@ -35,6 +35,7 @@ import { metricsSource } from './metrics-source';
 import { NodeBackend } from './backend/node-backend';
 import type { MemberParts } from './backend/serving-state';
 import { ownPageUrl, PageUrls } from './peers/page-urls';
+import { openCallForwarding } from './peers/call-forwarding';
 import { PeerAddresses } from './peers/peer-addresses';
 import { expectProjection, type NodeProjection, startProjection } from './projection';
 import { repairPeers } from './peers/repair-peers';
@@ -464,7 +465,9 @@ export class LedgerNode {
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
     const consumers = openConsumerCoordinator(group, rpc.transport, data.partitions);
-    this.memberParts = { first: group, others: this.groups, partitionCount: data.partitions, cluster, consumers };
+    const forwardCall = openCallForwarding(this.backend, rpc.transport, this.events);
+    const partitionCount = data.partitions;
+    this.memberParts = { first: group, others: this.groups, partitionCount, cluster, consumers, forwardCall };
     if (ledgerGroups) {
       ledgerGroups.start();
       this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());

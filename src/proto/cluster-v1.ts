@@ -232,6 +232,7 @@ export interface SqlRequest {
   max_rows: number;
   token: string;
   parameters: SqlValue[];
+  node_name: string;
 }
 
 export interface SqlRequestOut {
@@ -239,6 +240,7 @@ export interface SqlRequestOut {
   max_rows?: number;
   token?: string;
   parameters?: SqlValueOut[];
+  node_name?: string;
 }
 
 export interface SqlResponse<N = string> {
@@ -277,10 +279,12 @@ export interface SqlValueOut {
 
 export interface StatusRequest {
   state_hash: boolean;
+  node_name: string;
 }
 
 export interface StatusRequestOut {
   state_hash?: boolean;
+  node_name?: string;
 }
 
 export interface StatusResponse<N = string> {
@@ -296,6 +300,7 @@ export interface StatusResponse<N = string> {
   public_key: Buffer;
   archive: string;
   archive_lag_ms: N;
+  forwards_calls: boolean;
 }
 
 export interface StatusResponseOut {
@@ -311,11 +316,16 @@ export interface StatusResponseOut {
   public_key?: Buffer;
   archive?: string;
   archive_lag_ms?: Int64;
+  forwards_calls?: boolean;
 }
 
-export type TakeSnapshotRequest = object;
+export interface TakeSnapshotRequest {
+  node_name: string;
+}
 
-export type TakeSnapshotRequestOut = object;
+export interface TakeSnapshotRequestOut {
+  node_name?: string;
+}
 
 export interface TakeSnapshotResponse<N = string> {
   index: N;

@@ -864,10 +864,12 @@ export interface GetChartRequestOut {
 
 export interface GetCheckpointRequest {
   partition: number;
+  node_name: string;
 }
 
 export interface GetCheckpointRequestOut {
   partition?: number;
+  node_name?: string;
 }
 
 export interface GetCheckpointResponse {
@@ -904,10 +906,12 @@ export interface GetConsistencyProofResponseOut {
 
 export interface GetHeadRequest {
   partition: number;
+  node_name: string;
 }
 
 export interface GetHeadRequestOut {
   partition?: number;
+  node_name?: string;
 }
 
 export interface GetProofRequest<N = string> {

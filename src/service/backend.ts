@@ -69,6 +69,8 @@ export interface Cluster {
   takeSnapshot(): Promise<number>;
   /** Begins a backup, which includes everything that was acknowledged before the call. */
   backup(deadlineMs: number): Promise<RunningBackup>;
+  /** Sends an encoded API call to another member. Rejects with a CallError. Undefined if there is no peer transport. */
+  readonly forwardCall?: ((nodeId: string, call: Buffer, deadlineMs: number) => Promise<Buffer>) | undefined;
 }
 
 export interface Backend {

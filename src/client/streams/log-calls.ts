@@ -5,7 +5,6 @@ import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/log-v1';
 import { type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../caller';
-import { type ServerConnection } from '../environment';
 import { ClientReason, LedgerError, mayHaveBeenApplied } from '../errors';
 import { streamError } from './resumable-stream';
 import { type PartitionName, recordView } from './record-stream';
@@ -49,12 +48,14 @@ export function produce(
  * the failure.
  */
 export async function* produceStream(
-  connection: ServerConnection,
+  caller: Caller,
   values: Values<StreamValue>,
   connectTimeoutMs: number,
   name: string,
 ): AsyncGenerator<RecordPlace, void, undefined> {
-  await connection.untilReady(connectTimeoutMs);
+  // Connecting sends no value, so it can be retried like a read.
+  const plan = { target: 'leader', kind: 'read', timeoutMs: connectTimeoutMs } as const;
+  const connection = await caller.call(plan, (server, timeoutMs) => server.untilReady(timeoutMs).then(() => server));
   const stream = connection.openTypedDuplex(LOG_SERVICE.ProduceStream);
   const window = { sent: 0, acknowledged: 0, failure: undefined as Error | undefined, wake: (): void => undefined };
   const sendLoop = sendValues(stream, values, window, name).catch((error: unknown) => {

@@ -2,7 +2,6 @@ import { type ConsumerPosition as PositionMessage, type DescribeStreamResponse, 
 import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
 import { type Caller } from '../caller';
-import { type ServerConnection } from '../environment';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
 import { logRange, produce, produceStream, type Values } from './log-calls';
@@ -34,8 +33,6 @@ export interface StreamClient {
   /** Validates the options and adds the default timeout. */
   timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T>;
   resumeOptions(options: Timed<CallOptions>): ResumeOptions;
-  /** Chooses the server for a stream of writes. */
-  forWrite(): ServerConnection;
   /** Awaits a write. If it fails, adds retry advice to the error. */
   adviseOnFailure<T>(call: Promise<T>): Promise<T>;
 }
@@ -78,7 +75,7 @@ export class LogStream {
    */
   produceAll(values: Values<StreamValue>): AsyncGenerator<RecordPlace, void, undefined> {
     const { timeoutMs } = this.client.timed(args.callOptions, {});
-    return produceStream(this.client.forWrite(), values, timeoutMs, this.name);
+    return produceStream(this.client.caller, values, timeoutMs, this.name);
   }
 
   /**

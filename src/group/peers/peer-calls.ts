@@ -71,6 +71,8 @@ export const PEER_CALLS = {
   consumerChange: 40,
   /** Reads a partition of the ledger for a node that does not hold it; see queries/call-replica.ts. */
   replica: 50,
+  /** Forwards an API call that names the node which must answer; see api/grpc/forwarded-calls.ts. */
+  apiCall: 65,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

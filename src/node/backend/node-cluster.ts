@@ -42,6 +42,10 @@ export class NodeCluster implements Cluster {
     return this.state.info;
   }
 
+  get forwardCall(): Cluster['forwardCall'] {
+    return this.state.parts?.forwardCall;
+  }
+
   servers(): readonly ServerView[] {
     return this.state.parts?.cluster.servers() ?? [];
   }

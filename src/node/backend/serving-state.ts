@@ -6,6 +6,7 @@ import type { GroupPort, NodeInfo, Readiness } from '../../group/node-port';
 import type { RemotePartition } from '../../group/peers/remote-partition';
 import type { LedgerReader } from '../../ledger/reader';
 import type { PartitionSource } from '../../partitions/partition-set';
+import type { Cluster } from '../../service/backend';
 import type { ConsumerCoordinator } from '../../streams/consumer-coordinator';
 import { FIRST_GROUP } from '../data/data-directory';
 import type { NodeGroups } from '../groups/node-groups';
@@ -30,6 +31,7 @@ export interface MemberParts {
       >
     | undefined;
   readonly partitionCount: number;
+  readonly forwardCall?: Cluster['forwardCall'];
   readonly cluster: ClusterView;
   readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change'>;
 }

@@ -1,0 +1,114 @@
+/** The calls whose answer depends on the node that gives it. The caller has already been authorized. */
+import { type GroupStatusView } from '../../group/node-port';
+import { type SignedHead } from '../../proof/signed-head';
+import type { GroupStatus, SqlRequest, SqlResponse, StatusRequest, StatusResponse } from '../../proto/cluster-v1';
+import { type SignedHead as HeadMessage } from '../../proto/ledger-v1';
+import { type Int64 } from '../../proto/log-v1';
+import { type UnaryMethods } from '../../proto/methods-v1';
+import { type Backend } from '../../service/backend';
+import { snapshotNow } from '../../service/cluster/cluster-changes';
+import { type Budget, withTimeout } from '../../service/deadline';
+import { invalid } from '../../service/errors';
+import { checkpointOf, headOf } from '../../service/ledger/proofs';
+
+const DEFAULT_SQL_ROWS = 1_000;
+const MAX_SQL_ROWS = 10_000;
+const MAX_SQL_PARAMETERS = 1_000;
+
+const CALL_STATEMENT_PATTERN = /^\s*call\b/i;
+const CALL_REFUSED_MESSAGE =
+  'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
+
+export type NodeMethod = 'Status' | 'TakeSnapshot' | 'Sql' | 'GetHead' | 'GetCheckpoint';
+
+type NodeCalls = {
+  readonly [Method in NodeMethod]: (
+    node: Backend,
+    request: UnaryMethods[Method]['request'],
+    budget: Budget,
+    signal?: AbortSignal,
+  ) => UnaryMethods[Method]['complete'] | Promise<UnaryMethods[Method]['complete']>;
+};
+
+export const NODE_CALLS: NodeCalls = {
+  Status: status,
+  TakeSnapshot: async ({ cluster }, _request, budget) => ({ index: await snapshotNow(cluster, budget) }),
+  Sql: sql,
+  GetHead: async ({ ledger }, { partition }) => headToWire(await headOf(ledger, partition)),
+  GetCheckpoint: async ({ ledger }, { partition }) => ({ checkpoint: await checkpointOf(ledger, partition) }),
+};
+
+function status(node: Backend, request: StatusRequest): StatusResponse<Int64> {
+  const { info } = node.cluster;
+  const view = node.cluster.status({ stateHash: request.state_hash, allGroups: true });
+  return {
+    cluster_id: info.clusterId,
+    node_name: info.nodeName,
+    node_id: info.nodeId,
+    version: info.version,
+    groups: view.groups.map(groupToWire),
+    projection_lag_records: view.projectionLagRecords,
+    projection: view.projection,
+    archive: view.archive?.state ?? 'off',
+    archive_lag_ms: view.archive?.lagMs ?? 0,
+    disk_full: view.disk?.full ?? false,
+    disk_free_bytes: view.disk?.freeBytes ?? 0,
+    public_key: info.publicKey ?? Buffer.alloc(0),
+    forwards_calls: node.cluster.forwardCall !== undefined,
+  };
+}
+
+function groupToWire(view: GroupStatusView): GroupStatus<Int64> {
+  return {
+    group: view.group,
+    role: view.role,
+    term: view.term,
+    leader: view.leader,
+    first_index: view.firstIndex,
+    last_index: view.lastIndex,
+    commit_index: view.commitIndex,
+    applied_index: view.appliedIndex,
+    snapshot_index: view.snapshotIndex,
+    next_offset: view.nextOffset,
+    state_hash: view.stateHash ?? '',
+    rules_version: view.rulesVersion,
+    rules_known: view.rulesKnown,
+  };
+}
+
+async function sql(
+  node: Backend,
+  request: SqlRequest,
+  budget: Budget,
+  signal?: AbortSignal,
+): Promise<SqlResponse<Int64>> {
+  const { statement, token } = request;
+  const maxRows = request.max_rows === 0 ? DEFAULT_SQL_ROWS : request.max_rows;
+  if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');
+  if (CALL_STATEMENT_PATTERN.test(statement)) throw invalid('statement', 'SQL_REFUSED', CALL_REFUSED_MESSAGE);
+  if (maxRows > MAX_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `A result has at most ${MAX_SQL_ROWS} rows.`);
+  if (request.parameters.length > MAX_SQL_PARAMETERS) {
+    throw invalid('parameters', 'SQL_REFUSED', `A statement has at most ${MAX_SQL_PARAMETERS} parameters.`);
+  }
+  // A NUL would end the statement early in Postgres' protocol, which is a protocol violation.
+  if (statement.includes('\0'))
+    throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
+  const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
+  const pendingRows = node.ledger.readRows(
+    { sql: statement, parameters, maxRows, ...(signal && { signal }) },
+    token,
+    budget.workMs,
+  );
+  const { columns, isTruncated, offset, offsets, rows } = await withTimeout(pendingRows, budget.timeoutMs, 'read');
+  return {
+    columns: [...columns],
+    rows: rows.map((row) => ({ values: row.map((text) => ({ is_null: text === null, text: text ?? '' })) })),
+    truncated: isTruncated,
+    offset,
+    offsets: [...offsets],
+  };
+}
+
+export function headToWire({ clusterId, nodeId, nextOffset, publicKey, ...rest }: SignedHead): HeadMessage<Int64> {
+  return { ...rest, cluster_id: clusterId, node_id: nodeId, next_offset: nextOffset, public_key: publicKey };
+}
