@@ -20,9 +20,9 @@ export const CHROMIUM = ['chromium', 'google-chrome', 'chromium-browser'].find(
 );
 
 /** Launches the locally installed Chromium. */
-export function openBrowser(): Promise<Browser> {
+export function openBrowser(flags: readonly string[] = []): Promise<Browser> {
   const found = spawnSync('which', [CHROMIUM ?? 'chromium'], { encoding: 'utf8' }).stdout.trim();
-  return chromium.launch({ executablePath: found, args: FLAGS, timeout: START_MS });
+  return chromium.launch({ executablePath: found, args: [...FLAGS, ...flags], timeout: START_MS });
 }
 
 /** Waits until the page has replaced its placeholders, and no longer waits for a node that is catching up. */
