@@ -16,7 +16,18 @@ export type TimeBasis = 'posting' | 'effective';
 /** A point in history: right after the record at `offset`, or after all records up to and including `time`. */
 export type HistoryPoint = { readonly offset: number } | { readonly time: number; readonly by: TimeBasis };
 
-export interface PastBalanceQuery {
+interface CallerQuery {
+  /** The caller whose share of the query slots is used. Absent for the node's own queries. */
+  readonly caller?: string | undefined;
+}
+
+/** The accounts that a caller may read, as `LEDGER/NAME` and as beginnings of that text. */
+export interface ReadScope {
+  readonly exact: readonly string[];
+  readonly prefixes: readonly string[];
+}
+
+export interface PastBalanceQuery extends CallerQuery {
   readonly kind: 'balance';
   /** Handle of the account. */
   readonly account: number;
@@ -38,15 +49,19 @@ export interface AsOf {
 export interface ListCursor {
   readonly time: number;
   readonly offset: number;
+  /** Set if a query with a scope stopped between two matches: the time of this position, in either order. */
+  readonly scannedTime?: number;
   /** The last of the account's refusals from any partition so far; see service/history/account-refusals.ts. */
   readonly refusal?: { readonly time: number; readonly partition: number; readonly offset: number } | undefined;
 }
 
-export interface PastTransfersQuery {
+export interface PastTransfersQuery extends CallerQuery {
   readonly kind: 'transfers';
   /** If set, only transfers of the account with this handle are listed, each with the resulting balance. */
   readonly account?: number;
   readonly side?: 'debit' | 'credit';
+  /** If set, transfers that certainly involve none of these accounts are skipped. */
+  readonly scope?: ReadScope;
   /**
    * If set, only refused payments to this account are listed, and only those that the account's own list lacks. The
    * handle is local to the account's partition.
@@ -84,7 +99,7 @@ export interface PastTransfersQuery {
 }
 
 /** Sums the postings of many accounts, grouped by account name and by matching chart entry. */
-export interface SumsQuery {
+export interface SumsQuery extends CallerQuery {
   readonly kind: 'sums';
   readonly ledger: string;
   /** This field and the next two select accounts by name. */
@@ -133,7 +148,7 @@ export interface SumsResult {
   readonly sums: readonly SumRow[];
 }
 
-export interface ActivityQuery {
+export interface ActivityQuery extends CallerQuery {
   readonly kind: 'activity';
   readonly ledger: string;
   /** The earliest effective time, in microseconds since the Unix epoch. */
@@ -153,8 +168,10 @@ export interface ActivityResult {
   readonly isComplete: boolean;
 }
 
-export interface SearchQuery {
+export interface SearchQuery extends CallerQuery {
   readonly kind: 'search';
+  /** If set, only these accounts and their transfers are searched. */
+  readonly scope?: ReadScope;
   readonly text: string;
   /** Maximum number of matches. The limit applies to accounts and to transfers separately. */
   readonly limit: number;

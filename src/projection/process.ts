@@ -161,11 +161,21 @@ export class ProjectionProcess {
    * @param deadlineMs the timeout, in milliseconds from now
    * @throws HistoryRefusal
    */
-  async queryHistory<Q extends HistoryQuery>(
+  queryHistory<Q extends HistoryQuery>(
     query: Q,
     needs: AsOf,
     deadlineMs: number,
     partition = this.options.config.group,
+  ): Promise<HistoryResultOf<Q>> {
+    const { slots } = this.historyQueries;
+    return slots.runWithin(deadlineMs, (leftMs) => this.sendQuery(query, needs, leftMs, partition), query.caller);
+  }
+
+  private async sendQuery<Q extends HistoryQuery>(
+    query: Q,
+    needs: AsOf,
+    deadlineMs: number,
+    partition: number,
   ): Promise<HistoryResultOf<Q>> {
     const { child, isPlannedRestart } = this;
     if (!child?.connected && !isPlannedRestart) {

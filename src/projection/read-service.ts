@@ -2,7 +2,7 @@ import { type Database } from './database';
 import { yieldToEventLoop } from '../platform/waiting';
 import { PostgresPool } from './postgres-pool';
 import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
-import { SlotQueue } from './slot-queue';
+import { SlotQueue } from '../platform/slot-queue';
 
 /** Maximum number of connections for reads, in addition to the projector's own connection. */
 const MAX_CONNECTIONS = 4;
@@ -66,6 +66,7 @@ function createReadQueue(
   const queueFullError = (): Error => new ReadRefusedError('busy', message);
   const slots = new SlotQueue({
     maxRunning,
+    maxRunningPerCaller: maxRunning,
     maxWaiting: MAX_WAITING,
     queueFull: queueFullError,
     abandoned: readCancelledError,

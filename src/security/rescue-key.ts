@@ -23,6 +23,7 @@ export const RESCUE_GRANTS: Grants = {
   allowsPrefix: (action) => action === 'admin',
   allowsAnyWithPrefix: (action) => action === 'admin',
   allowsAccount: () => false,
+  readScope: () => ({ exact: [], prefixes: [] }),
   mayOpenByPaying: () => false,
   cachedDecision: () => false,
 };

@@ -4,7 +4,7 @@ import { normaliseName } from '../../ledger/commands/identifiers';
 import { type CreateTransfersResponse } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { createLedgerCommand, openAccountCommand, updateAccountCommand } from '../../service/ledger/account-item';
-import { accountPage, checkPage } from '../../service/ledger/account-pages';
+import { readAccountPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
@@ -159,13 +159,8 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         prefix: request.name_prefix,
         labels: labelFilterOf(request.labels),
       };
-      const { from, size } = checkPage(page, limits);
-      const { value, position } = await readAt(
-        ledger,
-        decodeConsistency(request.consistency),
-        context.budget,
-        (reader) => accountPage(reader, context.access, page, from, size),
-      );
+      const consistency = decodeConsistency(request.consistency);
+      const { value, position } = await readAccountPage(ledger, limits, page, consistency, context);
       const accounts = value.accounts.map((state) => ({
         account: accountToWire(state),
         balance: balanceToWire(state),

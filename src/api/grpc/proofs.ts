@@ -15,9 +15,9 @@ export function proofCalls({ node }: GrpcApi): UnaryHandlers {
     },
     GetHead: (request, { budget }) => onNamedNode(node, 'GetHead', request, budget),
     GetCheckpoint: (request, { budget }) => onNamedNode(node, 'GetCheckpoint', request, budget),
-    async GetConsistencyProof({ partition, from_size, to_size, consistency }, { budget }) {
+    async GetConsistencyProof({ partition, from_size, to_size, consistency }, context) {
       const sizes = { partition, from: Number(from_size), to: Number(to_size), fromField: 'from_size' };
-      const { path, newer } = await consistencyProofOf(ledger, sizes, decodeConsistency(consistency), budget);
+      const { path, newer } = await consistencyProofOf(ledger, sizes, decodeConsistency(consistency), context);
       return { path: [...path], head: newer ? headToWire(newer) : null };
     },
   };

@@ -3,7 +3,7 @@
  * query wait until the projection is recent enough.
  */
 import { ChangeSignal } from '../../platform/change-signal';
-import { SlotQueue } from '../slot-queue';
+import { SlotQueue } from '../../platform/slot-queue';
 import { queryActivity } from './activity-query';
 import { querySearch } from './search-query';
 import { querySums } from './sums-query';
@@ -62,6 +62,7 @@ export class HistoryService {
     const busyError = (why: string) => (): Error => new HistoryRefusal('BUSY', `${why}; try again later.`);
     this.slots = new SlotQueue({
       maxRunning: database.maxConcurrency,
+      maxRunningPerCaller: Math.max(1, database.maxConcurrency - 1),
       maxWaiting: MAX_WAITING,
       queueFull: busyError(`${MAX_WAITING} history queries are already waiting`),
       abandoned: busyError('This history query timed out while waiting for other queries to finish'),
@@ -94,8 +95,10 @@ export class HistoryService {
     };
     for (;;) {
       await this.waitFor(required, deadline);
-      const queryResult = await this.slots.run(deadlineSignal, () =>
-        this.queryResult(query, required, isLate).catch(onFailure),
+      const queryResult = await this.slots.run(
+        deadlineSignal,
+        () => this.queryResult(query, required, isLate).catch(onFailure),
+        query.caller,
       );
       if (queryResult) return queryResult as HistoryResultOf<Q>;
       this.projectedPosition = { index: 0, offset: -1 };

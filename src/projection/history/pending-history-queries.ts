@@ -1,9 +1,12 @@
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
+import { SlotQueue } from '../../platform/slot-queue';
 import { type FromChild, type ToChild } from '../protocol';
 import { HistoryRefusal } from './history-service';
 
-/** Maximum number of history queries in flight. Further queries are refused immediately. */
+/** Maximum number of history queries that the projection process has at once. Further queries wait in the node. */
 const MAX_IN_FLIGHT = 64;
+const MAX_IN_FLIGHT_PER_CALLER = 48;
+const MAX_WAITING = 1_024;
 /**
  * Fraction of a query's timeout that the projection process gets. The remaining time is reserved for delivering the
  * response.
@@ -23,6 +26,15 @@ interface PendingQuery {
  * out.
  */
 export class PendingHistoryQueries {
+  /** A query must hold one of these slots while it is submitted. */
+  readonly slots = new SlotQueue({
+    maxRunning: MAX_IN_FLIGHT,
+    maxRunningPerCaller: MAX_IN_FLIGHT_PER_CALLER,
+    maxWaiting: MAX_WAITING,
+    queueFull: () =>
+      new HistoryRefusal('BUSY', `${MAX_WAITING} history queries are already waiting; send fewer at once.`),
+    abandoned: () => new HistoryRefusal('BUSY', 'This history query timed out behind other queries; try again later.'),
+  });
   private readonly pending = new Map<number, PendingQuery>();
   private lastRequestId = 0;
 
@@ -37,11 +49,6 @@ export class PendingHistoryQueries {
     send: (message: ToChild) => void,
     group = 0,
   ): Promise<HistoryResultOf<Q>> {
-    if (this.pending.size >= MAX_IN_FLIGHT) {
-      return Promise.reject(
-        new HistoryRefusal('BUSY', `${MAX_IN_FLIGHT} history queries are already in flight; try again later.`),
-      );
-    }
     const request = ++this.lastRequestId;
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {

@@ -23,6 +23,11 @@ const MAX_PAGE_BYTES = 1024 * 1024;
 const ESTIMATED_ROW_BYTES = 400;
 /** The number of windows that a scan searches for a common label before it switches to the label index. */
 const MAX_WINDOWS_FOR_LABELS = 5;
+/**
+ * The number of windows after which a scan of a caller's scope in posting order reports how far it has read. Otherwise a
+ * partition without transfers of the caller would be read to its end for every page.
+ */
+const MAX_WINDOWS_FOR_SCOPE = 8;
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class ScanCursor {
@@ -115,6 +120,10 @@ export async function queryTransfers(
   const sources = scans.map((scan) => new ScanCursor(database, group, scan, query, range));
   const rangeBalances = await readRangeBalances(database, group, query, range);
   const page = new Page(query, rangeBalances?.runningBalance);
+  // Other callers' labels decide which index is used. Looking for the next match hides that choice, because a further
+  // page is then offered only if there is a match.
+  const looksAhead = query.labels !== undefined;
+  let windowsLeft = query.scope && query.by === 'posting' ? MAX_WINDOWS_FOR_SCOPE : Infinity;
   for (;;) {
     const laggingScan = nextScanToAdvance(sources, query);
     if (!laggingScan) {
@@ -122,9 +131,14 @@ export async function queryTransfers(
       if (!next?.head || page.isFull) break;
       page.add(next.head);
       next.take();
-    } else if (page.isFull || (sources.every((source) => source.hasRead) && isLate())) {
+    } else if (
+      (page.isFull && !looksAhead) ||
+      windowsLeft === 0 ||
+      (sources.every((source) => source.hasRead) && isLate())
+    ) {
       break;
     } else {
+      windowsLeft--;
       await laggingScan.fetchMore();
     }
   }

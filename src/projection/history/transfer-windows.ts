@@ -1,13 +1,14 @@
 /**
  * Reads transfers one window at a time. Each statement scans a bounded number of rows in index order, returns the rows
  * that pass the filters, and reports how far it has read. This way no query occupies the database for long, whatever
- * filters the query has.
+ * filters the query has. See {@link Restriction} for the exception.
  */
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
+import { scopeParameter, transferInScopeSql } from './read-scope';
 import { microsSql, timestampSql } from './sql-fragments';
 import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
 
@@ -80,18 +81,49 @@ function descendingRangeSql(hasEffectiveTime: boolean): string {
        AND t.log_offset > $5::text::bigint AND t.log_offset <= $6::text::bigint`;
 }
 
-function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan): HistoryStatement {
+/**
+ * Limits a list to the transfers of one account ($9) or of a caller's scope ($20). The end of a window can become a page
+ * token. A window over the whole log ends at a mere log position, but the end of any other window would reveal the
+ * labels, id or effective time of its last row. Such windows therefore count only the rows within the restriction.
+ */
+type Restriction = 'none' | 'account' | 'scope';
+
+const RESTRICTION_SQL: Record<Restriction, (row: string) => string> = {
+  none: () => 'true',
+  // IS TRUE keeps the planner from reading the whole account instead of using the scan's index.
+  account: (row) => `($9::text::bigint IN (${row}.debit_account, ${row}.credit_account)) IS TRUE`,
+  scope: (row) => transferInScopeSql('$20', row),
+};
+
+function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQuery): Restriction {
+  if (scope) return 'scope';
+  return account !== undefined && (index === 'ids' || index === 'labels') ? 'account' : 'none';
+}
+
+function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan, restriction: Restriction): HistoryStatement {
   const range = newestFirst ? descendingRangeSql(hasEffectiveTime) : ascendingRangeSql(hasEffectiveTime);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
   const windowSql = `${range} ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`;
+  const restrictionSql = RESTRICTION_SQL[restriction];
+  const isWholeLog = index === 'all' && !hasEffectiveTime;
+  const labelledSql = 'ledger.transfers_with_labels($2::text::jsonb, NULL) t';
+  // The matches are sorted first, so that their rows are only looked up until the window is full.
+  const labelWindowSql =
+    restriction === 'none'
+      ? `${labelledSql} WHERE ${windowSql}`
+      : `(SELECT t.* FROM ${labelledSql} WHERE ${range} ORDER BY ${orderSql('t', newestFirst)} OFFSET 0) t
+         WHERE (SELECT ${restrictionSql('u')} FROM ledger.transfers u
+                 WHERE u.partition = $1::text::integer AND u.log_offset = t.log_offset) AND ${windowSql}`;
   const condition =
     index === 'labels'
-      ? `t.log_offset = ANY (ARRAY(SELECT t.log_offset FROM ledger.transfers_with_labels($2::text::jsonb, NULL) t WHERE ${windowSql}))`
-      : `${INDEX_CONDITIONS[index]} AND ${windowSql}`;
+      ? `t.log_offset = ANY (ARRAY(SELECT t.log_offset FROM ${labelWindowSql}))`
+      : `${INDEX_CONDITIONS[index]} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
+  const filtersSql = isWholeLog ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
+  const indexName = restriction === 'none' ? index : `${index} of ${restriction}`;
   return {
-    name: `history transfers ${index}${hasEffectiveTime ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
+    name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
   SELECT t.* FROM ledger.transfers t
@@ -101,16 +133,16 @@ SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'tim
   LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) z ON true
   LEFT JOIN LATERAL (
     SELECT ${COLUMNS}
-      FROM (SELECT t.* FROM w t WHERE ${FILTERS_SQL} ORDER BY ${orderSql('t', newestFirst)} LIMIT $8::text::bigint) t
+      FROM (SELECT t.* FROM w t WHERE ${filtersSql} ORDER BY ${orderSql('t', newestFirst)} LIMIT $8::text::bigint) t
       ${JOINS}) f ON true`,
   };
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
 
-function cachedStatementOf(scan: IndexScan): HistoryStatement {
-  const key = `${scan.index} ${scan.hasEffectiveTime} ${scan.newestFirst}`;
-  const statement = STATEMENTS.get(key) ?? statementOf(scan);
+function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
+  const key = `${scan.index} ${scan.hasEffectiveTime} ${scan.newestFirst} ${restriction}`;
+  const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
   STATEMENTS.set(key, statement);
   return statement;
 }
@@ -172,7 +204,7 @@ export async function readWindow(
     debit: numberParameter(account),
     credit: numberParameter(account),
   };
-  const foundRows = await database.rows(cachedStatementOf(scan), [
+  const foundRows = await database.rows(cachedStatementOf(scan, restrictionOf(scan, query)), [
     String(group),
     keys[scan.index],
     String(bounds.after.time),
@@ -192,6 +224,7 @@ export async function readWindow(
     by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',
     keys.labels,
     scan.index === 'ids' ? null : keys.ids,
+    ...(query.scope ? [scopeParameter(query.scope)] : []),
   ]);
   const first = foundRows[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
@@ -201,6 +234,7 @@ export async function readWindow(
   const scannedTo = {
     time: by === 'posting' ? 0 : parseSafeInteger(first['seen_time']),
     offset: parseSafeInteger(first['seen_offset']),
+    ...(query.scope && { scannedTime: parseSafeInteger(first['seen_time']) }),
   };
   return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, scannedTo) };
 }

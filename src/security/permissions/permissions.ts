@@ -1,4 +1,5 @@
 /** The permissions of each subject under the current policy. */
+import { type ReadScope } from '../../ledger/history';
 import { type Caller } from '../caller';
 import { AccountDecisionCache, MAX_PAGES } from './account-decision-cache';
 import { accountObject, type Action, actionOf, type AccountOperation, ACCOUNT_OPERATIONS } from './objects';
@@ -34,6 +35,8 @@ export interface Grants {
    */
   allowsAnyWithPrefix(action: Action, prefix: string): boolean;
   allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean;
+  /** Returns the accounts that the subject may read, or undefined if the model cannot list them. */
+  readScope(): ReadScope | undefined;
   /** Whether a payment may open this account in a ledger with `auto_open`. */
   mayOpenByPaying(ledger: string, name: string): boolean;
   /** Returns the cached result of `allowsAccount`, or undefined if there is none. */
@@ -47,6 +50,7 @@ export const ALL_GRANTS: Grants = {
   allowsPrefix: () => true,
   allowsAnyWithPrefix: () => true,
   allowsAccount: () => true,
+  readScope: () => ({ exact: [], prefixes: [''] }),
   mayOpenByPaying: () => true,
   cachedDecision: () => true,
 };

@@ -2,6 +2,7 @@
 import { type Assertion, Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
 import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
+import { type ReadScope } from '../../ledger/history';
 import { messageOf } from '../../platform/error-text';
 
 /** The model that is used if the operator supplies none. It supports roles, and `*` at the end of an object. */
@@ -24,6 +25,7 @@ export const MAX_LINES = 10_000;
 /** A policy refers to the token role `admins` as `oidc-role:admins`, so that a role is never mistaken for a subject. */
 export const ROLE_PREFIX = 'oidc-role:';
 
+const ACCOUNTS = 'account/';
 const ALLOW_LIST_EFFECT = 'some(where (p_eft == allow))';
 const FUNCTION_CALL_PATTERN = /\b\w+\([^()&|]*\)/g;
 const STREAM_OBJECT_PATTERN = /^(\*|stream\/[\w.-]*\*?)$/;
@@ -170,6 +172,11 @@ export class Policy {
     return this.matchesObject !== undefined;
   }
 
+  /** Whether an object is compared only up to the first `*` of a line. */
+  get hasWildcards(): boolean {
+    return this.conditions?.has('keyMatch(r_obj,p_obj)') === true;
+  }
+
   /** Whether a permission on `*` implies the permission on every object. This is false if the model has deny rules. */
   get wildcardCoversAll(): boolean {
     return this.onlyAllows;
@@ -237,6 +244,22 @@ export class SubjectPolicy {
     return (
       this.allowsPrefix(action, prefix) || this.actionRules(action).lines.some((line) => line[1]?.startsWith(prefix))
     );
+  }
+
+  /** Returns the accounts that the subject may read, or undefined if the model can only decide about one at a time. */
+  readScope(): ReadScope | undefined {
+    if (!this.policy.matchesByPrefix) return undefined;
+    const exact: string[] = [];
+    const prefixes: string[] = [];
+    for (const [, object = ''] of this.actionRules('read').lines) {
+      const wildcardAt = this.policy.hasWildcards ? object.indexOf('*') : -1;
+      const text = wildcardAt < 0 ? object : object.slice(0, wildcardAt);
+      // Such characters occur in no account's name, and Postgres refuses them.
+      if (text.includes('\0') || /\p{Cs}/u.test(text)) continue;
+      if (text.startsWith(ACCOUNTS)) (wildcardAt < 0 ? exact : prefixes).push(text.slice(ACCOUNTS.length));
+      else if (wildcardAt >= 0 && ACCOUNTS.startsWith(text)) prefixes.push('');
+    }
+    return { exact, prefixes };
   }
 
   /** Whether a payment by the subject may open this account in a ledger with `auto_open`. */

@@ -25,13 +25,13 @@ export async function readActivity(
   ledger: Ledger,
   code: string,
   from: number,
-  { access, budget }: CallContext,
+  { access, budget, quotaOwner }: CallContext,
 ): Promise<Activity> {
   authorizeNames(access, code, '');
   const {
     value: { scale },
   } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => existingLedger(reader, code));
-  const query = { kind: 'activity', ledger: code, from } as const;
+  const query = { kind: 'activity', ledger: code, from, caller: quotaOwner } as const;
   const partitionResults = await withTimeout(
     queryEveryPartition(ledger, query, budget.workMs),
     budget.timeoutMs,

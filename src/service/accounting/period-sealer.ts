@@ -3,6 +3,7 @@ import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promi
 import { type ClosedPeriod } from '../../ledger/accounting/accounting-table';
 import { type LedgerView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
+import { SlotQueue } from '../../platform/slot-queue';
 import { compareNames, SealTree } from '../../proof/period-seal';
 import { ApiError } from '../errors';
 import { closingOf, isInTransit, type AccountSums, partitionSums } from './partition-sums';
@@ -11,6 +12,7 @@ const ACCOUNTS_PER_QUERY = 20_000;
 /** Number of accounts to hash before yielding to the event loop. Hashing them takes a few milliseconds. */
 const ACCOUNTS_PER_TURN = 500;
 const STEP_TIMEOUT_MS = 60_000;
+const MAX_WAITING_BUILDS = 16;
 const POLL_INTERVAL_MS = 20;
 
 /**
@@ -18,29 +20,34 @@ const POLL_INTERVAL_MS = 20;
  * the most recently closed period.
  */
 export class PeriodSealer {
-  private lastBuild: { readonly key: string; readonly tree: Promise<SealTree>; hasFinished: boolean } | undefined;
+  private lastBuild: { readonly key: string; readonly tree: SealTree } | undefined;
+  private readonly unfinishedBuilds = new Map<string, Promise<SealTree>>();
+  private readonly slots = new SlotQueue({
+    maxRunning: 1,
+    maxRunningPerCaller: 1,
+    maxWaiting: MAX_WAITING_BUILDS,
+    queueFull: busyError,
+    abandoned: busyError,
+  });
 
   constructor(private readonly ledger: Ledger) {}
 
   /**
    * Returns the tree of a period. Building continues even if the caller times out, so that a retry finds the tree
-   * ready.
+   * ready. Callers that need different trees take turns.
    */
-  treeOf(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
+  treeOf(view: LedgerView, period: ClosedPeriod, caller: string): Promise<SealTree> {
     const key = `${view.code} ${period.before}`;
-    if (this.lastBuild?.key === key) return this.lastBuild.tree;
-    if (this.lastBuild?.hasFinished === false) {
-      const message = 'This node is computing the closing balances of another period. Try again shortly.';
-      return Promise.reject(new ApiError('SEAL_IN_PROGRESS', message));
-    }
-    const newBuild = { key, tree: this.build(view, period), hasFinished: false };
-    this.lastBuild = newBuild;
-    // A failed build is removed from the cache. Its error reaches the callers through the returned promise.
-    newBuild.tree.then(
-      () => (newBuild.hasFinished = true),
-      () => (this.lastBuild = undefined),
-    );
-    return newBuild.tree;
+    if (this.lastBuild?.key === key) return Promise.resolve(this.lastBuild.tree);
+    const buildAndCache = async (): Promise<SealTree> => {
+      this.lastBuild = { key, tree: await this.build(view, period) };
+      return this.lastBuild.tree;
+    };
+    const tree =
+      this.unfinishedBuilds.get(key) ??
+      this.slots.runWithin(STEP_TIMEOUT_MS, buildAndCache, caller).finally(() => this.unfinishedBuilds.delete(key));
+    this.unfinishedBuilds.set(key, tree);
+    return tree;
   }
 
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
@@ -90,6 +97,13 @@ export class PeriodSealer {
     // By now the transfers have reached their payees' partitions, but this node may not have applied them yet.
     await ledger.barrier({ level: 'LINEARIZABLE' }, STEP_TIMEOUT_MS);
   }
+}
+
+function busyError(): ApiError {
+  return new ApiError(
+    'SEAL_IN_PROGRESS',
+    'This node is computing the closing balances of another period. Try again shortly.',
+  );
 }
 
 /**

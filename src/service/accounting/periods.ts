@@ -81,10 +81,10 @@ async function computedSeal(
   node: Backend,
   view: LedgerView,
   period: ClosedPeriod,
-  { budget }: CallContext,
+  { budget, quotaOwner }: CallContext,
 ): Promise<Seal | undefined> {
   try {
-    return (await withTimeout(sealerOf(node).treeOf(view, period), budget.workMs, 'read')).seal;
+    return (await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), budget.workMs, 'read')).seal;
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
     if (node.cluster.status().projection === 'off') return undefined;
@@ -115,7 +115,7 @@ export async function proveBalance(
   node: Backend,
   name: string,
   before: number | undefined,
-  { access, budget }: CallContext,
+  { access, budget, quotaOwner }: CallContext,
 ): Promise<BalanceProof> {
   const { value: account } = await readAt(
     node.ledger,
@@ -131,7 +131,7 @@ export async function proveBalance(
       'The period is closed, but not sealed. Repeat the close on a node with a projection.',
     );
   }
-  const tree = await withTimeout(sealerOf(node).treeOf(view, period), budget.workMs, 'read');
+  const tree = await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), budget.workMs, 'read');
   if (!isSameSeal(tree.seal, period.seal)) {
     throw new ApiError(
       'SEAL_MISMATCH',
@@ -139,7 +139,7 @@ export async function proveBalance(
     );
   }
   const query = { ledger: view.code, by: 'effective', to: period.before, name: account.name, limit: 1 } as const;
-  const [sums] = (await partitionSums(node.ledger, query, view.scale, budget.workMs)).flat();
+  const [sums] = (await partitionSums(node.ledger, { ...query, caller: quotaOwner }, view.scale, budget.workMs)).flat();
   const balance = sums ? closingOf(sums) : 0n;
   const salt = accountSalt(period, account.name);
   const inclusion = tree.prove(balanceLeaf(salt, account.name, balance));

@@ -99,7 +99,7 @@ export async function readReport(
     ...(depth > 0 && { depth }),
   };
   const partitionResults = await withTimeout(
-    partitionSums(ledger, query, value.scale, budget.workMs),
+    partitionSums(ledger, { ...query, caller: quotaOwner }, value.scale, budget.workMs),
     budget.timeoutMs,
     'read',
   );

@@ -32,7 +32,7 @@ export async function readTotals(
   ledger: Ledger,
   request: TotalsRequest,
   consistency: Consistency,
-  { access, budget }: CallContext,
+  { access, budget, quotaOwner }: CallContext,
 ): Promise<Read<Totals>> {
   checkLedgerCode(request.ledger);
   const pattern = checkedPattern(request.pattern, 'pattern');
@@ -43,7 +43,7 @@ export async function readTotals(
   );
   const query = { ...queryEndOf(request.at, ledger), ledger: view.code, pattern, depth: 0, limit: 1 };
   const partitionResults = await withTimeout(
-    partitionSums(ledger, query, view.scale, budget.workMs),
+    partitionSums(ledger, { ...query, caller: quotaOwner }, view.scale, budget.workMs),
     budget.timeoutMs,
     'read',
   );

@@ -40,7 +40,7 @@ export interface HistoryRead<Q extends AccountHistoryQuery> {
 export async function readHistory<Q extends AccountHistoryQuery>(
   ledger: Ledger,
   consistency: Consistency,
-  { access, budget }: Pick<CallContext, 'access' | 'budget'>,
+  { access, budget, quotaOwner }: CallContext,
   buildQuery: (reader: LedgerReader) => Q,
 ): Promise<HistoryRead<Q>> {
   const startedAt = performance.now();
@@ -50,7 +50,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
     timeoutMs: remainingMs(budget.timeoutMs),
   });
   await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
-  const query = await ledger.lookUp(remainingBudget().workMs, buildQuery);
+  const query: Q = { ...(await ledger.lookUp(remainingBudget().workMs, buildQuery)), caller: quotaOwner };
   if (
     query.kind === 'transfers' &&
     query.account !== undefined &&
@@ -76,6 +76,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
     ? (await read(query)).answer
     : await readableTransfers(query, {
         read,
+        scope: access.grants.readScope(),
         readable: (transfers) =>
           ledger.lookUp(remainingBudget().workMs, (reader) =>
             transfers.map((past) => mayReadTransfer(reader, access, past)),
@@ -114,7 +115,7 @@ async function readWithRefusedPayments(
     account,
     readOwnPartition: read,
     readAllPartitions: (request) => readAllPartitions(ledger, request, remainingBudget().workMs),
-    balanceAt: (at) => read({ kind: 'balance', account: handle, at }),
+    balanceAt: (at) => read({ kind: 'balance', account: handle, at, caller: query.caller }),
   });
   const log = ledger.partition(partitionOfHandle(handle));
   return { answer, positionAt: (index, offset) => ({ token: log.tokenFor(index), offset }) };

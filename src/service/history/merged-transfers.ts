@@ -9,10 +9,21 @@ import { type TransferWindow } from './readable-transfers';
 /** Queries one partition. */
 type PartitionQueryRunner = (partition: number, query: PastTransfersQuery) => Promise<PastTransfersResult>;
 
-interface PartitionTransfer {
+interface PartitionPlace {
   readonly partition: number;
   readonly time: number;
+  readonly offset: number;
+}
+
+interface PartitionTransfer extends PartitionPlace {
   readonly past: PastTransfer;
+}
+
+interface PartitionPage {
+  readonly found: readonly PartitionTransfer[];
+  readonly isEnd: boolean;
+  /** Set if the partition stopped before the page was full. The merged page cannot extend beyond this place. */
+  readonly stop?: PartitionPlace;
 }
 
 /**
@@ -40,14 +51,19 @@ export async function mergedTransfers(
   );
   const { limit, newestFirst = false } = query;
   const sortSign = newestFirst ? -1 : 1;
-  const found = partitionPages.flatMap((list) => list.found);
-  found.sort((a, b) => sortSign * (a.time - b.time || a.partition - b.partition || a.past.offset - b.past.offset));
-  const page = found.slice(0, limit);
-  const last = page.at(-1);
+  const compare = (a: PartitionPlace, b: PartitionPlace): number =>
+    sortSign * (a.time - b.time || a.partition - b.partition || a.offset - b.offset);
+  const [firstStop] = partitionPages.flatMap(({ stop }) => stop ?? []).sort(compare);
+  const found = partitionPages
+    .flatMap((list) => list.found)
+    .filter((row) => !firstStop || compare(row, firstStop) <= 0);
+  const page = found.sort(compare).slice(0, limit);
+  const stop = page.length < limit ? firstStop : undefined;
+  const last = stop ?? page.at(-1);
   const isEnd = found.length <= limit && partitionPages.every((list) => list.isEnd);
-  const next = last && !isEnd ? { time: last.time, offset: last.past.offset } : undefined;
+  const next = last && !isEnd && { time: last.time, offset: last.offset, ...(stop && { scannedTime: stop.time }) };
   const answer = {
-    asOf: { index: last?.partition ?? 0, offset: last?.past.offset ?? -1 },
+    asOf: { index: last?.partition ?? 0, offset: last?.offset ?? -1 },
     transfers: page.map(({ past }) => past),
     ...(next && { next }),
   };
@@ -63,12 +79,14 @@ async function readPartitionPage(
   partition: number,
   query: PastTransfersQuery,
   queryPartition: PartitionQueryRunner,
-): Promise<{ readonly found: readonly PartitionTransfer[]; readonly isEnd: boolean }> {
+): Promise<PartitionPage> {
   const found: PartitionTransfer[] = [];
   let remainingQuery: PastTransfersQuery | undefined = resumedQuery(partition, query);
   while (remainingQuery && found.length < query.limit) {
     const { asOf, next, transfers }: PastTransfersResult = await queryPartition(partition, remainingQuery);
-    for (const past of transfers) found.push({ partition, time: timeOf(past, query), past });
+    for (const past of transfers) found.push({ partition, time: timeOf(past, query), offset: past.offset, past });
+    if (next?.scannedTime !== undefined)
+      return { found, isEnd: false, stop: { partition, time: next.scannedTime, offset: next.offset } };
     remainingQuery = next && { ...remainingQuery, after: { asOf, place: next } };
   }
   return { found, isEnd: remainingQuery === undefined };

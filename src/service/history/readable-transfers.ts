@@ -1,15 +1,21 @@
 /**
- * Lists transfers across all accounts for a caller that may read only some accounts. The projection is queried without
- * filters. If the projection applied the filters, the page tokens would reveal whether other callers' transfers match,
- * and a few calls would be enough to find the amounts of those transfers. A page ends at a readable transfer or after a
- * fixed number of rows.
+ * Lists transfers across all accounts for a caller that may read only some accounts. Where a page ends must not depend
+ * on other transfers, because a few page tokens would be enough to find their amounts or labels. So a page ends at a
+ * readable transfer, or at a mere log position if time runs out. The filters are applied here, because the projection
+ * would choose its index by them.
  */
 import { Decimal } from 'decimal.js';
-import { type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
+import {
+  type PastTransfer,
+  type PastTransfersResult,
+  type PastTransfersQuery,
+  type ReadScope,
+} from '../../ledger/history';
 import { type HistoryPageToken } from './history-page-token';
 
 /** Number of rows fetched from the projection per query. */
 const WINDOW_ROWS = 1_000;
+/** Maximum number of readable transfers that are compared with the filters for one page. */
 const MAX_SCANNED_ROWS = 10_000;
 /** Approximate size limit of a page. A page has fewer transfers if their metadata is long. */
 const MAX_PAGE_BYTES = 1024 * 1024;
@@ -23,6 +29,8 @@ export interface TransferWindow {
 
 export interface ReadableScan {
   readonly read: (query: PastTransfersQuery) => Promise<TransferWindow>;
+  /** Lets the projection skip other callers' transfers. Undefined if the policy's model cannot provide it. */
+  readonly scope: ReadScope | undefined;
   /** Resolves to whether the caller may read each of the transfers. */
   readonly readable: (transfers: readonly PastTransfer[]) => Promise<readonly boolean[]>;
   /** Checked between windows. If it returns true, time is running out and the page ends early. */
@@ -32,25 +40,32 @@ export interface ReadableScan {
 export async function readableTransfers(query: PastTransfersQuery, scan: ReadableScan): Promise<PastTransfersResult> {
   const { ledger: _l, kinds: _k, results: _r, codes: _c, minAmount: _min, maxAmount: _max, ...range } = query;
   const transfers: PastTransfer[] = [];
-  let unfilteredQuery: PastTransfersQuery = { ...range, limit: WINDOW_ROWS };
-  let lastScannedPlace: HistoryPageToken | undefined;
+  const { scope } = scan;
+  let unfilteredQuery: PastTransfersQuery = { ...range, ...(scope && { scope }), limit: query.limit + 1 };
+  const readsWholeLog = query.by === 'posting' && !query.labels && !query.ids;
+  let lastReadable: HistoryPageToken | undefined;
   let [bytes, scanned] = [0, 0];
+  const endAt = ({ asOf, place }: HistoryPageToken): PastTransfersResult => ({ asOf, transfers, next: place });
   for (;;) {
     const { answer, placeAfter } = await scan.read(unfilteredQuery);
     const readableFlags = await scan.readable(answer.transfers);
     for (const [index, transfer] of answer.transfers.entries()) {
-      if (readableFlags[index] !== true || !matchesFilters(transfer, query)) continue;
+      if (readableFlags[index] !== true) continue;
+      const isMatch = matchesFilters(transfer, query);
       const isFull = transfers.length >= query.limit || bytes >= MAX_PAGE_BYTES;
-      if (lastScannedPlace && isFull) return { asOf: lastScannedPlace.asOf, transfers, next: lastScannedPlace.place };
+      if (lastReadable && ((isMatch && isFull) || scanned >= MAX_SCANNED_ROWS)) return endAt(lastReadable);
+      scanned++;
+      lastReadable = placeAfter(index);
+      if (!isMatch) continue;
       transfers.push(transfer);
       bytes += ROW_BYTES + transfer.metadata.length;
-      lastScannedPlace = placeAfter(index);
     }
     const { asOf, next } = answer;
-    scanned += answer.transfers.length;
     if (!next) return { asOf, transfers };
-    if (scanned >= MAX_SCANNED_ROWS || scan.isLate()) return { asOf, transfers, next };
-    unfilteredQuery = { ...unfilteredQuery, after: { asOf, place: next } };
+    const after = { asOf, place: { time: next.time, offset: next.offset } };
+    const earlyEnd = readsWholeLog || next.scannedTime !== undefined ? after : lastReadable;
+    if (earlyEnd && scan.isLate()) return endAt(earlyEnd);
+    unfilteredQuery = { ...unfilteredQuery, after, limit: WINDOW_ROWS };
   }
 }
 

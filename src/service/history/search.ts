@@ -18,10 +18,10 @@ import { transferViewOf } from './history-views';
  */
 export const MAX_MATCHES = 6;
 /**
- * Number of candidates to fetch. Matches are filtered by permission afterwards, so a caller who may read only some
- * accounts needs more candidates.
+ * Number of candidates to fetch. If a custom model cannot list the accounts that a caller may read, the matches are
+ * filtered by permission afterwards, which needs more candidates.
  */
-const CANDIDATE_LIMITS = { everything: 100, some: 1_000 };
+const CANDIDATE_LIMITS = { readable: 100, unfiltered: 1_000 };
 
 export interface Matches {
   readonly accounts: readonly AccountState[];
@@ -29,8 +29,10 @@ export interface Matches {
 }
 
 export async function search(ledger: Ledger, searchText: string, context: CallContext): Promise<Matches> {
-  const { access, budget } = context;
-  const limit = access.grants.allowsAll('read') ? CANDIDATE_LIMITS.everything : CANDIDATE_LIMITS.some;
+  const { access, budget, quotaOwner } = context;
+  const mayReadAll = access.grants.allowsAll('read');
+  const scope = mayReadAll ? undefined : access.grants.readScope();
+  const limit = mayReadAll || scope ? CANDIDATE_LIMITS.readable : CANDIDATE_LIMITS.unfiltered;
   const text = searchText.normalize('NFC').trim();
   if (text === '' || Buffer.byteLength(text) > NAME_MAX_BYTES || /\p{Cc}/u.test(text)) {
     throw invalid(
@@ -41,7 +43,11 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
   }
   await catchUp(ledger, budget);
   const partitionResults = await withTimeout(
-    queryEveryPartition(ledger, { kind: 'search', text, limit }, budget.workMs),
+    queryEveryPartition(
+      ledger,
+      { kind: 'search', text, limit, caller: quotaOwner, ...(scope && { scope }) },
+      budget.workMs,
+    ),
     budget.timeoutMs,
     'read',
   );
@@ -52,9 +58,8 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
     ...partitionResults.flatMap(({ accounts }) => accounts).filter((name) => !isInTransit(ledger, name)),
   ]);
   const exactId = normaliseId(text);
-  const ids = [
-    ...new Set([...(exactId ? [formatId(exactId)] : []), ...partitionResults.flatMap(({ transfers }) => transfers)]),
-  ];
+  const exactIds = exactId ? [formatId(exactId)] : [];
+  const ids = [...new Set([...exactIds, ...partitionResults.flatMap(({ transfers }) => transfers)])];
   const { value: accounts } = await readAt(ledger, { level: 'STALE', maxStalenessMs: 0 }, budget, (reader) =>
     [...names]
       .sort((a, b) => a.length - b.length)
@@ -63,7 +68,9 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
       .slice(0, MAX_MATCHES)
       .map((account) => stateOf(reader, account)),
   );
-  const transfers = ids.length === 0 ? [] : await readTransfers(ledger, ids, context);
+  const candidates = ids.length === 0 ? [] : await readTransfers(ledger, ids, context);
+  // Several transfers can have the same id, and the one that matched may be another caller's.
+  const transfers = candidates.filter((past) => mayReadAll || exactIds.includes(past.id) || matchesText(past, text));
   return {
     accounts,
     transfers: bestMatches(transfers, text).map((past) => transferViewOf(past, ledger.reader)),
@@ -80,9 +87,17 @@ async function readTransfers(
     ids,
     by: 'posting',
     newestFirst: true,
-    limit: CANDIDATE_LIMITS.some,
+    limit: CANDIDATE_LIMITS.unfiltered,
   };
   return (await readHistory(ledger, { level: 'STALE', maxStalenessMs: 0 }, context, () => query)).answer.transfers;
+}
+
+/** Applies the conditions of projection/history/search-query.ts, which ignore the case of ASCII letters only. */
+function matchesText({ id, group, labels = {} }: PastTransfer, text: string): boolean {
+  const lower = (value: string): string => value.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+  const contains = (value: string): boolean => lower(value).includes(lower(text));
+  const hasLabel = Object.entries(labels).some(([key, value]) => contains(value) || `${key}=${value}` === text);
+  return id.startsWith(text) || contains(group ?? id) || hasLabel;
 }
 
 /** Keeps the transfers of the best matches: an exact id first, then the shortest ids. */

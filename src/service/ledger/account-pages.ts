@@ -1,11 +1,13 @@
 /** Lists accounts page by page, ordered by handle. */
 import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
-import { type Access } from '../../security/access';
+import { type Consistency, type ReadPort } from '../../group/node-port';
+import { yieldToEventLoop } from '../../platform/waiting';
+import { type CallContext } from '../call-context';
 import { errorForResult, invalid, notFound, refusalInfo } from '../errors';
 import { isLedgerCode, NAME_MAX_BYTES } from '../../ledger/commands/identifiers';
 import { type Limits } from '../../group/limits';
-import { type AccountState, stateOf } from './reads';
+import { type AccountState, type Read, readAt, stateOf } from './reads';
 import { type Labels } from '../../ledger/labels/labels';
 import { labelList } from './label-items';
 
@@ -27,7 +29,7 @@ export interface AccountPage {
   readonly nextToken: string;
 }
 
-/** Maximum number of accounts scanned for one filtered page, and the number fetched per step of the scan. */
+/** Maximum number of accounts scanned in one turn of the event loop, and the number fetched per step of the scan. */
 const MAX_SCANNED_ACCOUNTS = 20_000;
 const SCAN_STEP = 1_000;
 /**
@@ -37,7 +39,7 @@ const SCAN_STEP = 1_000;
 const MAX_RAW_PREFIX_LENGTH = 4 * NAME_MAX_BYTES;
 
 /** Validates a page request. Returns the page's first account handle and the page size. */
-export function checkPage(page: PageRequest, limits: Limits): { from: number; size: number } {
+function checkPage(page: PageRequest, limits: Limits): { from: number; size: number } {
   const size = checkedPageSize(page.size, limits);
   if (page.ledger !== '' && !isLedgerCode(page.ledger)) {
     throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
@@ -50,37 +52,51 @@ export function checkPage(page: PageRequest, limits: Limits): { from: number; si
   return { from, size };
 }
 
-/** Returns one page of accounts, with only those that the caller may read. */
-export function accountPage(
-  reader: LedgerReader,
-  access: Access,
+/**
+ * Returns one page of accounts, with only those that the caller may read. The scan goes on until the page is full, so
+ * that other accounts do not decide where the page ends. It stops early only if half of the call's time has passed.
+ */
+export async function readAccountPage(
+  port: ReadPort,
+  limits: Limits,
   page: PageRequest,
-  from: number,
-  size: number,
-): AccountPage {
-  if (page.ledger !== '' && reader.ledger(page.ledger) === undefined) {
-    throw notFound('LEDGER_NOT_FOUND', `There is no ledger ${JSON.stringify(page.ledger)}.`);
-  }
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<AccountPage>> {
+  const { from, size } = checkPage(page, limits);
+  const startedAt = performance.now();
   const ledger = page.ledger === '' ? undefined : page.ledger;
   const prefix = prefixOf(page);
-  // Always check the permission, because even an empty page must be authorized.
-  const canReadAll = access.grants.allowsAll('read');
   const labels = Object.entries(page.labels ?? {});
-  const hasLabels = (account: AccountView): boolean => labels.every(([key, value]) => account.labels?.[key] === value);
-  const { found, next } =
-    prefix === '' && labels.length === 0 && canReadAll
-      ? readAccounts(reader, from, size, ledger)
-      : scanAccounts(
-          reader,
-          from,
-          size,
-          ledger,
-          (account) => account.name.startsWith(prefix) && hasLabels(account) && access.mayRead(account),
-        );
-  return {
-    accounts: found.map((account) => stateOf(reader, account)),
-    nextToken: next === undefined ? '' : encodePageToken([next], filtersKey(page)),
+  const isWanted = (account: AccountView): boolean =>
+    account.name.startsWith(prefix) &&
+    access.mayRead(account) &&
+    labels.every(([key, value]) => account.labels?.[key] === value);
+  const extendPage = (reader: LedgerReader, earlier: readonly AccountState[], start: number): PartialPage => {
+    if (ledger !== undefined && reader.ledger(ledger) === undefined) {
+      throw notFound('LEDGER_NOT_FOUND', `There is no ledger ${JSON.stringify(ledger)}.`);
+    }
+    // The accounts of earlier turns are read again, so that all balances of the page belong to one state.
+    const kept = earlier.flatMap(({ account }) => reader.accountByHandle(account.handle) ?? []).filter(isWanted);
+    // Always check the permission, because even an empty page must be authorized.
+    const { found, ...end } =
+      access.grants.allowsAll('read') && prefix === '' && labels.length === 0
+        ? readAccounts(reader, start, size - kept.length, ledger)
+        : scanAccounts(reader, start, size - kept.length, ledger, isWanted);
+    return { ...end, accounts: [...kept, ...found].map((account) => stateOf(reader, account)) };
   };
+  let read = await readAt(port, consistency, budget, (reader) => extendPage(reader, [], from));
+  for (;;) {
+    const { accounts, next, isInterrupted } = read.value;
+    const usedMs = performance.now() - startedAt;
+    if (next === undefined || !isInterrupted || usedMs > budget.workMs / 2) {
+      const nextToken = next === undefined ? '' : encodePageToken([next], filtersKey(page));
+      return { value: { accounts, nextToken }, position: read.position };
+    }
+    await yieldToEventLoop();
+    const remainingBudget = { ...budget, workMs: budget.workMs - usedMs, timeoutMs: budget.timeoutMs - usedMs };
+    read = await readAt(port, consistency, remainingBudget, (reader) => extendPage(reader, accounts, next));
+  }
 }
 
 /** Normalizes the prefix like a name, but keeps trailing whitespace: `Bob ` finds `Bob Smith` and not `Bobby`. */
@@ -92,7 +108,11 @@ interface AccountSlice {
   readonly found: readonly AccountView[];
   /** First handle of the next page; undefined if there are no more accounts. */
   readonly next: number | undefined;
+  /** Whether `next` is only the handle at which the scan stopped, instead of a wanted account. */
+  readonly isInterrupted?: boolean;
 }
+
+type PartialPage = Omit<AccountSlice, 'found'> & Pick<AccountPage, 'accounts'>;
 
 function readAccounts(reader: LedgerReader, from: number, size: number, ledger: string | undefined): AccountSlice {
   const found = reader.accountsFrom(from, size + 1, ledger);
@@ -118,7 +138,7 @@ function scanAccounts(
     }
     ({ next } = part);
   }
-  return { found, next };
+  return { found, next, isInterrupted: true };
 }
 
 function filtersKey({ ledger, prefix, labels }: PageRequest): string {

@@ -5,11 +5,16 @@ import { type SignedHead } from '../../proof/signed-head';
 import { type TransferProof } from '../../proof/transfer-proof';
 import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
-import { type Budget, withTimeout } from '../deadline';
+import { withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type Ledger } from '../../partitions/ledger';
+import { NodeError } from '../../errors/node-error';
+import { SlotQueue } from '../../platform/slot-queue';
+
+const PROOF_LIMITS = { maxRunning: 12, maxRunningPerCaller: 4, maxWaiting: 256 };
+const proofSlots = new WeakMap<Ledger, SlotQueue>();
 
 /**
  * Returns the inclusion proof of a transfer. Rejects if there is no such transfer or if the part of the log that the
@@ -25,12 +30,13 @@ export async function proofOf(
   const id = checkedId(text, 'id');
   const { value } = await readTransfer(ledger, id, consistency, context);
   const log = ledger.partition(ledger.partitionOf(value.debitAccount));
-  if (log.prove === undefined) throw proofsUnimplementedError();
+  const prove = log.prove?.bind(log);
+  if (prove === undefined) throw proofsUnimplementedError();
   // A proof that contains a whole batch requires permission to read the log, because the batch also holds other
   // callers' transfers and produced values.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
   if (budget.memory) await withTimeout(budget.memory.reserveLogRead(), budget.workMs, 'read');
-  return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
+  return inTurn(ledger, context, () => prove(formatId(id), value.offset, kind));
 }
 
 /**
@@ -67,10 +73,12 @@ export async function consistencyProofOf(
   ledger: Ledger,
   { from, to, fromField, partition }: HeadSizes,
   consistency: Consistency,
-  budget: Budget,
+  context: CallContext,
 ): Promise<Continuation> {
+  const { budget } = context;
   const log = ledger.partition(partition);
-  if (log.continuation === undefined) throw proofsUnimplementedError();
+  const continuation = log.continuation?.bind(log);
+  if (continuation === undefined) throw proofsUnimplementedError();
   if (from < 1)
     throw invalid(fromField, 'HEAD_SIZE_INVALID', 'The size of the older head is missing; it is at least 1.');
   if (to !== 0 && to < from) {
@@ -81,7 +89,24 @@ export async function consistencyProofOf(
     );
   }
   await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
-  return withTimeout(log.continuation(from, to, budget.workMs), budget.timeoutMs, 'read');
+  return inTurn(ledger, context, (remainingMs) => continuation(from, to, remainingMs));
+}
+
+/** Creates a proof when it is the caller's turn, so that no caller can fill a partition's own queue of proofs. */
+function inTurn<T>(
+  ledger: Ledger,
+  { budget, quotaOwner }: CallContext,
+  create: (remainingMs: number) => Promise<T>,
+): Promise<T> {
+  const slots =
+    proofSlots.get(ledger) ?? new SlotQueue({ ...PROOF_LIMITS, queueFull: busyError, abandoned: busyError });
+  proofSlots.set(ledger, slots);
+  return withTimeout(slots.runWithin(budget.workMs, create, quotaOwner), budget.timeoutMs, 'read');
+}
+
+function busyError(): NodeError {
+  const message = 'Too many calls are waiting for proofs; try again in a moment.';
+  return new NodeError('OVERLOADED', message, { retryAfterMs: 500 });
 }
 
 function proofsUnimplementedError(): ApiError {

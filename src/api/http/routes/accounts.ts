@@ -7,7 +7,7 @@ import { type Ledger } from '../../../partitions/ledger';
 import { LimitChange } from '../../../proto/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { openAccountCommand, updateAccountCommand } from '../../../service/ledger/account-item';
-import { accountPage, checkPage } from '../../../service/ledger/account-pages';
+import { readAccountPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
 import { ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
@@ -178,7 +178,8 @@ export const ACCOUNT_ROUTES = [
       ...CONSISTENCY_PARAMETERS,
     },
     responses: { 200: ['One page.', AccountPageSchema] },
-    async handle({ query, budget, access }, { node, limits }) {
+    async handle(request, { node, limits }) {
+      const { query } = request;
       const page = {
         size: wholeNumber(query, 'page_size'),
         token: query.get('page_token') ?? '',
@@ -186,10 +187,7 @@ export const ACCOUNT_ROUTES = [
         prefix: query.get('prefix') ?? '',
         labels: labelFilterOf(labelsInQuery(query)),
       };
-      const { from, size } = checkPage(page, limits);
-      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
-        accountPage(reader, access, page, from, size),
-      );
+      const { value, position } = await readAccountPage(node.ledger, limits, page, consistencyOf(query), request);
       return ok({ accounts: value.accounts.map(ACCOUNT_VIEW.json), next_page_token: value.nextToken, ...position });
     },
   }),

@@ -86,10 +86,11 @@ export const PROOF_ROUTES = [
       ...CONSISTENCY_PARAMETERS,
     },
     responses: { 200: ['The proof.', ConsistencyProofSchema], ...NO_PARTITION_RESPONSE },
-    async handle({ query, budget }, { node }) {
+    async handle(request, { node }) {
+      const { query } = request;
       const partition = wholeNumber(query, 'partition');
       const sizes = { partition, from: wholeNumber(query, 'from'), to: wholeNumber(query, 'to'), fromField: 'from' };
-      const proof = await consistencyProofOf(node.ledger, sizes, consistencyOf(query), budget);
+      const proof = await consistencyProofOf(node.ledger, sizes, consistencyOf(query), request);
       return ok(continuationJson(proof) as Json<typeof ConsistencyProofSchema>);
     },
   }),

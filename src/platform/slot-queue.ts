@@ -1,0 +1,105 @@
+interface SlotQueueOptions {
+  readonly maxRunning: number;
+  /** If this is less than `maxRunning`, the slow tasks of one caller always leave a slot for other callers. */
+  readonly maxRunningPerCaller: number;
+  readonly maxWaiting: number;
+  readonly queueFull: () => Error;
+  readonly abandoned: () => Error;
+}
+
+/** Ends a task's wait. Without an error, the task gets a slot. */
+type Waiter = (error?: Error) => void;
+
+interface CallerTasks {
+  readonly caller: string;
+  readonly waiters: Waiter[];
+  runningCount: number;
+}
+
+/**
+ * Limits how many tasks run at once, and shares the slots among callers. A free slot goes to the caller with the fewest
+ * running tasks, and callers with equally many take turns. The tasks of one caller start in the order of their arrival.
+ * If too many tasks wait, the caller with the most waiting tasks loses its newest one.
+ */
+export class SlotQueue {
+  /** The callers that have tasks. The caller whose task ended most recently comes last. */
+  private readonly callers = new Map<string, CallerTasks>();
+  private runningCount = 0;
+  private waitingCount = 0;
+
+  constructor(private readonly options: SlotQueueOptions) {}
+
+  /**
+   * @param createAbortSignal is only called if the task has to wait, and returns a signal that removes the task from
+   *   the queue when it is aborted
+   */
+  async run<T>(createAbortSignal: () => AbortSignal, task: () => Promise<T>, caller = ''): Promise<T> {
+    const tasks = this.callers.get(caller) ?? { caller, waiters: [], runningCount: 0 };
+    this.callers.set(caller, tasks);
+    if (this.hasSlotFor(tasks)) this.countRunning(tasks, 1);
+    else await this.wait(tasks, createAbortSignal());
+    try {
+      return await task();
+    } finally {
+      this.countRunning(tasks, -1);
+      this.callers.delete(caller);
+      if (!isIdle(tasks)) this.callers.set(caller, tasks);
+      this.startNext();
+    }
+  }
+
+  /** Like `run`, for a task whose timeout includes the wait. The task is given the milliseconds that remain. */
+  runWithin<T>(timeoutMs: number, task: (remainingMs: number) => Promise<T>, caller?: string): Promise<T> {
+    const deadline = performance.now() + timeoutMs;
+    return this.run(
+      () => AbortSignal.timeout(Math.min(Math.max(0, Math.ceil(timeoutMs)), 2 ** 31 - 1)),
+      () => task(Math.max(1, deadline - performance.now())),
+      caller,
+    );
+  }
+
+  private hasSlotFor({ runningCount }: CallerTasks): boolean {
+    return this.runningCount < this.options.maxRunning && runningCount < this.options.maxRunningPerCaller;
+  }
+
+  private countRunning(tasks: CallerTasks, change: 1 | -1): void {
+    tasks.runningCount += change;
+    this.runningCount += change;
+  }
+
+  private startNext(): void {
+    let next: CallerTasks | undefined;
+    for (const tasks of this.callers.values()) {
+      if (tasks.waiters.length > 0 && tasks.runningCount < (next?.runningCount ?? Infinity)) next = tasks;
+    }
+    if (next && this.hasSlotFor(next)) next.waiters[0]?.();
+  }
+
+  private wait(tasks: CallerTasks, signal: AbortSignal): Promise<void> {
+    const { maxWaiting, queueFull, abandoned } = this.options;
+    return new Promise((resolve, reject) => {
+      const onAbort = (): void => leaveQueue(abandoned());
+      const leaveQueue: Waiter = (error) => {
+        signal.removeEventListener('abort', onAbort);
+        tasks.waiters.splice(tasks.waiters.indexOf(leaveQueue), 1);
+        this.waitingCount--;
+        if (error) {
+          if (isIdle(tasks)) this.callers.delete(tasks.caller);
+          reject(error);
+        } else {
+          this.countRunning(tasks, 1);
+          resolve();
+        }
+      };
+      tasks.waiters.push(leaveQueue);
+      signal.addEventListener('abort', onAbort);
+      if (++this.waitingCount <= maxWaiting) return;
+      const longest = [...this.callers.values()].reduce((a, b) => (b.waiters.length > a.waiters.length ? b : a), tasks);
+      longest.waiters.at(-1)?.(queueFull());
+    });
+  }
+}
+
+function isIdle({ runningCount, waiters }: CallerTasks): boolean {
+  return runningCount === 0 && waiters.length === 0;
+}
