@@ -256,6 +256,8 @@ export interface Readiness {
 }
 
 export interface DryRunStart {
+  /** Identifies the caller, so that callers can take turns. */
+  readonly caller?: string;
   /** How recent the copied state must be. */
   readonly consistency: Consistency;
   /** Time limit for reaching that consistency. Copying the state has no time limit. */

@@ -143,6 +143,14 @@ export function withSubject(chunk: Buffer, subject: string): Buffer {
   return chunkWithSubject;
 }
 
+/** Returns the subject of an encoded chunk without checking the chunk, or an empty string if there is none. */
+export function peekSubject(chunk: Buffer): string {
+  const length = chunk.length < CHUNK_HEADER_BYTES ? 0 : chunk.readUInt16LE(2);
+  if (length === 0) return '';
+  const start = CHUNK_HEADER_BYTES + chunk.readUInt32LE(8);
+  return chunk.toString('utf8', start, start + length);
+}
+
 /**
  * Returns the chunks of a payload, in order. Every chunk is checked before any is returned, so that a batch is applied
  * either completely or not at all.

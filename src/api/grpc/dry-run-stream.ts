@@ -85,10 +85,10 @@ class DryRunSession {
     const { node, limits } = api;
     const consistency = decodeConsistency(consistencyOfDryRun(firstRequest));
     const { signal } = endController;
-    const deadlineMs = api.stepBudget(call).workMs;
+    const { budget, quotaOwner: caller } = api.contextOf(call, api.stepBudget(call));
     const lifetimeTimer = setTimeout(() => endController.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
-      const dryRun = await node.ledger.beginDryRun({ consistency, deadlineMs, limits, signal });
+      const dryRun = await node.ledger.beginDryRun({ caller, consistency, deadlineMs: budget.workMs, limits, signal });
       await this.answerAll(dryRun, firstRequest).finally(() => dryRun.close());
     } finally {
       clearTimeout(lifetimeTimer);

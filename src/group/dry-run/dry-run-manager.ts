@@ -12,6 +12,8 @@ const DEFAULT_MAX_STATE_BYTES = 1 << 30;
  */
 const DEFAULT_MAX_MEMORY_BYTES = 3 * (1 << 30);
 const RETRY_AFTER_MS = 2_000;
+/** For this long after a caller was refused, the caller that was in its way cannot start another dry run. */
+const YIELD_MS = 5_000;
 
 export interface DryRunOptions {
   /** Path of the worker thread's entry point. */
@@ -34,14 +36,14 @@ interface DryRunNode {
  */
 export class DryRunManager {
   private isBusy = false;
+  private lastTurn: { readonly caller: string | undefined; yieldsUntil: number } | undefined;
   private currentThread: DryRunThread | undefined;
   private stopError: NodeError | undefined;
 
   constructor(private readonly options: DryRunOptions) {}
 
   async begin(request: DryRunStart, node: DryRunNode): Promise<DryRun> {
-    if (this.isBusy) throw dryRunInProgressError();
-    this.isBusy = true;
+    this.acquire(request.caller);
     try {
       await node.barrier();
       request.signal.throwIfAborted();
@@ -75,6 +77,15 @@ export class DryRunManager {
     this.currentThread?.end(error);
   }
 
+  private acquire(caller: string | undefined): void {
+    const { isBusy, lastTurn } = this;
+    const now = performance.now();
+    if (isBusy && lastTurn && lastTurn.caller !== caller) lastTurn.yieldsUntil = now + YIELD_MS;
+    if (isBusy || (lastTurn && lastTurn.caller === caller && now < lastTurn.yieldsUntil)) throw dryRunInProgressError();
+    this.isBusy = true;
+    this.lastTurn = { caller, yieldsUntil: 0 };
+  }
+
   private release(): void {
     this.isBusy = false;
     this.currentThread = undefined;
@@ -91,6 +102,6 @@ export class DryRunManager {
 
 function dryRunInProgressError(): NodeError {
   const message =
-    'This node runs one dry run of this size at a time, and another is in progress. Wait, or ask another node.';
+    'This node runs one dry run of this size at a time, and another is in progress or due next. Wait, or ask another node.';
   return new NodeError('DRY_RUN_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
 }

@@ -1,3 +1,4 @@
+import { peekSubject } from '../../log/chunk';
 import { EntryKind } from '../core';
 import { ReplicaError, type WriteRefusedError } from './errors';
 import { type ReplicaLimits } from './replica-options';
@@ -40,6 +41,12 @@ export interface Proposal {
 
 type QueueLimits = Pick<ReplicaLimits, 'sharedQueue' | 'batchBytes' | 'batchRecords' | 'queueBytes' | 'queueProposals'>;
 
+/**
+ * A full queue may grow by an eighth for subjects that have at most 1/64 of its bytes. So the subject that filled the
+ * queue is refused, and the others can still write.
+ */
+const RESERVE = { limitFactor: 9 / 8, subjectShare: 1 / 64 };
+
 const RECORD_KINDS: ReadonlySet<number> = new Set([EntryKind.records, EntryKind.system]);
 
 /**
@@ -50,6 +57,7 @@ export class ProposalQueue {
   private waiting: Proposal[] = [];
   private head = 0;
   private bytes = 0;
+  private readonly bytesBySubject = new Map<string, number>();
 
   constructor(private readonly limits: QueueLimits) {}
 
@@ -63,18 +71,14 @@ export class ProposalQueue {
 
   /** Adds a proposal. Throws OVERLOADED if the queue is full. */
   push(proposal: Proposal): void {
-    if (
-      this.size >= this.limits.queueProposals ||
-      (this.size > 0 && this.bytes + proposal.chunk.length > this.limits.queueBytes) ||
-      this.isSharedQueueFull(proposal.chunk.length)
-    ) {
+    if (this.isFull(proposal, 1) && !this.fitsReserve(proposal)) {
       throw new ReplicaError(
         'OVERLOADED',
         `The queue for writes is full: ${this.size} writes with ${this.bytes} bytes are waiting. Try again later.`,
       );
     }
     this.waiting.push(proposal);
-    this.count(proposal.chunk.length);
+    this.count(proposal, 1);
   }
 
   /**
@@ -95,7 +99,7 @@ export class ProposalQueue {
         bytes + next.chunk.length <= this.limits.batchBytes && recordCount + next.count <= this.limits.batchRecords;
       if (first && !isOtherKind && !fits) break;
       this.head += 1;
-      this.count(-next.chunk.length);
+      this.count(next, -1);
       if (next.settled) continue;
       if (isOtherKind) {
         overtakenProposals.push(next);
@@ -114,14 +118,14 @@ export class ProposalQueue {
   putBack(proposals: readonly Proposal[]): void {
     this.waiting = [...proposals, ...this.waiting.slice(this.head)];
     this.head = 0;
-    for (const proposal of proposals) this.count(proposal.chunk.length);
+    for (const proposal of proposals) this.count(proposal, 1);
   }
 
   rejectAll(error: ReplicaError): void {
     const rejectedProposals = this.waiting.slice(this.head);
     this.waiting = [];
     this.head = 0;
-    this.count(-this.bytes);
+    for (const proposal of rejectedProposals) this.count(proposal, -1);
     for (const proposal of rejectedProposals) rejectProposal(proposal, error);
   }
 
@@ -141,15 +145,32 @@ export class ProposalQueue {
     }
   }
 
-  private count(bytes: number): void {
+  private count({ chunk }: Proposal, sign: 1 | -1): void {
+    const bytes = sign * chunk.length;
     this.bytes += bytes;
     const { sharedQueue } = this.limits;
     if (sharedQueue) sharedQueue.bytes += bytes;
+    const subject = peekSubject(chunk);
+    if (subject === '') return;
+    const subjectBytes = (this.bytesBySubject.get(subject) ?? 0) + bytes;
+    if (subjectBytes > 0) this.bytesBySubject.set(subject, subjectBytes);
+    else this.bytesBySubject.delete(subject);
   }
 
-  private isSharedQueueFull(bytes: number): boolean {
-    const { sharedQueue } = this.limits;
-    return sharedQueue !== undefined && sharedQueue.bytes > 0 && sharedQueue.bytes + bytes > sharedQueue.maxBytes;
+  private isFull({ chunk }: Proposal, limitFactor: number): boolean {
+    const { queueBytes, queueProposals, sharedQueue: shared } = this.limits;
+    return (
+      this.size >= queueProposals * limitFactor ||
+      (this.size > 0 && this.bytes + chunk.length > queueBytes * limitFactor) ||
+      (shared !== undefined && shared.bytes > 0 && shared.bytes + chunk.length > shared.maxBytes * limitFactor)
+    );
+  }
+
+  private fitsReserve(proposal: Proposal): boolean {
+    const subject = peekSubject(proposal.chunk);
+    const subjectBytes = (this.bytesBySubject.get(subject) ?? 0) + proposal.chunk.length;
+    const hasSmallShare = subject !== '' && subjectBytes <= this.limits.queueBytes * RESERVE.subjectShare;
+    return hasSmallShare && !this.isFull(proposal, RESERVE.limitFactor);
   }
 
   private compact(): void {

@@ -1,3 +1,4 @@
+import { withSubject } from '../../../src/log/chunk';
 import { ReplicaError } from '../../../src/raft/replica/errors';
 import { ProposalQueue, rejectProposal } from '../../../src/raft/replica/proposal-queue';
 import { proposal, type SeenProposal, type Wanted } from './proposals';
@@ -56,6 +57,22 @@ describe('ProposalQueue', () => {
     expect(sharedQueue.bytes).toBe(250);
     for (const queue of [one, other]) queue.rejectAll(new ReplicaError('STOPPING', 'The end.'));
     expect(sharedQueue.bytes).toBe(0);
+  });
+
+  test('keeps a bounded reserve for other subjects when one subject has filled it', () => {
+    const chunkOf = (subject: string): Buffer => withSubject(Buffer.alloc(16), subject);
+    const write = (subject: string): void => queue.push({ ...proposal({}), chunk: chunkOf(subject) });
+    queue = new ProposalQueue({ ...LIMITS, queueProposals: 100, queueBytes: 64 * chunkOf('a').length });
+    for (const [greedy, others] of [
+      ['a', 'bcdefghi'],
+      ['b', 'acdefghi'],
+    ] as const) {
+      for (let i = 0; i < 64; i++) write(greedy);
+      expect(() => write(greedy)).toThrow(ReplicaError);
+      for (const subject of others) write(subject);
+      expect(() => write('z')).toThrow(ReplicaError);
+      while (queue.size > 0) queue.take();
+    }
   });
 
   test('is bounded in bytes and in number, and says so at once', () => {

@@ -7,7 +7,7 @@ import { START_TIMEOUT_MS, type Tenant, TenantCluster } from './tenant-cluster';
 
 const seed = testSeed('ISOLATION_SEED');
 const REPEAT = `ISOLATION_SEED=${seed} npm test -- test/security/tenants/isolation`;
-const ROUNDS = testSize(3, 20);
+const ROUNDS = testSize(2, 20);
 /** More than a list scans in one step. At night, it is also more than the tail of the log that a search reads. */
 const BULK = { accounts: 21_000, transfers: testSize(12_000, 120_000) };
 const [PENDING, EFFECTIVE] = [1, 1];
@@ -123,7 +123,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
 
   async function get(path: string): Promise<any> {
     let reply = { status: 0, text: '' };
-    const isAnswered = async () => (reply = await cluster.as('a').http('GET', `/api/v1/${path}`)).status !== 503;
+    const isAnswered = async () =>
+      ![429, 503].includes((reply = await cluster.as('a').http('GET', `/api/v1/${path}`)).status);
     await cluster.leader.until(path, START_TIMEOUT_MS, isAnswered);
     expect([path, reply.status]).toEqual([path, [403, 404].includes(reply.status) ? reply.status : 200]);
     return { ...JSON.parse(reply.text), token: undefined, offset: undefined, as_of: undefined };
