@@ -2558,6 +2558,7 @@ export interface UnmatchedLine {
   amount: string;
   text: string;
   doubt?: string;
+  candidates: string[];
 }
 
 export interface UnmatchedLineOut {
@@ -2566,6 +2567,7 @@ export interface UnmatchedLineOut {
   amount?: string;
   text?: string;
   doubt?: string;
+  candidates?: string[];
 }
 
 export interface UnmatchedTransfer {

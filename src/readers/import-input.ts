@@ -14,6 +14,7 @@ import {
   bankFormatOf,
   writeBankTable,
 } from './sources/bank/bank-table';
+import { StatedPeriods } from './sources/bank/stated-periods';
 import { tableOptions } from './formats/table-layout';
 import { type TableOptions } from './formats/table-options';
 import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
@@ -31,6 +32,8 @@ export interface ImportFile {
   readonly records: RecordForm;
   readonly table: TableOptions | undefined;
   readonly hasExactIds?: boolean;
+  /** Set only for CAMT.053, MT940 and OFX. */
+  readonly periods?: StatedPeriods;
   open(): ImportInput;
 }
 
@@ -114,9 +117,16 @@ async function prepareBankFile(
     (fields) => fields?.['direction'] !== undefined,
   );
   const checksSums = profile['ignore-balances'] !== true;
-  await writeBankTable(format, open().stream, path, { checksSums, isDirectionDecided, signal });
+  const periods = new StatedPeriods();
+  await writeBankTable(format, open().stream, path, { checksSums, isDirectionDecided, periods, signal });
   const bytes = sizeOf(path);
-  return { format: 'csv', records: 'numbered', table, open: () => ({ stream: createReadStream(path), bytes }) };
+  return {
+    format: 'csv',
+    records: 'numbered',
+    table,
+    periods,
+    open: () => ({ stream: createReadStream(path), bytes }),
+  };
 }
 
 function rejectUnsupportedFormats(head: string): void {

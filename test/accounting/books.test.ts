@@ -344,6 +344,28 @@ describe.each([
     expect((await client.balance('safe')).posted).toBe('100.00');
   });
 
+  test('a batch and instalments stay matched, and a line for an open hold is not booked', async () => {
+    await client.openAccounts([{ name: 'giro', ledger: 'EUR', minBalance: null }]);
+    const common = { debitAccount: 'costs', creditAccount: 'giro', effectiveTime: day('2024-05-02') };
+    for (const [id, amount] of Object.entries({ 'INV/1': '10', 'INV/2': '20', 'INV/3': '90' }))
+      await client.transfer({ ...common, id, amount });
+    await client.transfer({ ...common, id: 'held-1', amount: '7', kind: 'pending' });
+    const rows = ['INV/1 INV/2,30', 'Payout,7', 'INV/3,40', 'INV/3,50'].map((row) => `2024-05-20,${row}`);
+    const apply = (count: number) =>
+      client.accounting.reconcile('giro', ['Date,Description,Amount', ...rows.slice(0, count)].join('\n'), {
+        apply: true,
+        book: 'costs',
+      });
+    expect(await apply(4)).toMatchObject({
+      applied: { labelled: 3, booked: 0 },
+      onlyAtBank: [{ doubt: 'possible_match', candidates: ['held-1'] }],
+    });
+    expect(await apply(3)).toMatchObject({
+      applied: { labelled: 0, booked: 0 },
+      matched: ['10.00', '20.00', '40.00'].map((amount) => ({ amount, by: 'earlier' })),
+    });
+  });
+
   test('the refund of a reconciled payment is matched to its own line, although it inherits the label', async () => {
     await client.openAccounts([{ name: 'drawer', ledger: 'EUR', minBalance: null }]);
     const may = (day: number) => Date.UTC(2024, 4, day) * 1000;

@@ -204,6 +204,19 @@ describe('a tenant', () => {
   });
 });
 
+test("a payer cannot change the matches of the payee's account", async () => {
+  const key = `reconciled:${b.bank}`;
+  const labels = { [key]: 'x' };
+  const payment = { request_id: randomUUID(), from: a.cash, to: b.bank, amount: '1' };
+  expect(await ask('a', 'POST transfers', { ...payment, labels })).toMatchObject({ status: 403 });
+  const send = { ...order('a-labelled', a.cash, b.bank, a.fees), labels };
+  expect(await ask('a', 'POST transactions', send)).toMatchObject({ status: 403 });
+  expect((await ask('a', 'POST transfers', payment)).status).toBeLessThan(300);
+  const change = async (labels: object) => (await ask('a', `PATCH transfers/${payment.request_id}`, { labels })).status;
+  for (const one of [labels, { [key]: null }, { 'reconciled:': null }]) expect(await change(one)).toBe(403);
+  expect(await change({ [`reconciled:${a.cash}`]: 'x' })).toBe(200);
+});
+
 test('the metrics count the newer results of every partition', async () => {
   const late = { from: 'e:1', to: 'e:x', amount: '1', effective_time: 1.7e15 };
   const unmet = { from: a.cash, to: a.seller, amount: '1', if: [{ account: a.cash, version: 1000 }] };

@@ -1,3 +1,4 @@
+import { findDoubts } from '../../src/service/reconciliation/doubts';
 import { match } from '../../src/service/reconciliation/matching';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
@@ -9,6 +10,7 @@ const line = (id: string, amount: number, time: number | undefined, ...reference
   amount: BigInt(amount),
   time,
   references,
+  text: id,
 });
 const transfer = (id: string, amount: number, time: number, ...references: string[]) => ({
   ...line(id, amount, time, ...references),
@@ -17,9 +19,16 @@ const transfer = (id: string, amount: number, time: number, ...references: strin
 });
 
 function summary(lines, transfers): Record<string, string> {
-  const { matches, doubts } = match<any, any>(lines, transfers, WINDOW, PERIOD);
+  const { matches, ranks } = match<any, any>(lines, transfers, WINDOW);
+  const taken = new Set([...matches.values()].flatMap((one) => one.transfers));
+  const doubts = findDoubts(
+    lines.filter((one) => !matches.has(one)),
+    transfers.filter((one) => !taken.has(one)),
+    { ranks, windowMicros: WINDOW, period: PERIOD, balances: undefined },
+  );
+  const idsOf = (one) => matches.get(one)!.transfers.map(({ id }) => id);
   const textOf = (one) =>
-    matches.has(one) ? `${matches.get(one)!.transfer.id} by ${matches.get(one)!.by}` : (doubts.get(one) ?? 'none');
+    matches.has(one) ? `${idsOf(one).sort().join()} by ${matches.get(one)!.by}` : (doubts.get(one)?.doubt ?? 'none');
   return Object.fromEntries(lines.map((one) => [one.id, textOf(one)]));
 }
 
@@ -47,9 +56,9 @@ test('it never chooses between two candidates, on either side', () => {
 });
 
 test('the amount, its sign and the window must agree', () => {
-  const lines = [line('a', 10, 0), line('b', -20, 0), line('c', 30, 0, 'order7')];
-  const transfers = [transfer('x', 10, 4), transfer('y', 20, 0), transfer('z', 31, 0, 'order7')];
-  expect(summary(lines, transfers)).toEqual({ a: 'none', b: 'none', c: 'amount_differs' });
+  const lines = [line('a', 10, 0), line('b', -21, 0), line('c', 30, 0, 'order7')];
+  const transfers = [transfer('x', 10, 4), transfer('y', 21, 0), transfer('z', 31, 0, 'order7')];
+  expect(summary(lines, transfers)).toEqual({ a: 'possible_match', b: 'none', c: 'amount_differs' });
 });
 
 test('a line that may already be reconciled is in doubt, so that it is not booked again', () => {
@@ -66,14 +75,14 @@ test('the result depends on no order, and a second run after storing it finds no
   const seed = testSeed('MATCHING_SEED');
   const random = new SeededRandom(seed);
   const item = (id: string) =>
-    transfer(id, random.below(6), random.below(40), ...(random.chance(0.4) ? [`r${random.below(8)}`] : []));
+    transfer(id, 1 + random.below(6), random.below(40), ...(random.chance(0.4) ? [`r${random.below(8)}`] : []));
   try {
     for (let round = 0; round < 200; round++) {
       const [lines, transfers] = ['l', 't'].map((side) => Array.from({ length: 25 }, (_, i) => item(side + i))) as any;
       const first = summary(lines, transfers);
       expect(summary(lines.toReversed(), transfers.toReversed())).toEqual(first);
-      for (const [one, found] of match<any, any>(lines, transfers, WINDOW, PERIOD).matches)
-        found.transfer.reconciledWith = one.id;
+      for (const [one, found] of match<any, any>(lines, transfers, WINDOW).matches)
+        for (const matched of found.transfers) matched.reconciledWith = one.id;
       const stored = Object.entries(first).map(([id, text]) => [id, text.replace(/by \w+/, 'by earlier')]);
       expect(summary(lines, transfers)).toEqual(Object.fromEntries(stored));
     }
@@ -82,4 +91,17 @@ test('the result depends on no order, and a second run after storing it finds no
       cause: error,
     });
   }
+});
+
+test('a batch whose labels were only partly stored is completed', () => {
+  const run = [{ ...transfer('x', 10, 0, 'run1'), reconciledWith: 'a' }, transfer('y', 20, 0, 'run1')];
+  expect(summary([line('a', 30, 0, 'run1')], run)).toEqual({ a: 'x,y by reference' });
+});
+
+test('a batch among too many transfers to try every combination is in doubt, but a small fee is not', () => {
+  const transfers = Array.from({ length: 200 }, (_, i) => transfer(`t${i}`, 100 + i, 0));
+  expect(summary([line('batch', 1234, 0), line('fee', 7, 0)], transfers)).toEqual({
+    batch: 'possible_match',
+    fee: 'none',
+  });
 });

@@ -44,7 +44,10 @@ function print(output: Output, result: Reconciliation): void {
     output.line('');
   };
   section('matched', matched);
-  section('only at the bank', onlyAtBank);
+  section(
+    'only at the bank',
+    onlyAtBank.map((row) => ({ ...row, candidates: row.candidates?.join(', ') || null })),
+  );
   section('only in the ledger', onlyInLedger);
   output.record({}, [
     ['closing balance at the bank', balances.bank ?? 'not in the file'],
@@ -56,5 +59,7 @@ function print(output: Output, result: Reconciliation): void {
     ['  from before the statement', balances.unexplained ?? undefined],
   ]);
   output.note(`money that came in is a ${moneyIn} of ${JSON.stringify(account)}; --money-in changes that`);
+  const inDoubt = onlyAtBank.filter(({ doubt }) => doubt !== null).length;
+  if (inDoubt > 0) output.note(`lines to review, which --book leaves out because the ledger may have them: ${inDoubt}`);
   if (applied) output.line(`labelled ${applied.labelled} transfers, and booked ${applied.booked} lines`);
 }

@@ -189,11 +189,16 @@ export interface Reconciliation {
   readonly account: string;
   readonly ledger: string;
   readonly moneyIn: 'debit' | 'credit';
+  /** A line that matches several transfers has one row for each, with that transfer's amount. */
   readonly matched: readonly (StatementLine & {
     readonly transfer: string;
     readonly by: 'earlier' | 'reference' | 'amount';
   })[];
-  readonly onlyAtBank: readonly (StatementLine & { readonly doubt: 'several_candidates' | 'amount_differs' | null })[];
+  readonly onlyAtBank: readonly (StatementLine & {
+    readonly doubt: 'several_candidates' | 'amount_differs' | 'possible_match' | 'balances_agree' | null;
+    /** The ids of up to 10 transfers or holds that could explain the line. */
+    readonly candidates?: readonly string[];
+  })[];
   readonly onlyInLedger: readonly { readonly transfer: string; readonly date: string; readonly amount: string }[];
   readonly balances: {
     /** The closing balance of the statement, if it has one. */

@@ -70,6 +70,7 @@ export function reconciliationOf(parts: readonly wire.ReconcileResponse[]): Reco
       rows.map((row) => ({
         ...lineOf(row),
         doubt: (row.doubt ?? null) as Reconciliation['onlyAtBank'][number]['doubt'],
+        candidates: row.candidates,
       })),
     ),
     onlyInLedger: parts.flatMap(({ only_in_ledger: rows }) => rows),

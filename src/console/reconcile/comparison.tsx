@@ -16,7 +16,12 @@ interface Item {
 }
 
 const MATCH_LABELS = { earlier: 'Reconciled', reference: 'By reference', amount: 'By amount and date' };
-const UNMATCHED_REASONS = { several_candidates: 'Several transfers fit', amount_differs: 'The amount differs' };
+const UNMATCHED_REASONS = {
+  several_candidates: 'Several transfers fit',
+  amount_differs: 'The amount differs',
+  possible_match: 'May be in the ledger',
+  balances_agree: 'Already in the balance',
+};
 
 const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
   { title: 'Line', cell: ({ line }) => line },
@@ -63,11 +68,16 @@ function List<Row>({ title, columns, rows }: { title: string; columns: readonly 
 
 function Lists({ result }: { result: Reconciliation }) {
   const { ledger, matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, refused } = result;
-  const unmatchedReasonOf = ({ doubt }: (typeof onlyAtBank)[number]) =>
+  const unmatchedReasonOf = ({ doubt, candidates }: (typeof onlyAtBank)[number]) =>
     doubt === null ? (
       <Badge tone="neutral">Not booked</Badge>
     ) : (
-      <Badge tone="warning">{UNMATCHED_REASONS[doubt]}</Badge>
+      <>
+        <Badge tone="warning">{UNMATCHED_REASONS[doubt]}</Badge>
+        {candidates.map((transfer) => (
+          <small key={transfer}>{transferLink({ transfer })}</small>
+        ))}
+      </>
     );
   const renderMatchBadge = ({ by }: (typeof matched)[number]) => (
     <Badge tone={by === 'earlier' ? 'good' : 'info'}>{MATCH_LABELS[by]}</Badge>
@@ -133,11 +143,12 @@ function Difference({ result: { ledger, balances } }: { result: Reconciliation }
 
 function Summary({ result }: { result: Reconciliation }) {
   const { matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, applied, refused, balances } = result;
+  const matchedLines = new Set(matched.map(({ line, date, text }) => `${line} ${date} ${text}`)).size;
   const isFullyReconciled = onlyAtBank.length + onlyInLedger.length === 0 && isZero(balances.difference ?? '0');
   return (
     <Notice tone={refused.length > 0 ? 'bad' : isFullyReconciled ? 'good' : 'info'}>
       <strong>
-        {formatCount(matched.length)} of {countWithNoun(matched.length + onlyAtBank.length, 'line')} matched.
+        {formatCount(matchedLines)} of {countWithNoun(matchedLines + onlyAtBank.length, 'line')} matched.
       </strong>{' '}
       {applied
         ? `Marked ${countWithNoun(applied.labelled, 'transfer')} as reconciled, and booked ${countWithNoun(applied.booked, 'line')}.`

@@ -12,6 +12,7 @@ import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
 import { type RefusedError } from '../refused';
+import { matchChangesOf } from './match-changes';
 import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
 import { type Grants } from './permissions';
 import { type Condition } from '../../ledger/commands/conditions';
@@ -169,7 +170,7 @@ class WriteAuthorizer {
     const { grants, options } = this;
     const mayTransferAll = grants.allowsAll('transfer') && (!options.requiresRead || grants.allowsAll('read'));
     const hasReferringCommand = !mayTransferAll && commands.some((command) => command.kind === 'refer');
-    return commands.map((command) => {
+    const authorized = commands.map((command) => {
       if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
       if (command.conditions) this.conditions(command.conditions);
       if (mayTransferAll) return command;
@@ -178,6 +179,15 @@ class WriteAuthorizer {
       if (hasReferringCommand) this.rememberParties(command, command);
       return command;
     });
+    if (!grants.allowsAll('read')) for (const command of authorized) this.authorizeMatchChanges(command);
+    return authorized;
+  }
+
+  private authorizeMatchChanges(command: Command): void {
+    const changes = matchChangesOf(command, this.reader);
+    if (!changes && !this.options.isUpToDate) throw new StateMayBeStale();
+    if (!changes) throw this.access.refusal('read', EVERYTHING, UNUSABLE_REFERENCE_MESSAGE);
+    for (const { account, ledger } of changes) this.account('read', account, ledger);
   }
 
   rows(rows: Buffer): void {

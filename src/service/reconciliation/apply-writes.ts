@@ -14,7 +14,7 @@ import { type Job, type JobContext } from '../jobs/job';
 import { infoOf, ItemError } from '../ledger/item-error';
 import { atLeast, readAt } from '../ledger/reads';
 import { transferCommand } from '../ledger/transfer-item';
-import { DISTANT_LABEL, reconciledLabel } from './reconciled-label';
+import { DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
 import { type Reconciler } from './reconciler';
 import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
 import { NO_PARTS } from '../../ledger/transfer-parts';

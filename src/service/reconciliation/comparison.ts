@@ -3,25 +3,26 @@
  * balance and the account's.
  */
 import { formatMinor } from '../../ledger/commands/amounts';
-import { type LedgerItem, match, type Matching } from './matching';
+import { findDoubts, type Review } from './doubts';
+import { DAY_MICROS, type StatementLine, sumOf } from './items';
+import { type LedgerTransfer } from './ledger-transfers';
+import { match, type Matching } from './matching';
 import { type BankLine, type Statement } from './read-statement';
 import { type Balances, type MoneyIn } from './reconciliation-types';
+import { ReferenceScanner } from './references';
 
-export const DAY_MICROS = 86_400_000_000;
+type ScannedLine = BankLine & StatementLine;
 
-export interface LedgerTransfer extends LedgerItem {
-  readonly id: string;
-  readonly labelSuffix: string;
-}
-
-export interface Comparison extends Matching<BankLine, LedgerTransfer> {
+export interface Comparison {
+  readonly matches: Matching<ScannedLine, LedgerTransfer>['matches'];
+  readonly doubts: ReadonlyMap<StatementLine, Review>;
   readonly moneyIn: MoneyIn;
   /**
    * Whether it is known which side (debit or credit) incoming money is booked on. False if the side could not be
    * determined from the matches, the chart or the caller's options.
    */
   readonly isSideKnown: boolean;
-  readonly onlyAtBank: readonly BankLine[];
+  readonly onlyAtBank: readonly ScannedLine[];
   readonly onlyInLedger: readonly LedgerTransfer[];
   /** The account's balance at the end of the statement's last day. The sign follows the bank's convention. */
   readonly ledgerClosing: bigint;
@@ -45,40 +46,44 @@ export interface CompareOptions {
  * @param transfers the account's transfers, with amounts as credits minus debits
  */
 export function compare(
-  lines: readonly BankLine[],
+  statement: Statement,
   transfers: readonly LedgerTransfer[],
   { days, sides, balance }: CompareOptions,
 ): Comparison {
-  const { start, end } = rangeOf(lines);
+  const { period, closing } = statement;
+  const windowMicros = days * DAY_MICROS;
+  const scanner = new ReferenceScanner(transfers.flatMap(({ references }) => references));
+  const lines = statement.lines.map((line) => ({ ...line, references: scanner.scan([line.id, line.text, line.row]) }));
   const matchWithSide = (
     moneyIn: MoneyIn,
-  ): Matching<BankLine, LedgerTransfer> & { moneyIn: MoneyIn; signedTransfers: readonly LedgerTransfer[] } => {
+  ): Matching<ScannedLine, LedgerTransfer> & { moneyIn: MoneyIn; signedTransfers: readonly LedgerTransfer[] } => {
     const signedTransfers =
       moneyIn === 'credit' ? transfers : transfers.map((transfer) => ({ ...transfer, amount: -transfer.amount }));
-    return { ...match(lines, signedTransfers, days * DAY_MICROS, { start, end }), moneyIn, signedTransfers };
+    return { ...match(lines, signedTransfers, windowMicros), moneyIn, signedTransfers };
   };
   const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(matchWithSide);
-  const { signedTransfers, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
-  const matchedTransfers = new Set([...best.matches.values()].map(({ transfer }) => transfer));
-  return {
+  const { signedTransfers, ranks, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
+  const matchedTransfers = new Set([...best.matches.values()].flatMap((one) => one.transfers));
+  const unmatched = signedTransfers.filter((transfer) => !matchedTransfers.has(transfer));
+  const result = {
     ...best,
     isSideKnown:
       sides.length > 0 || first!.matches.size !== second?.matches.size || (transfers.length === 0 && balance === 0n),
     onlyAtBank: lines.filter((line) => !best.matches.has(line)),
-    onlyInLedger: signedTransfers.filter(
-      (transfer) => !matchedTransfers.has(transfer) && transfer.time >= start && transfer.time < end,
-    ),
+    onlyInLedger: unmatched.filter(({ isHold, time }) => !isHold && time >= period.start && time < period.end),
     ledgerClosing: best.moneyIn === 'credit' ? balance : -balance,
-    datedLater: sumOf([...matchedTransfers].filter(({ time }) => time >= end)),
+    datedLater: sumOf([...matchedTransfers].filter(({ time }) => time >= period.end)),
   };
+  const balances = closing === undefined ? undefined : differenceOf(closing, result);
+  return { ...result, doubts: findDoubts(result.onlyAtBank, unmatched, { ranks, windowMicros, period, balances }) };
 }
 
-/** Returns the time range of a statement, in whole UTC days. If any line has no date, the range is unbounded. */
-export function rangeOf(lines: readonly BankLine[]): { start: number; end: number } {
-  if (lines.some(({ time }) => time === undefined)) return { start: -Infinity, end: Infinity };
-  const days = lines.map(({ time = 0 }) => Math.floor(time / DAY_MICROS));
-  const [first, last] = [days.reduce((a, b) => Math.min(a, b)), days.reduce((a, b) => Math.max(a, b))];
-  return { start: first * DAY_MICROS, end: (last + 1) * DAY_MICROS };
+function differenceOf(
+  closing: bigint,
+  { ledgerClosing, onlyAtBank, onlyInLedger, datedLater }: Omit<Comparison, 'doubts'>,
+): { difference: bigint; unexplained: bigint } {
+  const difference = closing - ledgerClosing;
+  return { difference, unexplained: difference - sumOf(onlyAtBank) + sumOf(onlyInLedger) - datedLater };
 }
 
 export function explainBalances({ closing }: Statement, comparison: Comparison, scale: number): Balances {
@@ -92,11 +97,6 @@ export function explainBalances({ closing }: Statement, comparison: Comparison, 
     only_at_bank: formatAmount(onlyAtBank),
     only_in_ledger: formatAmount(onlyInLedger),
     dated_later: formatAmount(datedLater),
-    unexplained:
-      closing === undefined ? null : formatAmount(closing - ledgerClosing - onlyAtBank + onlyInLedger - datedLater),
+    unexplained: closing === undefined ? null : formatAmount(differenceOf(closing, comparison).unexplained),
   };
-}
-
-function sumOf(items: readonly { readonly amount: bigint }[]): bigint {
-  return items.reduce((sum, { amount }) => sum + amount, 0n);
 }

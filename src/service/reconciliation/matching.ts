@@ -1,39 +1,23 @@
 /**
- * Matches the lines of a bank statement to transfers. A line and a transfer are matched only if neither has another
- * candidate, so the result never depends on the order of the input. Amounts are in minor units, and positive for money
- * that the bank received.
+ * Matches the lines of a bank statement to transfers. A line and its transfers are matched only if none of them has
+ * another candidate, so the result never depends on the order of the input.
  */
-
-import { lastIndexWhere } from '../../log/binary-search';
-
-export interface Item {
-  readonly amount: bigint;
-  /** The time in microseconds since the Unix epoch. Undefined for a statement line without a date. */
-  readonly time: number | undefined;
-  /**
-   * The ids, label values and words that can identify this item. A statement line and a transfer are matched through
-   * such references.
-   */
-  readonly references: readonly string[];
-}
-
-export interface StatementLine extends Item {
-  readonly id: string;
-}
-
-export interface LedgerItem extends Item {
-  readonly time: number;
-  /** The id of the statement line that an earlier reconciliation matched this transfer to. */
-  readonly reconciledWith: string | undefined;
-}
+import { MAX_INSTALMENTS } from './instalments';
+import { createAmountFinder, groupByKeys, type Item, type LedgerItem, type StatementLine, sumOf } from './items';
+import { ReferenceRanks } from './reference-ranks';
+import { namesOtherNumber } from './references';
 
 export type MatchedBy = 'earlier' | 'reference' | 'amount';
-/** Why a line without a match must not be booked as a new transfer. */
-export type Doubt = 'several_candidates' | 'amount_differs';
+
+export interface Match<Transfer> {
+  /** The transfers whose sum is the line's amount, or the one transfer of which the line is an instalment. */
+  readonly transfers: readonly Transfer[];
+  readonly by: MatchedBy;
+}
 
 export interface Matching<Line, Transfer> {
-  readonly matches: ReadonlyMap<Line, { readonly transfer: Transfer; readonly by: MatchedBy }>;
-  readonly doubts: ReadonlyMap<Line, Doubt>;
+  readonly matches: ReadonlyMap<Line, Match<Transfer>>;
+  readonly ranks: ReferenceRanks;
 }
 
 /**
@@ -42,114 +26,150 @@ export interface Matching<Line, Transfer> {
  */
 const MAX_ROUNDS = 20;
 
-/** Finds up to two candidates for an item, which is enough to distinguish none, one and several. */
+/** Finds at least two candidates for an item if it has several, which is enough to tell none, one and several apart. */
 type Finder<T> = (item: Item) => readonly T[];
 
-/**
- * Matches statement lines to transfers.
- * @param period the times that the statement covers; the end is exclusive
- */
+/** Matches statement lines to transfers. */
 export function match<Line extends StatementLine, Transfer extends LedgerItem>(
-  allLines: readonly Line[],
-  allTransfers: readonly Transfer[],
-  windowMicros: number,
-  period: { readonly start: number; readonly end: number },
-): Matching<Line, Transfer> {
-  const matches = new Map<Line, { transfer: Transfer; by: MatchedBy }>();
-  const transferByEarlierLineId = new Map(allTransfers.map((transfer) => [transfer.reconciledWith, transfer]));
-  for (const line of allLines) {
-    const transfer = transferByEarlierLineId.get(line.id);
-    if (transfer?.amount === line.amount && transferByEarlierLineId.delete(line.id))
-      matches.set(line, { transfer, by: 'earlier' });
-  }
-  let lines = allLines.filter((line) => !matches.has(line));
-  let transfers = allTransfers.filter(({ reconciledWith }) => reconciledWith === undefined);
-  const matchBy = (by: MatchedBy, finder: <T extends Item>(items: readonly T[]) => Finder<T>): boolean => {
-    const [findLines, findTransfers] = [finder(lines), finder(transfers)];
-    const takenTransfers = new Set<Transfer>();
-    for (const line of lines) {
-      const [transfer, rival] = findTransfers(line);
-      if (!transfer || rival || findLines(transfer).length > 1) continue;
-      matches.set(line, { transfer, by });
-      takenTransfers.add(transfer);
-    }
-    lines = lines.filter((line) => !matches.has(line));
-    transfers = transfers.filter((transfer) => !takenTransfers.has(transfer));
-    return takenTransfers.size > 0;
-  };
-  for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++) {
-    hasMatched =
-      matchBy('reference', (items) => createReferenceFinder(items, true)) ||
-      matchBy('amount', (items) => createAmountFinder(items, windowMicros));
-  }
-  // Find the transfers of this period that were reconciled with a line that is not in this statement. Such a transfer
-  // may still match a line of this statement, because the same line can have a different id in another export of the
-  // statement.
-  const orphanedTransfers = [...transferByEarlierLineId.values()].filter(
-    ({ reconciledWith, time }) => reconciledWith !== undefined && time >= period.start && time < period.end,
-  );
-  const doubts = findAmbiguities(lines, [...transfers, ...orphanedTransfers], windowMicros);
-  for (const line of lines) if (transferByEarlierLineId.has(line.id)) doubts.set(line, 'amount_differs');
-  return { matches, doubts };
-}
-
-function findAmbiguities<Line extends Item>(
   lines: readonly Line[],
-  transfers: readonly Item[],
+  transfers: readonly Transfer[],
   windowMicros: number,
-): Map<Line, Doubt> {
-  const [exact, near, named] = [
-    createReferenceFinder(transfers, true),
-    createAmountFinder(transfers, windowMicros),
-    createReferenceFinder(transfers, false),
-  ];
-  const findLinesByReference = createReferenceFinder(lines, false);
-  const doubts = new Map<Line, Doubt>();
-  for (const line of lines) {
-    if (exact(line).length + near(line).length > 0) doubts.set(line, 'several_candidates');
-    else if (named(line).some((transfer) => findLinesByReference(transfer).length === 1))
-      doubts.set(line, 'amount_differs');
-  }
-  return doubts;
+): Matching<Line, Transfer> {
+  const matcher = new Matcher(lines, transfers);
+  for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++)
+    hasMatched =
+      matcher.byReference() || matcher.byGroup() || matcher.byInstalments() || matcher.byAmount(windowMicros);
+  return { matches: matcher.matches, ranks: matcher.ranks };
 }
 
-function groupByKeys<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<Key>): Map<Key, T[]> {
-  const groups = new Map<Key, T[]>();
-  for (const item of items) {
-    for (const key of keysOf(item)) {
-      const group = groups.get(key);
-      if (group) group.push(item);
-      else groups.set(key, [item]);
+/** Each `by` method makes one pass over the unmatched items, and returns whether it has matched any. */
+class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
+  readonly matches = new Map<Line, Match<Transfer>>();
+  readonly ranks: ReferenceRanks;
+  private readonly storedByLineId: ReadonlyMap<string, Transfer[]>;
+
+  constructor(
+    private lines: readonly Line[],
+    private transfers: readonly Transfer[],
+  ) {
+    this.ranks = new ReferenceRanks(lines, transfers);
+    this.storedByLineId = groupByKeys(transfers, ({ reconciledWith: id }) => (id === undefined ? [] : [id]));
+    this.transfers = transfers.filter(({ reconciledWith }) => reconciledWith === undefined);
+    this.accept('earlier', (line) => {
+      const stored = this.storedByLineId.get(line.id) ?? [];
+      return sumOf(stored) === line.amount ? stored : stored.filter(({ amount }) => amount === line.amount).slice(-1);
+    });
+  }
+
+  byReference(): boolean {
+    const { ranks } = this;
+    return this.matchPairs(
+      'reference',
+      (items) => createReferenceFinder(items, ranks),
+      (line, transfer) => {
+        const names = ranks.namesOf(line);
+        if (names.length === 0) return !hasOtherNumber(line, transfer);
+        return names.some((name) => transfer.references.includes(name));
+      },
+    );
+  }
+
+  byAmount(windowMicros: number): boolean {
+    const named = new Set(this.lines.flatMap((line) => this.ranks.namesOf(line)));
+    return this.matchPairs(
+      'amount',
+      (items) => createAmountFinder(items, windowMicros, 2),
+      (line, transfer) => {
+        const names = this.ranks.namesOf(line);
+        if (names.length > 0) return names.some((name) => transfer.references.includes(name));
+        return !transfer.references.some((one) => named.has(one)) && !hasOtherNumber(line, transfer);
+      },
+    );
+  }
+
+  /** Matches a line to all transfers of the batch that it names, or to all the transfers that it lists. */
+  byGroup(): boolean {
+    const { ranks } = this;
+    const mentions = groupByKeys(this.lines, (line) => ranks.identifiersOf(line));
+    // A reference that several lines have is ambiguous. Leaving it out also means that each group is summed only once.
+    const owners = groupByKeys(this.transfers, ({ references }) =>
+      references.filter((one) => mentions.get(one)?.length === 1),
+    );
+    return this.accept('reference', (line) => {
+      // An interrupted run may have labelled only some transfers of the group.
+      const stored = this.storedByLineId.get(line.id) ?? [];
+      const rest = line.amount - sumOf(stored);
+      const listed = [...new Set(ranks.distinctiveOf(line).flatMap((one) => owners.get(one) ?? []))];
+      const groups = [listed, ...line.references.map((one) => owners.get(one) ?? [])]
+        .flatMap((group) => [group, group.filter(({ amount }) => amount > 0n === line.amount > 0n)])
+        .filter((group) => stored.length + group.length > 1 && sumOf(group) === rest);
+      const members = new Set(groups.flat());
+      return members.size > 0 && groups.every(({ length }) => length === members.size) ? [...stored, ...members] : [];
+    });
+  }
+
+  /** Matches a transfer to all the lines that name it and no other transfer, if they add up to its amount. */
+  byInstalments(): boolean {
+    const owners = groupByKeys(this.transfers, (transfer) => this.ranks.namesOf(transfer));
+    const linesByTransfer = groupByKeys(this.lines, (line) => {
+      const named = new Set(this.ranks.namesOf(line).flatMap((name) => owners.get(name)?.slice(0, 2) ?? []));
+      if (named.size > 1 || this.storedByLineId.has(line.id)) return [];
+      return [...named].filter(({ amount, isHold }) => !isHold && amount > 0n === line.amount > 0n);
+    });
+    const taken = new Set<Transfer>();
+    for (const [transfer, lines] of linesByTransfer) {
+      if (lines.length < 2 || lines.length > MAX_INSTALMENTS || sumOf(lines) !== transfer.amount) continue;
+      for (const line of lines) this.matches.set(line, { transfers: [transfer], by: 'reference' });
+      taken.add(transfer);
     }
+    return this.removeMatched(taken);
   }
-  return groups;
+
+  private matchPairs(
+    by: MatchedBy,
+    finder: <T extends Item>(items: readonly T[]) => Finder<T>,
+    isAllowed: (line: Line, transfer: Transfer) => boolean,
+  ): boolean {
+    const [findLines, findTransfers] = [finder(this.lines), finder(this.transfers)];
+    return this.accept(by, (line) => {
+      const [transfer, rival] = findTransfers(line);
+      if (!transfer || rival || this.storedByLineId.has(line.id)) return [];
+      const [chosenLine, rivalLine] = findLines(transfer);
+      return chosenLine === line && !rivalLine && isAllowed(line, transfer) ? [transfer] : [];
+    });
+  }
+
+  /** Matches each line to the transfers that are proposed for it, unless one is a hold or is proposed twice. */
+  private accept(by: MatchedBy, propose: (line: Line) => readonly Transfer[]): boolean {
+    const proposals = this.lines.map((line) => ({ line, transfers: propose(line) }));
+    const claims = groupByKeys(proposals, ({ transfers }) => transfers);
+    const taken = new Set<Transfer>();
+    for (const { line, transfers } of proposals) {
+      if (transfers.length === 0 || transfers.some((one) => one.isHold || claims.get(one)!.length > 1)) continue;
+      this.matches.set(line, { transfers, by });
+      for (const transfer of transfers) taken.add(transfer);
+    }
+    return this.removeMatched(taken);
+  }
+
+  private removeMatched(taken: ReadonlySet<Transfer>): boolean {
+    this.lines = this.lines.filter((line) => !this.matches.has(line));
+    this.transfers = this.transfers.filter((transfer) => !taken.has(transfer));
+    return taken.size > 0;
+  }
 }
 
-function createReferenceFinder<T extends Item>(items: readonly T[], needsSameAmount: boolean): Finder<T> {
-  const keysOf = ({ amount, references }: Item): Set<string> =>
-    new Set(needsSameAmount ? references.map((reference) => `${amount} ${reference}`) : references);
+function hasOtherNumber({ text }: StatementLine, { references }: LedgerItem): boolean {
+  return references.some((reference) => namesOtherNumber(text, reference));
+}
+
+function createReferenceFinder<T extends Item>(items: readonly T[], ranks: ReferenceRanks): Finder<T> {
+  const keysOf = (item: Item): string[] => ranks.distinctiveOf(item).map((reference) => `${item.amount} ${reference}`);
   const groups = groupByKeys(items, keysOf);
   return (item) => {
-    const found = [...keysOf(item)].map((key) => groups.get(key) ?? []);
-    // Prefer references that identify a single item. A reference that many items share, such as a currency, must not
-    // outweigh a unique reference.
+    const found = keysOf(item).map((key) => groups.get(key) ?? []);
+    // A reference that several items share, such as a transaction id, must not outweigh a unique reference.
     const uniqueCandidates = found.filter(({ length }) => length === 1).flat();
     return [...new Set(uniqueCandidates.length > 0 ? uniqueCandidates : found.flatMap((group) => group.slice(0, 2)))];
-  };
-}
-
-/**
- * Returns a function that finds items with the same amount and a nearby date. An item without a date matches any date.
- */
-function createAmountFinder<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
-  const sorted = items.filter(({ time }) => time !== undefined).sort((a, b) => (a.time as number) - (b.time as number));
-  const datedByAmount = groupByKeys(sorted, ({ amount }) => [amount]);
-  const undatedByAmount = groupByKeys(items, ({ amount, time }) => (time === undefined ? [amount] : []));
-  return ({ amount, time }) => {
-    const group = datedByAmount.get(amount) ?? [];
-    const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
-    const first = lastIndexWhere(group, (item) => (item.time as number) < from) + 1;
-    const nearbyCandidates = group.slice(first, first + 2).filter((candidate) => (candidate.time as number) <= to);
-    return [...nearbyCandidates, ...(undatedByAmount.get(amount)?.slice(0, 2) ?? [])];
   };
 }

@@ -18,10 +18,12 @@ import { type ImportRow, type NamedTransfer, transfersOf } from '../../readers/i
 import { BUILT_IN_PROFILES } from '../../readers/profiles/built-in-profiles';
 import { type ImportProfile, withFlags } from '../../readers/profiles/import-profile';
 import { parseProfile } from '../../readers/profiles/profile-text';
+import { statedDaysOf } from '../../readers/sources/bank/bank-table';
+import { type StatedPeriods } from '../../readers/sources/bank/stated-periods';
 import { tableOf } from '../../readers/sources/opened-input';
-import { type StatementLine } from './matching';
+import { DAY_MICROS, type Period, type StatementLine } from './items';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
-import { normaliseReference, extractReferences } from './references';
+import { withoutDatesAndAmounts } from './references';
 
 /** Maximum number of rows in a statement. The limit is needed because all of them are kept in memory. */
 const MAX_ROWS = 200_000;
@@ -29,6 +31,8 @@ const MAX_ROWS = 200_000;
 const MAX_OTHER_ROWS = 1_000;
 /** Maximum number of errors to list. It is small because an API error message has at most 512 characters. */
 const MAX_ERRORS_SHOWN = 3;
+/** A stated day that is further than this from the lines is a placeholder, such as 1970-01-01. */
+const MAX_QUIET_DAYS = 366;
 const GZIP_MAGIC = 0x1f8b;
 /** The readers require an abort signal. This one never fires, because the node cancels a job by ending its process. */
 const { signal } = new AbortController();
@@ -38,14 +42,17 @@ const { signal } = new AbortController();
  */
 const PLACEHOLDER_ACCOUNT = 'reconcile:unmatched';
 
-export interface BankLine extends StatementLine {
+export interface BankLine extends Omit<StatementLine, 'references'> {
   /** The line number in the file. */
   readonly line: number;
-  readonly text: string;
+  /** The cells of the row, because banks put a reference into all kinds of columns. */
+  readonly row: string;
 }
 
 export interface Statement {
   readonly lines: readonly BankLine[];
+  /** The whole UTC days that the statement covers. Unbounded if any line has no date. */
+  readonly period: Period;
   /** The closing balance. Undefined if the file does not state it. */
   readonly closing: bigint | undefined;
 }
@@ -176,7 +183,18 @@ async function readWithProfile(
   if (list !== '') throw statementError(`The file has rows that cannot be read.${list}`);
   const [own, other] = figures.filter((one) => normaliseName(one.account) === account.name);
   const closing = other ? undefined : own?.closing;
-  return { lines: await linesOf(passes.rows(), account), closing: closing && minorUnits(closing.toFixed(), account) };
+  const lines = await linesOf(passes.rows(), account);
+  return { lines, period: periodOf(lines, file.periods), closing: closing && minorUnits(closing.toFixed(), account) };
+}
+
+function periodOf(lines: readonly BankLine[], periods: StatedPeriods | undefined): Period {
+  if (lines.some(({ time }) => time === undefined)) return { start: -Infinity, end: Infinity };
+  const days = lines.map(({ time = 0 }) => Math.floor(time / DAY_MICROS));
+  let [first, last] = [days.reduce((a, b) => Math.min(a, b)), days.reduce((a, b) => Math.max(a, b))];
+  const stated = periods && statedDaysOf(lines[0]!.row, periods);
+  if (stated && stated.first >= first - MAX_QUIET_DAYS) first = Math.min(first, stated.first);
+  if (stated && stated.last <= last + MAX_QUIET_DAYS) last = Math.max(last, stated.last);
+  return { start: first * DAY_MICROS, end: (last + 1) * DAY_MICROS };
 }
 
 function statementError(message: string): NodeError {
@@ -219,15 +237,8 @@ function lineOf(
     throw statementError(`line ${line}: the row is not a plain payment in ${account.ledger}`);
   }
   const text = Buffer.from(transfer.metadata ?? []).toString('utf8');
-  // Banks put a reference into all kinds of columns, so the whole row is searched.
-  const references = [
-    ...new Set([
-      normaliseReference(id),
-      ...extractReferences(text),
-      ...extractReferences(record.bytes.toString('utf8')),
-    ]),
-  ];
-  return { id, line, text, references, amount: sign * minorUnits(amount, account), time: transfer.effectiveTime };
+  const row = withoutDatesAndAmounts(record.bytes.toString('utf8'));
+  return { id, line, text, row, amount: sign * minorUnits(amount, account), time: transfer.effectiveTime };
 }
 
 function minorUnits(decimal: string, { ledger, scale }: ReconciledAccount): bigint {

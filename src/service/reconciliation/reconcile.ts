@@ -24,7 +24,7 @@ import { requireMoneyFlows } from '../ledger/require-rules';
 import { type TransferWrites } from '../ledger/transfer-writes';
 import { applyWrites } from './apply-writes';
 import { partsOf } from './list-parts';
-import { DISTANT_LABEL, reconciledLabel } from './reconciled-label';
+import { DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
 import { type Reconciler, type StatementRange } from './reconciler';
 import {
   type Balances,

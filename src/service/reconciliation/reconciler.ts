@@ -6,19 +6,12 @@ import { dateText } from '../../text/time-text';
 import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type PastTransfer } from '../../ledger/history';
-import { parseMinorUnits } from '../../projection/history/number-parsing';
-import {
-  compare,
-  type CompareOptions,
-  type Comparison,
-  DAY_MICROS,
-  explainBalances,
-  type LedgerTransfer,
-  rangeOf,
-} from './comparison';
+import { compare, type CompareOptions, type Comparison, explainBalances } from './comparison';
+import { encodeInstalments } from './instalments';
+import { DAY_MICROS, groupByKeys } from './items';
+import { LedgerTransfers } from './ledger-transfers';
 import { partsOf } from './list-parts';
 import { type BankLine, readStatement, type Statement, type Upload } from './read-statement';
-import { LABEL_PREFIX, labelSuffix, reconciledLabel } from './reconciled-label';
 import {
   type Balances,
   type ListPart,
@@ -27,7 +20,6 @@ import {
   type ReconciledAccount,
   type Write,
 } from './reconciliation-types';
-import { normaliseReference } from './references';
 
 /** A match by reference may use a transfer that is dated up to this many days before or after the statement. */
 const REFERENCE_DAYS = 60;
@@ -50,7 +42,7 @@ export class Reconciler {
   private account!: ReconciledAccount;
   private statement!: Statement;
   private comparison!: Comparison;
-  private transfers: LedgerTransfer[] = [];
+  private transfers!: LedgerTransfers;
   private writes: Write[] = [];
   private parts: Iterator<ListPart, undefined> | undefined;
 
@@ -58,8 +50,9 @@ export class Reconciler {
 
   async read({ days, ...upload }: Upload & { readonly days: number }): Promise<StatementRange> {
     this.account = upload.account;
+    this.transfers = new LedgerTransfers(this.account);
     this.statement = await readStatement(upload, this.folder);
-    const { start, end } = rangeOf(this.statement.lines);
+    const { start, end } = this.statement.period;
     const marginMicros = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
     const toTimeBound = (time: number): number | undefined =>
       time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
@@ -71,35 +64,17 @@ export class Reconciler {
   }
 
   addTransfers(page: readonly PastTransfer[]): void {
-    const { name, scale } = this.account;
-    const label = reconciledLabel(name);
-    for (const transfer of page) {
-      const { id, group = '', labels = {}, creditAccount, moved, effectiveTime, timestamp } = transfer;
-      const amount = parseMinorUnits(moved, scale);
-      if (amount === 0n) continue;
-      const values = Object.entries(labels).flatMap(([key, value]) => (key.startsWith(LABEL_PREFIX) ? [] : [value]));
-      const suffix = labelSuffix(transfer);
-      const storedLabelValue = Object.hasOwn(labels, label) ? labels[label] : undefined;
-      this.transfers.push({
-        id,
-        labelSuffix: suffix,
-        amount: creditAccount === name ? amount : -amount,
-        time: effectiveTime || timestamp,
-        references: [id, group, ...values].map(normaliseReference).filter(Boolean),
-        reconciledWith: storedLabelValue?.endsWith(suffix)
-          ? storedLabelValue.slice(0, storedLabelValue.length - suffix.length)
-          : undefined,
-      });
-    }
-    if (this.transfers.length <= MAX_TRANSFERS) return;
+    const { name } = this.account;
+    for (const transfer of page) this.transfers.add(transfer);
+    if (this.transfers.size <= MAX_TRANSFERS) return;
     const message = `${name} has more than ${MAX_TRANSFERS} transfers within ${REFERENCE_DAYS} days of the statement. Split the statement.`;
     throw new NodeError('STATEMENT_TOO_LARGE', message, { field: 'file' });
   }
 
   /** Compares the statement with the transfers that were added since the last comparison. */
   compare(options: CompareOptions): { moneyIn: MoneyIn; balances: Balances } {
-    this.comparison = compare(this.statement.lines, this.transfers, options);
-    this.transfers = [];
+    this.comparison = compare(this.statement, this.transfers.all(), options);
+    this.transfers = new LedgerTransfers(this.account);
     return {
       moneyIn: this.comparison.moneyIn,
       balances: explainBalances(this.statement, this.comparison, this.account.scale),
@@ -113,10 +88,15 @@ export class Reconciler {
       const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
       throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
     }
-    const labelWrites = [...matches].flatMap(([{ line, id, time = Infinity }, { transfer, by }]) => {
-      const isDistant = Math.abs(time - transfer.time) >= REFERENCE_DAYS * DAY_MICROS;
-      return by === 'earlier' ? [] : { line, id: id + transfer.labelSuffix, transfer: transfer.id, isDistant };
-    });
+    const newMatches = groupByKeys([...matches.keys()], (line) =>
+      matches.get(line)!.transfers.filter(({ reconciledWith }) => reconciledWith === undefined),
+    );
+    const labelWrites = [...newMatches].map(([transfer, lines]) => ({
+      line: lines[0]!.line,
+      id: (lines.length > 1 ? encodeInstalments(lines) : lines[0]!.id) + transfer.labelSuffix,
+      transfer: transfer.id,
+      isDistant: lines.some(({ time = Infinity }) => Math.abs(time - transfer.time) >= REFERENCE_DAYS * DAY_MICROS),
+    }));
     this.writes = [
       ...labelWrites,
       ...linesToBook.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),
@@ -135,20 +115,31 @@ export class Reconciler {
   private *allParts(): Generator<ListPart, undefined> {
     const { matches, onlyAtBank, onlyInLedger, doubts } = this.comparison;
     const amountOf = ({ amount }: { readonly amount: bigint }): string => formatMinor(amount, this.account.scale);
-    const rowOf = (line: BankLine): Omit<Lists['only_at_bank'][number], 'doubt'> => ({
+    const rowOf = (line: BankLine): Omit<Lists['only_at_bank'][number], 'doubt' | 'candidates'> => ({
       line: line.line,
       date: line.time === undefined ? null : dateText(line.time),
       amount: amountOf(line),
       text: line.text.trim(),
     });
-    for (const part of partsOf([...matches].sort(([a], [b]) => a.line - b.line))) {
+    const pairs = [...matches]
+      .sort(([a], [b]) => a.line - b.line)
+      .flatMap(([line, { transfers, by }]) => transfers.map((transfer) => ({ line, transfer, by })));
+    for (const part of partsOf(pairs)) {
       yield {
         list: 'matched',
-        rows: part.map(([line, { transfer, by }]) => ({ ...rowOf(line), transfer: transfer.id, by })),
+        rows: part.map(({ line, transfer, by }) => ({
+          ...rowOf(line),
+          amount: amountOf(matches.get(line)!.transfers.length > 1 ? transfer : line),
+          transfer: transfer.id,
+          by,
+        })),
       };
     }
     for (const part of partsOf(onlyAtBank)) {
-      yield { list: 'only_at_bank', rows: part.map((line) => ({ ...rowOf(line), doubt: doubts.get(line) ?? null })) };
+      yield {
+        list: 'only_at_bank',
+        rows: part.map((line) => ({ ...rowOf(line), ...(doubts.get(line) ?? { doubt: null, candidates: [] }) })),
+      };
     }
     for (const part of partsOf(onlyInLedger)) {
       yield {

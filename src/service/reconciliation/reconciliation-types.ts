@@ -1,7 +1,8 @@
 /**
  * The request and the result of a reconciliation. Amounts of the result are positive for money that the bank received.
  */
-import { type Doubt, type MatchedBy } from './matching';
+import { type Doubt } from './doubts';
+import { type MatchedBy } from './matching';
 
 /** The side of the account (debit or credit) on which incoming money is booked. */
 export type MoneyIn = 'debit' | 'credit';
@@ -52,7 +53,7 @@ interface LineRow {
 
 export interface Lists {
   readonly matched: (LineRow & { readonly transfer: string; readonly by: MatchedBy })[];
-  readonly only_at_bank: (LineRow & { readonly doubt: Doubt | null })[];
+  readonly only_at_bank: (LineRow & { readonly doubt: Doubt | null; readonly candidates: readonly string[] })[];
   readonly only_in_ledger: { readonly transfer: string; readonly date: string; readonly amount: string }[];
   readonly refused: { readonly line: number; readonly result: string; readonly message: string }[];
 }

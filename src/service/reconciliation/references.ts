@@ -8,11 +8,77 @@ export function normaliseReference(reference: string): string {
     .replaceAll(/[^\p{L}\p{N}]+/gu, '');
 }
 
-/**
- * Returns the possible references in a text: the whole text, its cells, and its words. A colon or a plus sign may
- * belong to a reference, or may just separate the reference from the text before it.
- */
-export function extractReferences(text: string): string[] {
-  const parts = [/[\t,;"]+/, /[\s,;/#=()"]+/, /[\s,;/#=()":+]+/].flatMap((separator) => text.split(separator));
-  return [...new Set([text, ...parts])].map(normaliseReference).filter(Boolean);
+/** Maximum number of words in a reference, unless the reference is a whole cell. */
+const MAX_WORDS = 12;
+/** A run of words is extended only if this many of its first characters begin a known reference. */
+const HEAD_LENGTH = 4;
+/** A shorter reference that is joined to other text, such as the 7 of `A-7`, is a coincidence. */
+const MIN_EMBEDDED_LENGTH = 5;
+const CELL_SEPARATOR = /[\t,;"]+/;
+const WORD_SEPARATOR = /[\s/#=():+]/;
+/** German banks write these keywords directly after the value of the previous field. */
+const SEPA_KEYWORD = /(?:eref|kref|mref|cred|debt|svwz|abwa|abwe|iban|bic)\+/g;
+const DATE_OR_AMOUNT_CELL =
+  /(?<=^|[\t,;"])(?:\d{1,4}[-/.]\d\d?[-/.]\d{2,4}(?:[ T][\d:.+Z-]+)?|[+-]?\d+\.\d\d)(?=$|[\t,;"\r\n])/g;
+
+/** Removes the cells of a row whose digits would otherwise be taken for a numeric id. */
+export function withoutDatesAndAmounts(row: string): string {
+  return row.replace(DATE_OR_AMOUNT_CELL, '');
+}
+
+/** Finds known references in a bank's text, even if the bank has divided them by spaces, slashes or line breaks. */
+export class ReferenceScanner {
+  private readonly known: ReadonlySet<string>;
+  private readonly heads = new Set<string>();
+
+  /** @param references normalized references */
+  constructor(references: Iterable<string>) {
+    this.known = new Set(references);
+    for (const reference of this.known) this.heads.add(reference.slice(0, HEAD_LENGTH));
+  }
+
+  /** Returns the known references that the texts contain. */
+  scan(texts: readonly string[]): string[] {
+    const cells = new Set(texts.flatMap((text) => text.split(CELL_SEPARATOR)));
+    const whole = [...texts, ...cells].map(normaliseReference).filter((text) => this.known.has(text));
+    return [...new Set([...whole, ...[...cells].flatMap((cell) => this.scanCell(cell))])];
+  }
+
+  private scanCell(cell: string): string[] {
+    // Words have odd indexes, and the gaps between them have even indexes.
+    const parts = ` ${cell.normalize('NFKC').toLowerCase().replace(SEPA_KEYWORD, ' $&')} `.split(/([\p{L}\p{N}]+)/u);
+    const found: string[] = [];
+    let foundUntil = 0;
+    for (let first = 1; first < parts.length; first += 2) {
+      let [run, isWordOpen] = ['', false];
+      for (let last = first; last < Math.min(parts.length, first + 2 * MAX_WORDS); last += 2) {
+        run += parts[last]!;
+        if (run.length >= HEAD_LENGTH && !this.heads.has(run.slice(0, HEAD_LENGTH))) break;
+        if (last > foundUntil && this.known.has(run) && isDelimited(run, parts, first, last)) {
+          // `INV/7/2` does not name `INV/7` as well, but `INV/7 2` may name either.
+          if (isWordOpen) found.pop();
+          found.push(run);
+          [foundUntil, isWordOpen] = [last, true];
+        }
+        isWordOpen &&= !/\s/.test(parts[last + 1]!);
+      }
+    }
+    return found;
+  }
+}
+
+function isDelimited(run: string, parts: readonly string[], first: number, last: number): boolean {
+  const isEdge = (gap: string, neighbour = ''): boolean =>
+    WORD_SEPARATOR.test(gap) || (run.length >= MIN_EMBEDDED_LENGTH && !/\d/.test(neighbour));
+  return isEdge(parts[first - 1]!, parts[first - 2]) && isEdge(parts[last + 1]!, parts[last + 2]);
+}
+
+/** Whether a text has another number of a reference's series, such as `INV-1002` for `inv1001`. */
+export function namesOtherNumber(text: string, reference: string): boolean {
+  const [, series, number] = /^(\p{L}{2,})(\d{3,})$/u.exec(reference) ?? [];
+  if (number === undefined) return false;
+  const numbers = [...text.matchAll(/(?<!\p{L})(\p{L}+)[-/#. ]{0,2}(\d[\d/-]*)/gu)]
+    .filter(([, letters]) => normaliseReference(letters!) === series)
+    .map(([, , digits]) => normaliseReference(digits!));
+  return !numbers.includes(number) && numbers.some(({ length }) => length === number.length);
 }

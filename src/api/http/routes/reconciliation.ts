@@ -4,6 +4,7 @@ import { MAX_UPLOAD_BYTES } from '../../../proto/field-limits';
 import { READ_ACCOUNTS, RECONCILE } from '../../../security/permissions/call-permissions';
 import { exportJournal } from '../../../service/journal/export-journal';
 import { JOURNAL_FORMATS } from '../../../service/journal/journal-format';
+import { DOUBTS } from '../../../service/reconciliation/doubts';
 import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
 import { parseTime } from '../history-query';
 import { CONSISTENCY_PARAMETERS, consistencyOf, enumParameter, optionalText, wholeNumber } from '../query';
@@ -35,9 +36,15 @@ export const ReconciliationSchema = namedSchema(
         unexplained: Decimal.nullable().describe('The part of the difference that is from before the statement.'),
       }),
       applied: z.object({ labelled: Integer, booked: Integer }).nullable(),
-      matched: z.array(z.object({ ...LINE_FIELDS, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) })),
+      matched: z
+        .array(z.object({ ...LINE_FIELDS, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) }))
+        .describe("A line that matches several transfers has one row for each, with that transfer's amount."),
       only_at_bank: z.array(
-        z.object({ ...LINE_FIELDS, doubt: z.enum(['several_candidates', 'amount_differs']).nullable() }),
+        z.object({
+          ...LINE_FIELDS,
+          doubt: z.enum(DOUBTS).nullable(),
+          candidates: z.array(Text).describe('The ids of up to 10 transfers or holds that could explain the line.'),
+        }),
       ),
       only_in_ledger: z.array(z.object({ transfer: Text, date: Text, amount: Decimal })),
       refused: z

@@ -1,4 +1,5 @@
 /** Types shared by the CAMT.053, MT940 and OFX readers. */
+import { type StatedPeriods } from './stated-periods';
 
 /** A payment or a balance. */
 export interface BankRow {
@@ -34,6 +35,8 @@ export interface BankOptions {
   readonly checksSums: boolean;
   /** Whether the user has specified how to determine the direction of payments. */
   readonly isDirectionDecided: boolean;
+  /** Receives the period of each statement. */
+  readonly periods: StatedPeriods;
 }
 
 /** Thrown when a bank file does not conform to its format. */

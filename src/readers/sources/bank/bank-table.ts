@@ -11,6 +11,7 @@ import { type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 import { camtRows } from './camt';
 import { mt940Rows } from './mt940';
 import { ofxRows } from './ofx';
+import { type StatedPeriods } from './stated-periods';
 
 const READERS = { 'CAMT.053': camtRows, MT940: mt940Rows, OFX: ofxRows } as const;
 export type BankFormat = keyof typeof READERS;
@@ -70,6 +71,12 @@ export async function writeBankTable(
     }
   }
   await pipeline(records, createWriteStream(path), { signal: options.signal });
+}
+
+/** Returns the stated days of the account that a row of the converted table belongs to. */
+export function statedDaysOf(row: string, periods: StatedPeriods): { first: number; last: number } | undefined {
+  const fromAccountOn = row.split(',').slice(2).join(',');
+  return [...periods.byAccount].find(([account]) => fromAccountOn.startsWith(`${cellOf(account)},`))?.[1];
 }
 
 function recordOf(row: BankRow): Buffer {

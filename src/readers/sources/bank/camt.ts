@@ -4,6 +4,7 @@ import { type Decimal } from 'decimal.js';
 import { ExactDecimal, formatDecimal, ZERO } from '../../statement/exact';
 import { visitXml, type XmlVisitor } from '../workbook/xml';
 import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
+import { dayAfter, dayOf, lastDayOf } from './stated-periods';
 
 const MAX_DEPTH = 64;
 /**
@@ -11,7 +12,28 @@ const MAX_DEPTH = 64;
  */
 const MAX_PATHS = 5000;
 const MAX_BALANCES = 1000;
-const CHILD_ELEMENTS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
+const CHILD_ELEMENTS = new Set(['FrToDt', 'Acct', 'Bal', 'TxsSummry', 'Ntry']);
+/** The elements of an entry that may name a payment or a batch. The batch is first, because long text is cut off. */
+const REFERENCE_PATHS = [
+  'NtryDtls/Btch/PmtInfId',
+  'NtryDtls/Btch/MsgId',
+  'NtryRef',
+  ...[
+    'Refs/EndToEndId',
+    'RmtInf/Strd/CdtrRefInf/Ref',
+    'RmtInf/Strd/RfrdDocInf/Nb',
+    'Refs/PmtInfId',
+    'Refs/MsgId',
+    'Refs/InstrId',
+    'Refs/TxId',
+    'Refs/UETR',
+    'Refs/ChqNb',
+    'Refs/Prtry/Ref',
+    'RmtInf/Strd/AddtlRmtInf',
+    'AddtlTxInf',
+  ].map((path) => `NtryDtls/TxDtls/${path}`),
+  'AddtlNtryInf',
+];
 const UNSUPPORTED_MESSAGE_TYPES: Readonly<Record<string, string>> = {
   BkToCstmrAcctRptV01: 'a CAMT.052 interim report',
   BkToCstmrAcctRpt: 'a CAMT.052 interim report',
@@ -122,6 +144,7 @@ class Statement {
   private account = '';
   private currency: string | undefined;
   private readonly balances: StatementChild[] = [];
+  private period: StatementChild | undefined;
   private summary: StatementChild | undefined;
   private readonly credits: Tally = { count: 0, sum: ZERO };
   private readonly debits: Tally = { count: 0, sum: ZERO };
@@ -136,6 +159,7 @@ class Statement {
   add(child: StatementChild): void {
     if (child.name === 'Ntry') this.entry(child);
     else if (child.name === 'TxsSummry') this.summary = child;
+    else if (child.name === 'FrToDt') this.period = child;
     else if (child.name === 'Acct') {
       this.account = child.get('Id/IBAN', 'Id/Othr/Id', 'Id/PrtryAcct/Id', 'Id/BBAN') ?? '';
       this.currency = child.get('Ccy');
@@ -146,10 +170,18 @@ class Statement {
 
   end(): void {
     this.open();
+    this.notePeriod();
     // A statement that is split into pages has interim balances between the pages.
     const interimBalances = this.balancesOfType('ITBD').slice(this.balancesOfType('OPBD', 'PRCD').length > 0 ? 0 : 1);
     this.balance('closing', this.balancesOfType('CLBD').at(-1) ?? interimBalances.at(-1));
     if (this.summary && this.options.checksSums && !this.hasMemos) this.checkSummary(this.summary);
+  }
+
+  private notePeriod(): void {
+    const dateOf = (...types: string[]): string | undefined =>
+      this.balancesOfType(...types)[0]?.get('Dt/Dt', 'Dt/DtTm');
+    const first = dayOf(this.period?.get('FrDtTm')) ?? dayAfter(dateOf('PRCD', 'OPBD'));
+    this.options.periods.add(this.account, first, lastDayOf(this.period?.get('ToDtTm')) ?? dayOf(dateOf('CLBD')));
   }
 
   private open(): void {
@@ -200,9 +232,7 @@ class Statement {
       // A date without a time may have a zone offset. Remove the offset, because it is meaningless without a time.
       date: (date ?? '').replace(/^(\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d)$/, '$1'),
       reference: entry.get('AcctSvcrRef')?.replace(/^(?:NOTPROVIDED|NONREF)$/, ''),
-      payerReferences: [detailOf('Refs/EndToEndId'), detailOf('RmtInf/Strd/CdtrRefInf/Ref'), entry.get('NtryRef')].join(
-        ' ',
-      ),
+      payerReferences: REFERENCE_PATHS.flatMap((path) => entry.get(path) ?? []).join(';'),
       name: detailOf(`${partyPath}/Nm`, `${partyPath}/Pty/Nm`),
       counterAccount: detailOf(`${partyPath}Acct/Id/IBAN`, `${partyPath}Acct/Id/Othr/Id`),
       text: detailOf('RmtInf/Ustrd', 'RmtInf/Strd/CdtrRefInf/Ref', 'AddtlTxInf') ?? entry.get('AddtlNtryInf'),

@@ -1,7 +1,8 @@
 /** Reads SWIFT MT940 customer statements, with the envelopes and deviations that banks add. */
 import { type Readable } from 'node:stream';
 import { RecordSplitter, splitRecords } from '../../input-records';
-import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
+import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
+import { dayAfter, dayOf, type StatedPeriods } from './stated-periods';
 
 const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
 /**
@@ -10,7 +11,7 @@ const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|
  */
 const TIME_LIKE_TAG = /^(?:13|2[0158])$/;
 /** Matches a balance: credit/debit mark, date, currency and amount. */
-const BALANCE_PATTERN = /^([CD])\d{6}([A-Z]{3})?(\d+(?:,\d*)?)$/;
+const BALANCE_PATTERN = /^([CD])(\d\d)(\d\d)(\d\d)([A-Z]{3})?(\d+(?:,\d*)?)$/;
 /**
  * Matches an entry: value date, booking date, credit/debit mark, a letter of the currency, amount, transaction type and
  * references.
@@ -23,8 +24,8 @@ interface Field {
   text: string;
 }
 
-export async function* mt940Rows(input: Readable): AsyncGenerator<BankRow[]> {
-  const reader = new Mt940Reader();
+export async function* mt940Rows(input: Readable, { periods }: BankOptions): AsyncGenerator<BankRow[]> {
+  const reader = new Mt940Reader(periods);
   for await (const lines of splitRecords(input, new RecordSplitter(false))) {
     for (const { line, bytes } of lines) reader.line(bytes.toString('utf8'), line);
     yield reader.rows.splice(0);
@@ -41,6 +42,8 @@ class Mt940Reader {
   private openingBalanceRow: BankRow | undefined;
   private entry: { readonly field: Field; details: string } | undefined;
   private hasStatement = false;
+
+  constructor(private readonly periods: StatedPeriods) {}
 
   line(rawText: string, line: number): void {
     // Messages may be framed by control characters, or by the blocks of the SWIFT network.
@@ -88,7 +91,8 @@ class Mt940Reader {
 
   private balance({ line, text }: Field, type: 'opening' | 'closing'): BankRow {
     const rawText = firstLine(text).replace(/-\}?.*$/, '');
-    const [, mark, currency = this.openingBalanceRow?.currency, amount] = BALANCE_PATTERN.exec(rawText) ?? [];
+    const [, mark, year = '', month = '', day = '', currency = this.openingBalanceRow?.currency, amount] =
+      BALANCE_PATTERN.exec(rawText) ?? [];
     if (amount === undefined || currency === undefined) {
       throw new BankFileError(line, `${JSON.stringify(rawText)} is not a balance such as C250131EUR1234,56`);
     }
@@ -98,12 +102,19 @@ class Mt940Reader {
         `the closing balance is in ${currency}, the opening in ${this.openingBalanceRow.currency}`,
       );
     }
+    const date = dateOf(fullYear(year), month, day);
+    if (type === 'opening') this.periods.add(this.account, dayAfter(date));
+    else this.periods.add(this.account, undefined, dayOf(date));
     return { line, type, account: this.account, currency, amount: decimalOf(amount, mark === 'D') };
   }
 }
 
 function unclosedStatementError({ line }: BankRow): BankFileError {
   return new BankFileError(line, 'the statement that opens here has no closing balance (:62F:), so it is not complete');
+}
+
+function fullYear(year: string): number {
+  return Number(year) + (Number(year) < 70 ? 2000 : 1900);
 }
 
 function firstLine(text: string): string {
@@ -125,7 +136,7 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
   }
   // The booking date has no year. Around New Year, the booking date and the value date may be in different years.
   const yearShift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
-  const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + yearShift;
+  const bookingYear = fullYear(year) + yearShift;
   const date = dateOf(bookingYear, bookingMonth, bookingDay);
   const parts = parseDetails(details);
   // RC is the reversal of a credit, so money leaves the account.
@@ -141,7 +152,8 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
     code,
     ...parts,
     text: parts.text || fallback,
-    payerReferences: fallback,
+    // The text joins the subfields without a space, which hides a reference that fills one of them.
+    payerReferences: `${fallback};${details.includes('?') ? details.replace(/\?\d\d/g, ' ') : ''}`,
   };
 }
 

@@ -1,7 +1,10 @@
 /** Reads the statements of bank accounts and credit cards in OFX 1 and 2, and in QFX. */
 import { type Readable } from 'node:stream';
+import { labelOf } from '../../statement/summary-labels';
 import { BankFileError, type BankOptions, type BankRow } from './bank-row';
+import { OfxBalances, type OfxStatement } from './ofx-balances';
 import { type OfxTag, ofxTags } from './ofx-tags';
+import { dayOf, lastDayOf } from './stated-periods';
 
 const STATEMENT_TAGS = new Set(['STMTRS', 'CCSTMTRS', 'INVSTMTRS']);
 const AGGREGATE_TAGS = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
@@ -10,6 +13,11 @@ const AGGREGATE_TAGS = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
  * omit the sign for these types.
  */
 const OUTGOING_TYPES = new Set(['ATM', 'POS', 'FEE', 'SRVCHG', 'CHECK', 'CASH', 'DIRECTDEBIT']);
+/** These types are outgoing too, except on a card or a credit line. */
+const PAYMENT_TYPES = new Set(['PAYMENT', 'REPEATPMT']);
+const REFERENCE_TAGS = ['CHECKNUM', 'REFNUM', 'SRVRTID', 'EXTDNAME'];
+/** Labels of balances that, unlike "Final balance" or "Opening balance", do not also describe payments. */
+const CERTAIN_BALANCE = /daily|end of day|closing|ending|previous|forward|do dia|anterior|tagessaldo|kontostand/i;
 const TIME_PATTERN =
   /^(\d{4})(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?(?:[.:]\d+)?)? *(?:\[([+-]?)(\d{1,2})(?:[.:](\d\d?))?(?::[^\]]*)?\])?$/;
 const MAX_VALUES = 200;
@@ -26,15 +34,15 @@ export async function* ofxRows(input: Readable, options: BankOptions): AsyncGene
     for (const tag of tags) reader.tag(tag);
     yield reader.rows.splice(0);
   }
-  reader.end();
+  yield reader.end();
 }
 
 class OfxReader {
   readonly rows: BankRow[] = [];
-  private statement: { account: string; currency: string } | undefined;
+  private statement: OfxStatement | undefined;
+  private readonly balances = new OfxBalances();
   private openAggregate: Aggregate | undefined;
   private lastTag: OfxTag | undefined;
-  private hasStatement = false;
   private hasMinus = false;
   private signError: BankFileError | undefined;
 
@@ -51,20 +59,26 @@ class OfxReader {
       if (!openAggregate.values.has(name) && openAggregate.values.size < MAX_VALUES)
         openAggregate.values.set(name, value);
     } else if (STATEMENT_TAGS.has(name)) {
-      this.statement = { account: '', currency: '' };
-      this.hasStatement = true;
+      this.statement = this.balances.open(line, name === 'CCSTMTRS');
     } else if (name === 'INVTRAN') {
       throw new BankFileError(line, 'the statement has trades or income of securities, which the import does not read');
     } else if (statement && name === 'CURDEF') statement.currency = value;
     else if (statement && name === 'ACCTID') statement.account ||= value;
+    else if (statement && name === 'ACCTTYPE') statement.isCredit ||= value.toUpperCase() === 'CREDITLINE';
+    else if (statement && name === 'DTSTART') statement.firstDay = dayOf(value);
+    else if (statement && name === 'DTEND') statement.lastDay = lastDayOf(value);
   }
 
-  end(): void {
+  /** Returns the closing balances. */
+  end(): BankRow[] {
     const { line = 1, name } = this.lastTag ?? {};
     if (name !== '/OFX' || this.openAggregate)
       throw new BankFileError(line, 'the file ends before </OFX>, so it is not complete');
-    if (!this.hasStatement) throw new BankFileError(line, 'the file has no statement of an account');
+    if (!this.statement) throw new BankFileError(line, 'the file has no statement of an account');
     if (this.signError && !this.hasMinus) throw this.signError;
+    for (const { account, firstDay, lastDay } of this.balances.statements)
+      this.options.periods.add(account, firstDay, lastDay);
+    return this.balances.closingRows();
   }
 
   private closeAggregate({ name, line, values }: Aggregate): void {
@@ -76,10 +90,15 @@ class OfxReader {
     if (!this.statement) throw new BankFileError(line, `${name} is outside of a statement of a bank account or a card`);
     if (name === 'STMTTRN') return this.payment(line, values, this.statement);
     const balance = values.get('BALAMT');
-    if (balance) this.rows.push({ ...this.statement, line, type: 'closing', amount: decimalOf(balance, line) });
+    if (!balance) return;
+    const { account, currency } = this.statement;
+    const amount = decimalOf(balance, line);
+    // If a column decides the direction, the signs are not known here, so the balance cannot be moved to another date.
+    if (this.options.isDirectionDecided) this.rows.push({ account, currency, line, type: 'closing', amount });
+    else this.statement.balance = { line, amount, day: dayOf(values.get('DTASOF')) };
   }
 
-  private payment(line: number, values: Aggregate['values'], statement: { account: string; currency: string }): void {
+  private payment(line: number, values: Aggregate['values'], statement: OfxStatement): void {
     if (values.get('CORRECTFITID')) {
       throw new BankFileError(line, 'the entry corrects an earlier one (CORRECTFITID); reverse that one by hand');
     }
@@ -91,32 +110,58 @@ class OfxReader {
     }
     const amount = decimalOf(values.get('TRNAMT') ?? '', line);
     const code = values.get('TRNTYPE')?.toUpperCase() ?? '';
-    this.checkSign(line, code, amount);
+    const isBalance = isBalanceEntry(values);
+    if (!isBalance) this.checkSign(line, code, amount, statement);
+    const date = dateOf(values.get('DTPOSTED') ?? '', line);
+    const isMemo = isBalance || code === 'HOLD';
+    const day = dayOf(date);
+    if (!isMemo && day !== undefined) this.balances.addEntry(statement, line, day, amount);
     this.rows.push({
-      ...statement,
+      account: statement.account,
+      currency: statement.currency,
       line,
       type: 'payment',
       amount,
-      date: dateOf(values.get('DTPOSTED') ?? '', line),
+      date,
       reference: values.get('FITID'),
+      payerReferences: REFERENCE_TAGS.flatMap((tag) => withAndWithoutZeros(values.get(tag))).join(';'),
       name: values.get('NAME'),
       counterAccount: values.get('ACCTID'),
       text: values.get('MEMO'),
       code,
-      isMemo: code === 'HOLD',
+      isMemo,
     });
   }
 
-  private checkSign(line: number, code: string, amount: string): void {
+  private checkSign(line: number, code: string, amount: string, { isCredit }: OfxStatement): void {
     if (this.options.isDirectionDecided || !/[1-9]/.test(amount)) return;
     const isNegative = amount.startsWith('-');
     this.hasMinus ||= isNegative;
     const isContradicted = code === (isNegative ? 'CREDIT' : 'DEBIT');
-    if (!isContradicted && (this.signError || this.hasMinus || !OUTGOING_TYPES.has(code))) return;
+    const isOutgoing = OUTGOING_TYPES.has(code) || (PAYMENT_TYPES.has(code) && !isCredit);
+    if (!isContradicted && (this.signError || this.hasMinus || !isOutgoing)) return;
     const advice = 'add --map direction=Type if the type decides, or --set direction= if the signs are right';
     this.signError = new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
     if (isContradicted) throw this.signError;
   }
+}
+
+/** Whether an entry only states a balance. Some banks list one for each day, usually without an id. */
+function isBalanceEntry(values: Aggregate['values']): boolean {
+  const texts = ['NAME', 'MEMO'].flatMap((tag) => values.get(tag) || []);
+  const hasId = /[^0]/.test(values.get('FITID') ?? '');
+  const isBalance = (text: string): boolean => {
+    const label = labelOf(text.replace(/^S A L D O$/i, 'saldo'));
+    // Total and New Balance are also shops.
+    if (!label?.isWholeCell || label.kind.startsWith('total') || /^new balance/i.test(text)) return false;
+    return !hasId || CERTAIN_BALANCE.test(text);
+  };
+  return texts.length > 0 && texts.every(isBalance);
+}
+
+/** Banks pad the numbers of cheques with zeros. */
+function withAndWithoutZeros(number = ''): string[] {
+  return [...new Set([number, number.replace(/^0+/, '')])].filter(Boolean);
 }
 
 /** Parses an amount. OFX has no thousands separators, and allows a decimal comma. */

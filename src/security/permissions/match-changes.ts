@@ -1,0 +1,57 @@
+/**
+ * Finds the accounts whose reconciliation a write changes through its labels. To reconcile an account, a caller must be
+ * allowed to read it, so the permission to pay into it is not enough for such a write.
+ */
+import { type AccountRef, type Command } from '../../ledger/commands/commands';
+import { type TransferId } from '../../ledger/commands/identifiers';
+import { type LabelChange } from '../../ledger/labels/labels';
+import { type LedgerReader } from '../../ledger/reader';
+import { NO_PARTS } from '../../ledger/transfer-parts';
+import { DISTANT_LABEL, LABEL_PREFIX, reconciledLabel } from './reconciled-label';
+
+export interface MatchChange {
+  readonly account: AccountRef;
+  /** The code of the ledger, or an empty string if the command names none. */
+  readonly ledger: string;
+}
+
+const NO_CHANGES: readonly MatchChange[] = [];
+
+/** Returns undefined if the command has labels of a reconciliation, but refers to a transfer that the reader lacks. */
+export function matchChangesOf(command: Command, reader: LedgerReader): readonly MatchChange[] | undefined {
+  const labels = labelsOf(command);
+  if (!labels || !Object.keys(labels).some((key) => key.startsWith(LABEL_PREFIX))) return NO_CHANGES;
+  // Without this label, a later run would not find the match of either account.
+  const hidesMatches = Object.hasOwn(labels, DISTANT_LABEL.key) && labels[DISTANT_LABEL.key] !== DISTANT_LABEL.value;
+  const isChanged = (account: AccountRef): boolean => {
+    const name = 'name' in account ? account.name : reader.accountByHandle(account.handle)?.name;
+    return hidesMatches || name === undefined || Object.hasOwn(labels, reconciledLabel(name));
+  };
+  const request = command.kind === 'split' ? command.request : command;
+  const ledger = request && 'ledger' in request ? request.ledger : '';
+  return accountsOf(command, reader)
+    ?.filter(isChanged)
+    .map((account) => ({ account, ledger }));
+}
+
+function labelsOf(command: Command): LabelChange | undefined {
+  if (command.kind === 'transfer' || command.kind === 'refer') return command.labels;
+  if (command.kind === 'split') return command.request?.labels;
+  return command.kind === 'label_transfer' ? command.change : undefined;
+}
+
+function accountsOf(command: Command, reader: LedgerReader): AccountRef[] | undefined {
+  const stored = (id: TransferId): AccountRef[] | undefined => {
+    const view = reader.transferById(id, NO_PARTS);
+    return view && [{ handle: view.debitHandle }, { handle: view.creditHandle }];
+  };
+  if (command.kind === 'transfer') return [command.debit, command.credit];
+  if (command.kind === 'label_transfer') return stored(command.id);
+  if (command.kind === 'refer')
+    return command.debit && command.credit ? [command.debit, command.credit] : stored(command.to);
+  if (command.kind !== 'split' || !command.request) return [];
+  const { order } = command.request;
+  return order.action === 'send'
+    ? [...order.sources, ...order.destinations].map(({ account }) => ({ name: account }))
+    : order.targets.flatMap(({ debit, credit }) => [{ name: debit }, { name: credit }]);
+}

@@ -1,0 +1,165 @@
+/** Finds the unmatched lines that the ledger may already contain. Such a line is listed for review and never booked. */
+import { groupsBySum, ItemsBySize, MAX_FULLY_COMBINED } from './combinations';
+import {
+  createAmountFinder,
+  DAY_MICROS,
+  groupByKeys,
+  type LedgerItem,
+  type Period,
+  type StatementLine,
+  sumOf,
+} from './items';
+import { type ReferenceRanks } from './reference-ranks';
+
+export const DOUBTS = ['several_candidates', 'amount_differs', 'possible_match', 'balances_agree'] as const;
+export type Doubt = (typeof DOUBTS)[number];
+
+export interface Review {
+  readonly doubt: Doubt;
+  /** The ids of up to MAX_CANDIDATES transfers or holds that could explain the line. */
+  readonly candidates: readonly string[];
+}
+
+export interface Evidence {
+  readonly ranks: ReferenceRanks;
+  readonly windowMicros: number;
+  readonly period: Period;
+  /** The bank's closing balance minus the ledger's, and the part of that from before the statement, if known. */
+  readonly balances: { readonly difference: bigint; readonly unexplained: bigint } | undefined;
+}
+
+const MAX_CANDIDATES = 10;
+/** Items that are this close in time are always tried as parts of one payment. */
+const GROUP_MICROS = 31 * DAY_MICROS;
+/** A bank may have deducted or added a fee of up to this share of a payment. */
+const FEE_PERCENT = 5n;
+
+/**
+ * Returns the lines that must not be booked.
+ * @param lines the lines without a match
+ * @param transfers the transfers and holds that no line of this statement matches
+ */
+export function findDoubts(
+  lines: readonly StatementLine[],
+  transfers: readonly LedgerItem[],
+  evidence: Evidence,
+): Map<StatementLine, Review> {
+  const doubts = new Map<StatementLine, Review>();
+  if (lines.length === 0) return doubts;
+  const note: Note = (line, doubt, candidates) => {
+    if (candidates.length === 0 || doubts.has(line)) return;
+    doubts.set(line, { doubt, candidates: [...new Set(candidates.slice(0, MAX_CANDIDATES).map(({ id }) => id))] });
+  };
+  const outstanding = possiblyOutstanding(transfers, evidence);
+  noteNamed(lines, transfers, evidence, note);
+  const findNear = createAmountFinder(outstanding, evidence.windowMicros, MAX_CANDIDATES);
+  const findAnywhere = createAmountFinder(outstanding, Infinity, MAX_CANDIDATES);
+  for (const line of lines) {
+    note(line, 'several_candidates', findNear(line));
+    note(line, 'possible_match', findAnywhere(line));
+  }
+  const width = Number.isFinite(evidence.period.end) ? Math.max(GROUP_MICROS, evidence.windowMicros) : Infinity;
+  for (const [some, nearby] of withNeighbours(lines, outstanding, width))
+    noteBatchesAndFees(some, nearby, evidence.windowMicros, note);
+  for (const [some, nearby] of withNeighbours(outstanding, lines, width)) noteInstalments(nearby, some, note);
+  const rest = lines.filter((line) => !doubts.has(line));
+  for (const line of alreadyInBalance(rest, evidence)) doubts.set(line, { doubt: 'balances_agree', candidates: [] });
+  return doubts;
+}
+
+/** Records a doubt if there are candidates, unless the line already has one. */
+type Note = (line: StatementLine, doubt: Doubt, candidates: readonly LedgerItem[]) => void;
+
+/**
+ * Whether a transfer may belong to a line of this statement. That includes a reconciled transfer of the period, because
+ * its line can have a different id in another export.
+ */
+function isAvailable({ reconciledWith, time }: LedgerItem, { start, end }: Period): boolean {
+  return reconciledWith === undefined || (time >= start && time < end);
+}
+
+/** If the balances agreed when the statement began, no earlier transfer is outstanding, unless another one offsets it. */
+function possiblyOutstanding(all: readonly LedgerItem[], { period, balances, windowMicros }: Evidence): LedgerItem[] {
+  const available = all.filter((transfer) => isAvailable(transfer, period));
+  if (balances?.unexplained !== 0n) return available;
+  const earlierAmounts = new Set(available.filter(({ time }) => time < period.start).map(({ amount }) => amount));
+  return available.filter(
+    ({ time, amount, isHold }) => isHold || time >= period.start - windowMicros || earlierAmounts.has(-amount),
+  );
+}
+
+function noteNamed(
+  lines: readonly StatementLine[],
+  transfers: readonly LedgerItem[],
+  { ranks, period }: Evidence,
+  note: Note,
+): void {
+  const stored = groupByKeys(transfers, ({ reconciledWith }) => [reconciledWith]);
+  const mentions = groupByKeys(lines, (line) => ranks.distinctiveOf(line));
+  const owners = groupByKeys(transfers, (one) => (isAvailable(one, period) ? ranks.distinctiveOf(one) : []));
+  const equals = groupByKeys(transfers, (one) => ranks.namesOf(one).map((name) => `${one.amount} ${name}`));
+  for (const line of lines) {
+    note(line, 'amount_differs', stored.get(line.id) ?? []);
+    const names = ranks.namesOf(line);
+    const equal = names.flatMap((name) => equals.get(`${line.amount} ${name}`)?.slice(0, MAX_CANDIDATES) ?? []);
+    note(line, equal.every(({ isHold }) => isHold) ? 'possible_match' : 'several_candidates', equal);
+    const named = ranks
+      .distinctiveOf(line)
+      .filter((one) => names.includes(one) || mentions.get(one)!.length === 1)
+      .flatMap((one) => owners.get(one)?.slice(0, MAX_CANDIDATES) ?? []);
+    note(line, named.some(({ amount }) => amount === line.amount) ? 'several_candidates' : 'amount_differs', named);
+  }
+}
+
+/** Divides `items` into intervals of time, and yields each with the `others` of that interval and the adjacent ones. */
+function* withNeighbours<A extends StatementLine | LedgerItem, B extends StatementLine | LedgerItem>(
+  items: readonly A[],
+  others: readonly B[],
+  width: number,
+): Generator<[A[], B[]]> {
+  const intervalOf = ({ time }: A | B): number[] => [Math.floor((time ?? 0) / width)];
+  const othersByInterval = groupByKeys(others, intervalOf);
+  for (const [interval, some] of groupByKeys(items, intervalOf))
+    yield [some, [-1, 0, 1].flatMap((step) => othersByInterval.get(interval + step) ?? [])];
+}
+
+function noteBatchesAndFees(
+  lines: readonly StatementLine[],
+  transfers: readonly LedgerItem[],
+  windowMicros: number,
+  note: Note,
+): void {
+  const groups = groupsBySum(transfers, ({ references }) => references);
+  const [incoming, outgoing] = [new ItemsBySize(transfers, 1n), new ItemsBySize(transfers, -1n)];
+  for (const line of lines) {
+    note(line, 'possible_match', groups.get(line.amount)?.[0] ?? []);
+    const bySize = line.amount > 0n ? incoming : outgoing;
+    const differsByFee = ({ amount, time }: LedgerItem): boolean =>
+      Math.abs(time - (line.time ?? time)) <= windowMicros &&
+      sizeOf(amount - line.amount) * 100n <= sizeOf(amount) * FEE_PERCENT;
+    note(line, 'amount_differs', bySize.around(line.amount, MAX_CANDIDATES).filter(differsByFee));
+    // Not every combination was tried, so a batch is ruled out only if the smaller transfers are too few to make it.
+    if (transfers.length > MAX_FULLY_COMBINED)
+      note(line, 'possible_match', bySize.possibleParts(line.amount, MAX_CANDIDATES));
+  }
+}
+
+function noteInstalments(lines: readonly StatementLine[], transfers: readonly LedgerItem[], note: Note): void {
+  const groups = groupsBySum(lines, ({ text }) => [`"${text.replace(/\d/g, '')}`]);
+  for (const [amount, equal] of groupByKeys(transfers, (transfer) => [transfer.amount]))
+    for (const line of groups.get(amount)?.flat() ?? []) note(line, 'possible_match', equal);
+}
+
+/** Returns the lines that the ledger's balance appears to include, although no transfer was found for them. */
+function alreadyInBalance(lines: readonly StatementLine[], { balances }: Evidence): readonly StatementLine[] {
+  if (!balances) return [];
+  const { difference, unexplained } = balances;
+  const sum = sumOf(lines);
+  if (difference === 0n) return sum === 0n ? [] : lines;
+  if (unexplained === 0n) return [];
+  return sum === -unexplained ? lines : lines.filter(({ amount }) => amount === -unexplained);
+}
+
+function sizeOf(amount: bigint): bigint {
+  return amount < 0n ? -amount : amount;
+}

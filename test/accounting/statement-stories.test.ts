@@ -1,0 +1,147 @@
+/** Runs statement files through the reconciliation's readers and matching, without a node. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Reconciler } from '../../src/service/reconciliation/reconciler';
+import { camt, mt940, ofx } from '../cli/ledger/import/bank-files';
+
+const folder = mkdtempSync(join(tmpdir(), 'ledger-stories-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const paid = (id: string, amount: number, day = '05-04', more = {}): any => ({
+  id,
+  creditAccount: amount > 0 ? 'bank' : 'other',
+  moved: `${Math.abs(amount)}.00`,
+  effectiveTime: Date.parse(`2025-${day}`) * 1000,
+  ...more,
+});
+const held = (status: string, more = {}) =>
+  paid('hold-1', 70, '05-04', { moved: '0.00', hold: { amount: '70.00', status, resolvedBy: 'post' }, ...more });
+const csv = (...rows: string[]) => ['Date,Description,Amount', ...rows.map((row) => `2025-05-14,${row}`)].join('\n');
+const statement = (text = 'Payment') => ({
+  opening: 0,
+  closing: 7000,
+  payments: [{ id: 'f', day: '2025-05-14', text, gross: 7000, fee: 0, isBooked: true, balance: 0 }],
+});
+
+async function reconcile(file: string, transfers: any[] = [], balance = 0n) {
+  const own = mkdtempSync(join(folder, 'run-'));
+  const [reconciler, path] = [new Reconciler(own), join(own, 'upload')];
+  writeFileSync(path, file);
+  const reading = { profile: '', options: '', format: '', sheet: '', deriveIds: '' };
+  await reconciler.read({ path, days: 3, account: { name: 'bank', ledger: 'USD', scale: 2 }, reading });
+  reconciler.addTransfers(transfers);
+  const { balances } = reconciler.compare({ days: 3, sides: ['credit'], balance });
+  reconciler.planWrites(true);
+  const writes = reconciler.takeWrites(100).map((write) => ('transfer' in write ? write.transfer : write.amount));
+  const lists: Record<string, any[]> = {};
+  for (let part; (part = reconciler.nextPart());) lists[part.list] = part.rows;
+  return { ...lists, balances, writes };
+}
+
+test.each([
+  ['slashes', 'INV/2025/17', csv('Payment INV/2025/17,70')],
+  ['spaces', 'RF18539007547034', csv('ref RF18 5390 0754 7034 thanks,70')],
+  ['a prefix', 'INV-17', csv('Ref.INV-17,70')],
+  ['a line break', 'INV-20251', mt940(statement('Paid IN\r\nV-20251 today'), true)],
+  ['SEPA keywords', 'INV-20251', mt940(statement('EREF+INV-20?21251SVWZ+Thanks'), false)],
+  ['its own subfield', 'INV-17', mt940(statement('Invoice?21INV-17?22Thanks'), false)],
+  ['InstrId', 'p-17', camt(statement(), 2).replace('<RmtInf>', '<Refs><InstrId>p-17</InstrId></Refs><RmtInf>')],
+  ['CHECKNUM', '1017', ofx(statement(), 1).replace('<NAME>', '<CHECKNUM>001017<NAME>')],
+])('a reference with %s is found', async (_, id, file) => {
+  const others = ['17', 'INV/2025', 'INV-1', '20250514', '7000'].map((other) => paid(other, 70));
+  expect((await reconcile(file, [...others, paid(id, 70)])).writes).toEqual([id]);
+});
+
+test.each(['hold-1', 'order-9'])('a line that names %s matches the post of that hold', async (name) => {
+  const transfers = [held('posted', { group: 'order-9' }), paid('post', 70, '05-25', { refersTo: 'hold-1' })];
+  expect((await reconcile(csv(`${name},70`), transfers)).writes).toEqual(['post']);
+});
+
+test.each([
+  ['their transaction', camt(statement(), 2).replace('<TxDtls>', '<Btch><PmtInfId>run</PmtInfId></Btch><TxDtls>')],
+  ['each of them', csv('INV-1 and INV-2,70')],
+])('a line matches several transfers if it names %s', async (_, file) => {
+  const run = [paid('INV-1', 30, '05-04', { group: 'run' }), paid('INV-2', 40, '05-04', { group: 'run' })];
+  expect(await reconcile(file, [...run, paid('other', 70, '05-14')])).toMatchObject({
+    writes: ['INV-1', 'INV-2'],
+    matched: [{ amount: '30.00' }, { amount: '40.00' }],
+  });
+});
+
+const web = { labels: { channel: 'web' } };
+test.each<[string, string[], any[], string[]]>([
+  ['an open hold', ['hold-1,70'], [held('pending'), paid('x', 70, '05-14')], ['hold-1']],
+  ['a hold that is posted much later', ['Payout,70'], [held('posted')], ['hold-1']],
+  ['a late payment', ['Cheque,70'], [paid('x', 70, '04-02')], ['x']],
+  ['a batch', ['Batch,70'], [paid('x', 30), paid('y', 40, '05-09'), paid('z', 11)], ['x', 'y']],
+  ['sales less a refund', ['Payout,70'], [paid('x', 90), paid('y', -20, '05-09')], ['x', 'y']],
+  ['instalments', ['First,30', 'Second,40'], [paid('x', 70)], ['x']],
+  ['some instalments', ['INV-1,30', 'INV-1,20'], [paid('INV-1', 70)], ['INV-1']],
+  ['a payment less a fee', ['Payout,68'], [paid('x', 70, '05-13')], ['x']],
+  ['another invoice', ['INV-2,70'], [paid('INV-1', 70, '05-14'), paid('INV-2', 90)], ['INV-2']],
+  ['an unknown invoice', ['INV-102,70'], [paid('INV-101', 70, '05-14')], ['INV-101']],
+  ['a shared label', ['web,70'], [paid('x', 70, '04-02', web), paid('y', 5, '04-02', web)], ['x']],
+])('a line for %s is neither matched nor booked', async (_, rows, transfers, candidates) => {
+  expect(await reconcile(csv(...rows), transfers)).toMatchObject({
+    writes: [],
+    only_at_bank: rows.map(() => ({ candidates })),
+  });
+});
+
+test('a line that nothing explains is booked, unless the balance already includes it', async () => {
+  const file = camt(statement(), 2);
+  expect((await reconcile(file, [held('voided'), paid('x', 30, '05-14')], 3000n)).writes).toEqual([7000n]);
+  expect((await reconcile(file, [paid('settled', 70, '04-14')])).writes).toEqual([7000n]);
+  const agreed = { writes: [], only_at_bank: [{ doubt: 'balances_agree' }] };
+  expect(await reconcile(file, [], 7000n)).toMatchObject(agreed);
+  expect(await reconcile(file, [paid('x', 30, '05-14')], 10_000n)).toMatchObject(agreed);
+});
+
+const MAY = '<FrToDt><FrDtTm>2025-05-01T00:00:00+02:00</FrDtTm><ToDtTm>2025-05-31T23:59:59+02:00</ToDtTm></FrToDt>';
+test.each([
+  ['CAMT.053', camt(statement(), 2).replace('<Acct>', `${MAY}<Acct>`)],
+  ['MT940', mt940(statement(), false).replace('250301', '250430').replace('250301', '250531')],
+  ['OFX', ofx(statement(), 1).replace('<STMTTRN>', '<DTSTART>20250501<DTEND>20250601<STMTTRN>')],
+])('%s covers the period that it states', async (_, file) => {
+  const transfers = ['04-30', '05-01', '05-31', '06-01'].map((day) => paid(day, 1, day));
+  expect(await reconcile(file, transfers)).toMatchObject({
+    only_in_ledger: [{ transfer: '05-01' }, { transfer: '05-31' }],
+  });
+});
+
+describe('OFX', () => {
+  const entry = (day: string, amount: number, name = 'Shop', id = day, type = 'OTHER') =>
+    `<STMTTRN><TRNTYPE>${type}<DTPOSTED>2025${day}<TRNAMT>${amount}<FITID>${id}<NAME>${name}</STMTTRN>\n`;
+  const month = (number: string, balance: number, asOf: string, entries = entry(`${number}10`, 10)) =>
+    `<STMTRS><CURDEF>USD<ACCTID>1<BANKTRANLIST><DTSTART>2025${number}01<DTEND>2025${number}30\n${entries}` +
+    `</BANKTRANLIST><LEDGERBAL><BALAMT>${balance}<DTASOF>2025${asOf}</LEDGERBAL></STMTRS>\n`;
+  const read = (...months: string[]) => reconcile(`<OFX>${months.join('')}</OFX>`);
+
+  test.each([
+    ['the end of each month', [month('04', 10, '0430'), month('05', 20, '0530')]],
+    ['the end of each month, newest first', [month('05', 20, '0530'), month('04', 10, '0430')]],
+    ['the day of the download', [month('04', 20, '0615'), month('05', 20, '0615')]],
+    ['a day after entries that are not listed', [month('04', 10, '0430'), month('05', 99, '0615')]],
+    ['a day before the last entry', [month('05', 10, '0505')]],
+  ])('balances as of %s give the closing balance', async (_, months) => {
+    expect((await read(...months)).balances.bank).toBe('20.00');
+  });
+
+  test('a missing entry and a repeated statement are refused', async () => {
+    await expect(read(month('04', 10, '0430'), month('05', 25, '0530'))).rejects.toThrow('does not add up');
+    await expect(read(month('04', 10, '0615'), month('04', 10, '0615'))).rejects.toThrow('does not add up');
+  });
+
+  test('balances among the entries are not payments', async () => {
+    const balances = entry('0501', 7, 'SALDO ANTERIOR') + entry('0502', 7, 'Saldo do dia', '');
+    const payments = entry('0503', -1, 'New Balance', '') + entry('0504', 2, 'Final balance');
+    expect((await read(month('05', 8, '0530', balances + payments))).writes).toEqual([-100n, 200n]);
+  });
+
+  test('a PAYMENT without a sign is refused, except on a card', async () => {
+    const unsigned = month('05', 10, '0530', entry('0510', 10, 'Bill', 'a', 'PAYMENT'));
+    await expect(read(unsigned)).rejects.toThrow('the type is PAYMENT');
+    expect((await read(unsigned.replaceAll('STMTRS', 'CCSTMTRS'))).writes).toEqual([1000n]);
+  });
+});
