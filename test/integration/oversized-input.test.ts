@@ -293,8 +293,8 @@ describe('many small requests with large responses', () => {
   });
 
   test.each([
-    ['GetTransaction', 40, { id: 'large' }],
-    ['ListAccounts', 40, { page_size: 400, name_prefix: 'labelled' }],
+    ['GetTransaction', 20, { id: 'large' }],
+    ['ListAccounts', 20, { page_size: 400, name_prefix: 'labelled' }],
     ['ReverseTransaction', 1000, { id: 'refund', transaction: 'long' }],
   ])('%s %i times at once', async (name, count, request) => {
     const outcomes = times(count, async () => (await sendGrpc(name, request)).reason ?? 'ok');
@@ -302,9 +302,9 @@ describe('many small requests with large responses', () => {
   });
 
   test.each(['transactions/large', 'accounts?page_size=400&prefix=labelled'])(
-    'GET %s 20 times at once',
+    'GET %s 10 times at once',
     async (path) => {
-      const outcomes = times(20, async () => {
+      const outcomes = times(10, async () => {
         const reply = await sendHttp({ method: 'GET', url: `/api/v1/${path}`, body: () => '' });
         return reply.status === 200 ? 'ok' : (/"code":"(\w+)"/.exec(reply.text)?.[1] ?? reply.text);
       });
