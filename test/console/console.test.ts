@@ -214,13 +214,6 @@ function repeatedActions(): void {
     await heading('5.00 EUR Partly refunded');
     expect(await posted('sellers:a:payable')).toBe('10.00');
   });
-
-  test('the totals of a transfer include the refunds of every page', async () => {
-    await client.transfer({ id: 'paged', debitAccount: 'bank:eur', creditAccount: 'sellers:a:payable', amount: '12' });
-    for (let i = 0; i < 12; i++) await client.transfer({ reverses: 'paged', amount: '1' });
-    await visit('transfers/paged');
-    await heading('12.00 EUR Refunded');
-  });
 }
 
 function administration(): void {
@@ -437,6 +430,15 @@ function everyPage(): void {
   });
 }
 
+function manyRefunds(): void {
+  test('the totals of a transfer include the refunds of every page', async () => {
+    await client.transfer({ id: 'paged', debitAccount: 'bank:eur', creditAccount: 'sellers:a:payable', amount: '12' });
+    for (let i = 0; i < 12; i++) await client.transfer({ reverses: 'paged', amount: '1' });
+    await visit('transfers/paged');
+    await heading('12.00 EUR Refunded');
+  });
+}
+
 function slowNode(): void {
   test('the console stays on a node that answers late, and leaves it only if that continues', async () => {
     const status = `${urlOf(0)}api/v1/cluster`;
@@ -520,6 +522,7 @@ else {
     beforeAll(startAll);
     afterAll(stopAll);
     const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation];
-    for (const define of [...work, lists, navigation, operations, everyPage, slowNode, failuresAndTenants]) define();
+    for (const define of [...work, lists, navigation, operations, everyPage, manyRefunds, slowNode, failuresAndTenants])
+      define();
   });
 }
