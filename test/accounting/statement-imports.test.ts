@@ -171,6 +171,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       ['bank:new', -1],
     ] as const) {
       await play(own, sign, [plain('01-04,Shop,-80'), -80], [plain('02-04,Shop,-5'), -85]);
+      await client.accounting.reconcile(own, plain('09-04,Fee,-2'), { apply: true, book: 'other' });
+      expect(await posted(own)).toBe(sign * -87);
     }
     await play('bank:new', -1, [MAY, /says debit/, '--money-in', 'credit']);
   });

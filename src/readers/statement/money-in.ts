@@ -1,4 +1,5 @@
 /** The rules for the side on which an account books money that comes in. Imports and reconciliation share them. */
+import { type AccountType } from '../../ledger/accounting/chart';
 import { type Labels } from '../../ledger/labels/labels';
 import { ExactDecimal } from './exact';
 import { contentId, contentKey } from './statement-ids';
@@ -15,6 +16,11 @@ export interface BookedPayment {
   readonly amount: string;
   readonly effectiveTime: number;
   readonly text: string;
+}
+
+/** A liability grows with credits: spending in the statement of a card, but deposits in that of a customer's wallet. */
+export function chartSide(type: AccountType | undefined, showsDebt: boolean): Side {
+  return type === 'asset' || (type === 'liability' && showsDebt) ? 'debit' : 'credit';
 }
 
 export function labelledSide(labels: Labels | undefined): Side | undefined {

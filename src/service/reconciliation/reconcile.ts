@@ -11,6 +11,7 @@ import { type PastBalanceQuery, type PastTransfer } from '../../ledger/history';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { labelledSide } from '../../readers/statement/money-in';
 import { type Access } from '../../security/access';
 import { accountObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
@@ -23,6 +24,7 @@ import { readAt, type ReadPosition } from '../ledger/reads';
 import { requireMoneyFlows } from '../ledger/require-rules';
 import { type TransferWrites } from '../ledger/transfer-writes';
 import { applyWrites } from './apply-writes';
+import { likelySides, type SideFacts } from './likely-sides';
 import { partsOf } from './list-parts';
 import { DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
 import { type Reconciler, type StatementRange } from './reconciler';
@@ -60,9 +62,8 @@ interface Services {
   readonly transfers: TransferWrites;
 }
 
-interface AccountToReconcile extends ReconciledAccount {
+interface AccountToReconcile extends ReconciledAccount, SideFacts {
   readonly handle: number;
-  readonly sides: readonly MoneyIn[];
 }
 
 /** One part of a streamed result. The summary comes first, followed by the lists. */
@@ -91,7 +92,7 @@ export async function* reconcile(
     const jobContext = { ...context, signal: job.signal };
     const compare = (sides: readonly MoneyIn[]): Promise<{ moneyIn: MoneyIn; balances: Balances }> =>
       compareWithLedger(ledger, job, { ...account, ...range, sides, days }, jobContext);
-    const { moneyIn, balances } = await compare(account.sides);
+    const { moneyIn, balances } = await compare(await likelySides(ledger, account, range.showsDebt, jobContext));
     const { refused = [], ...counts } = request.apply
       ? await applyWrites({ ledger, transfers }, job, { account, moneyIn, book }, jobContext)
       : { labelled: 0, booked: 0 };
@@ -117,19 +118,10 @@ function accountToReconcile(reader: LedgerReader, access: Access, request: Recon
     const mayWrite = access.grants.allowsAccount('debit', account) || access.grants.allowsAccount('credit', account);
     if (request.apply && !mayWrite) throw access.refusal('transfer', accountObject('debit', ledger.code, name));
   });
-  const sides = request.moneyIn ? [request.moneyIn] : likelySides(reader, ledger.code, name);
-  return { name, handle, ledger: ledger.code, scale: ledger.scale, sides };
-}
-
-/**
- * Returns the sides on which incoming money is probably booked, most likely first. Either side is possible: in ordinary
- * bookkeeping incoming money debits an asset account, but `ledger import` credits the statement's account.
- */
-function likelySides(reader: LedgerReader, ledger: string, name: string): MoneyIn[] {
-  const entries = reader.books(ledger).chart?.entries ?? [];
+  const side = request.moneyIn ?? labelledSide(account.labels);
+  const entries = reader.books(ledger.code).chart?.entries ?? [];
   const type = entries[new PatternList(entries.map(({ pattern }) => pattern)).indexOf(name)]?.type;
-  if (!type) return [];
-  return type === 'asset' ? ['debit', 'credit'] : ['credit', 'debit'];
+  return { name, handle, ledger: ledger.code, scale: ledger.scale, side, type };
 }
 
 function checkRequest({ file, reading, days, apply, book }: ReconcileRequest, account: AccountToReconcile): void {
@@ -156,7 +148,7 @@ async function compareWithLedger(
     end = END_OF_TIME,
     sides,
     days,
-  }: AccountToReconcile & StatementRange & { days: number },
+  }: AccountToReconcile & StatementRange & { days: number; sides: readonly MoneyIn[] },
   context: JobContext,
 ): Promise<{ moneyIn: MoneyIn; balances: Balances }> {
   for await (const page of transferPages(ledger, { account: name, fromTime, toTime }, LINEARIZABLE, context)) {

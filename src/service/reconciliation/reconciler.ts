@@ -48,7 +48,10 @@ export class Reconciler {
 
   constructor(private readonly folder: string) {}
 
-  async read({ days, ...upload }: Upload & { readonly days: number }): Promise<StatementRange> {
+  async read({
+    days,
+    ...upload
+  }: Upload & { readonly days: number }): Promise<StatementRange & { showsDebt: boolean }> {
     this.account = upload.account;
     this.transfers = new LedgerTransfers(this.account);
     this.statement = await readStatement(upload, this.folder);
@@ -56,7 +59,11 @@ export class Reconciler {
     const marginMicros = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
     const toTimeBound = (time: number): number | undefined =>
       time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
+    const { closing, lines } = this.statement;
+    const net = lines.reduce((sum, { amount }) => sum + amount, 0n);
     return {
+      // If the statement closes at zero, its opening balance decides.
+      showsDebt: (closing === 0n ? -net : (closing ?? net)) <= 0n,
       fromTime: toTimeBound(start - marginMicros),
       toTime: toTimeBound(end + marginMicros),
       end: toTimeBound(end),

@@ -4,7 +4,13 @@ import { type AccountType } from '../../../../ledger/accounting/chart';
 import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
 import { ExactDecimal } from '../../../../readers/statement/exact';
-import { isDerivedId, labelledSide, MONEY_IN_LABEL, type Side } from '../../../../readers/statement/money-in';
+import {
+  chartSide,
+  isDerivedId,
+  labelledSide,
+  MONEY_IN_LABEL,
+  type Side,
+} from '../../../../readers/statement/money-in';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { openingId } from '../../../../readers/statement/statement-ids';
 import { CommandRefusedError, UsageError } from '../../terminal';
@@ -47,7 +53,7 @@ export class AccountSides {
         first.ledger ??
         (await ifReadable(client.account(otherAccount(name, first))))?.account.ledger ??
         '';
-      side = given ?? chartSide(await this.typeOf(client, ledger, name), figures);
+      side = given ?? chartSide(await this.typeOf(client, ledger, name), showsDebt(figures));
       if (!given && side === 'debit' && hasTransfers(existing?.balance))
         side = await sideInUse(client, existing.balance, figures, first);
       if (given || side === 'debit') this.unrecorded.push({ name, side, ledger, exists: existing !== undefined });
@@ -124,10 +130,9 @@ function swapped(transfer: NamedTransfer): NamedTransfer {
   return { ...transfer, debitAccount: transfer.creditAccount ?? '', creditAccount: transfer.debitAccount ?? '' };
 }
 
-/** A liability grows with credits: spending in the statement of a card, but deposits in that of a customer's wallet. */
-function chartSide(type: AccountType | undefined, { opening, closing, moneyIn, moneyOut }: AccountFigures): Side {
+function showsDebt({ opening, closing, moneyIn, moneyOut }: AccountFigures): boolean {
   const balance = [closing, opening].find((value) => value?.isZero() === false) ?? moneyIn.minus(moneyOut);
-  return type === 'asset' || (type === 'liability' && balance.lte(0)) ? 'debit' : 'credit';
+  return balance.lte(0);
 }
 
 /** Finds the side of an account that has transfers but no label, and for which the chart says debit. */
