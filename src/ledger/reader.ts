@@ -319,6 +319,7 @@ const NO_METADATA: Buffer = Buffer.alloc(0);
 const idExtras = new TransferExtras();
 
 export class StateReader implements LedgerReader {
+  private ledgerList: readonly LedgerView[] = [];
   readonly inFlight: InFlightReader;
   readonly catalog: CatalogReader;
   private readonly posts: PostFinder;
@@ -346,7 +347,10 @@ export class StateReader implements LedgerReader {
   }
 
   ledgers(): readonly LedgerView[] {
-    return this.tables.ledgers.all().map((entry) => this.ledgerView(entry));
+    // Ledgers are only ever added, and a request may ask for this list once for each of its items.
+    const entries = this.tables.ledgers.all();
+    if (entries.length !== this.ledgerList.length) this.ledgerList = entries.map((entry) => this.ledgerView(entry));
+    return this.ledgerList;
   }
 
   account(name: string): AccountView | undefined {

@@ -12,6 +12,7 @@ import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
 import { type RefusedError } from '../refused';
+import { ledgerCoverage } from './ledger-coverage';
 import { matchChangesOf } from './match-changes';
 import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
 import { type Grants } from './permissions';
@@ -359,7 +360,8 @@ class WriteAuthorizer {
       'name' in ref && this.grants.allows(action, accountObject(operation, code, ref.name));
     if ('name' in ref && ledger !== '') return isAllowedInLedger(ledger);
     if (!this.options.isUpToDate) throw new StateMayBeStale();
-    return 'name' in ref && this.reader.ledgers().every(({ code }) => isAllowedInLedger(code));
+    const { hasForbiddenLedger, dependingOnName } = ledgerCoverage(this.grants, operation, this.reader.ledgers());
+    return 'name' in ref && !hasForbiddenLedger && dependingOnName.every(isAllowedInLedger);
   }
 
   /**

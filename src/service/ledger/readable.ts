@@ -4,8 +4,9 @@
  */
 import { type ReadPort, type Consistency } from '../../group/node-port';
 import { normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';
-import { type AccountView, type LedgerReader, type LedgerView, type TransferView } from '../../ledger/reader';
+import { type AccountView, type LedgerReader, type TransferView } from '../../ledger/reader';
 import { type Access } from '../../security/access';
+import { ledgerCoverage } from '../../security/permissions/ledger-coverage';
 import { accountObject, objectInAnyLedger } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { errorForResult, notFound, refusalInfo } from '../errors';
@@ -48,10 +49,11 @@ export function accountIfReadable(
   const { grants } = access;
   if (grants.allowsAll('read')) return undefined;
   const ledgers = reader.ledgers();
-  const isReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, name));
-  const isWhollyReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, '*'));
-  const isRefused = account !== undefined && ledgers.some(isWhollyReadable);
-  if (!isRefused && ledgers.some(isReadable)) return undefined;
+  const { hasAllowedLedger, dependingOnName } = ledgerCoverage(grants, 'read', ledgers);
+  const isReadable = (code: string): boolean => grants.allows('read', accountObject('read', code, name));
+  const isWhollyReadable = (code: string): boolean => grants.allows('read', accountObject('read', code, '*'));
+  const isRefused = account !== undefined && (hasAllowedLedger || dependingOnName.some(isWhollyReadable));
+  if (!isRefused && (hasAllowedLedger || dependingOnName.some(isReadable))) return undefined;
   throw access.refusal('read', objectInAnyLedger('read', ledgers, name));
 }
 
