@@ -17,12 +17,13 @@ interface TypeSumsQuery extends Pick<SumsQuery, 'ledger' | 'by' | 'prefix' | 'to
 export async function typeSums(
   ledger: Ledger,
   { chart, scale, ...selection }: TypeSumsQuery,
-  { budget }: Pick<CallContext, 'budget' | 'quotaOwner'>,
+  { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
 ): Promise<(type: AccountType | undefined) => Sums> {
   const entries = chart?.entries ?? [];
   const query = {
     ...selection,
     chart: entries.map(({ pattern }) => pattern),
+    caller: quotaOwner,
     withPostings: true,
     depth: 0,
     // There is a row for each entry, one for the other accounts, and one for each in-transit account.
