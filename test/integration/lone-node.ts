@@ -13,16 +13,23 @@ export async function startLoneNode(flags: string[], { environment = {}, openFil
   const folder = mkdtempSync(join(tmpdir(), 'lone-node-'));
   const [rpc = '', http = '', gossip = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const command = [
-    ...[
-      process.execPath,
-      PROGRAM,
-      '--bootstrap',
-      '--node-name',
-      'n1',
-      '--cluster-name',
-      basename(folder).toLowerCase(),
-    ],
-    ...['--data-dir', folder, '--database-url', 'off', '--rpc-addr', rpc, '--http-addr', http, '--bind-addr', gossip],
+    process.execPath,
+    PROGRAM,
+    '--bootstrap',
+    '--node-name',
+    'n1',
+    '--cluster-name',
+    basename(folder).toLowerCase(),
+    '--data-dir',
+    folder,
+    '--database-url',
+    'off',
+    '--rpc-addr',
+    rpc,
+    '--http-addr',
+    http,
+    '--bind-addr',
+    gossip,
   ];
   const child = spawn('bash', ['-c', 'ulimit -n "$0" && exec "$@"', openFiles, ...command, ...flags], {
     env: { PATH: process.env['PATH'], ...environment },
