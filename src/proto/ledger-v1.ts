@@ -403,13 +403,13 @@ export interface ClosePeriodOut {
 export interface ClosePeriodRequest<N = string> {
   ledger: string;
   before: N;
-  dry_run: boolean;
+  dry_run_before: N;
 }
 
 export interface ClosePeriodRequestOut {
   ledger?: string;
   before?: Int64;
-  dry_run?: boolean;
+  dry_run_before?: Int64;
 }
 
 export interface ClosePeriodResponse<N = string> {
@@ -1130,10 +1130,12 @@ export interface ItemResultOut {
 
 export interface JournalChunk {
   data: Buffer;
+  time_zone: string;
 }
 
 export interface JournalChunkOut {
   data?: Buffer;
+  time_zone?: string;
 }
 
 export interface Label {

@@ -44,11 +44,13 @@ function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
     },
     async ClosePeriod(request, context) {
       const before = parseTimestamp(request.before, 'before');
-      if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
-      if (request.dry_run) {
-        const { value, position } = await previewClose(node.ledger, request.ledger, before, context);
+      const dryRunBefore = parseTimestamp(request.dry_run_before, 'dry_run_before');
+      if (dryRunBefore) {
+        if (before) throw invalid('before', 'MOMENT_INVALID', 'Give before or dry_run_before, but not both.');
+        const { value, position } = await previewClose(node.ledger, request.ledger, dryRunBefore, context);
         return { preview: { ...value, totals: totalsToWire(value.totals) }, position };
       }
+      if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
       const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);
       return { period: periodToWire(value), position, replayed };
     },

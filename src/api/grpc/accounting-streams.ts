@@ -40,7 +40,8 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
         };
         for await (const text of exportJournal(api.node, query, context)) {
           const bytes = Buffer.from(text);
-          for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield { data: bytes.subarray(at, at + CHUNK_BYTES) };
+          for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+            yield { data: bytes.subarray(at, at + CHUNK_BYTES), time_zone: request.time_zone };
         }
       },
     ),

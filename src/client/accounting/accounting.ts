@@ -8,6 +8,7 @@ import * as args from '../arguments';
 import { type Caller } from '../caller';
 
 import { type UnaryMethod } from '../connection';
+import { invalidArgument } from '../errors';
 import { type SeenPosition } from '../seen-position';
 import { checked, type ObjectShape } from '../shape';
 import { type CallOptions, type ReadOptions, type Timed } from '../types';
@@ -178,9 +179,12 @@ export class Accounting {
    * const { totals, uncoveredAccounts } = await client.accounting.previewClose('EUR', Date.UTC(2026, 11) * 1000);
    */
   async previewClose(ledger: string, before: number, options: CallOptions = {}): Promise<ClosePreview> {
-    const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
+    const request = {
+      ledger: checked(args.name, ledger, 'ledger'),
+      dry_run_before: checked(args.time, before, 'before'),
+    };
     const timed = this.host.timed(args.callOptions, options);
-    const response = await this.call('read', timed, ACCOUNTING_SERVICE.ClosePeriod, { ...request, dry_run: true });
+    const response = await this.call('read', timed, ACCOUNTING_SERVICE.ClosePeriod, request);
     const preview = requirePresent(response.preview);
     return {
       alreadyClosed: preview.already_closed,
@@ -273,6 +277,7 @@ export class Accounting {
     });
     const decoder = new StringDecoder();
     try {
+      if (timed.timeZone && first.done !== true && !first.value.time_zone) throw unsupportedOption('timeZone');
       for (let next = first; next.done !== true; next = await chunks.next()) yield decoder.write(next.value.data);
     } finally {
       await chunks.return();
@@ -293,6 +298,8 @@ export class Accounting {
     };
     const report = await this.call('read', timed, ACCOUNTING_SERVICE.GetReport, request);
     const { rows, types, total, net_income: netIncome, closed, uncovered, earnings } = report;
+    if (kind === wire.ReportKind.BALANCE_SHEET && timed.fiscalYearStart && !earnings)
+      throw unsupportedOption('fiscalYearStart');
     return {
       rows: rows.map(reportRow),
       types: types.map(reportRow),
@@ -333,6 +340,12 @@ export class Accounting {
     }
     return response;
   }
+}
+
+function unsupportedOption(field: string): Error {
+  return invalidArgument(`The server is too old for the option ${field}. Upgrade it, or leave the option out.`, {
+    field,
+  });
 }
 
 function requirePresent<T>(message: T | null): T {
