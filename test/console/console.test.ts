@@ -432,8 +432,9 @@ function everyPage(): void {
 
 function manyRefunds(): void {
   test('the totals of a transfer include the refunds of every page', async () => {
-    await client.transfer({ id: 'paged', debitAccount: 'bank:eur', creditAccount: 'sellers:a:payable', amount: '12' });
+    await client.transfer({ id: 'paged', debitAccount: 'bank:eur', creditAccount: 'income:fees', amount: '12' });
     for (let i = 0; i < 12; i++) await client.transfer({ reverses: 'paged', amount: '1' });
+    expect((await client.getTransfer('paged')).reversedBy).toHaveLength(12);
     await visit('transfers/paged');
     await heading('12.00 EUR Refunded');
   });
