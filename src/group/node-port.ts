@@ -352,8 +352,14 @@ export interface ReadPort {
    * Waits until the state is recent enough, and then calls `read` with a consistent state of the ledger. If `read`
    * looks up a transfer that is in flight, the result of `read` is discarded, and `read` is called again when the
    * transfer has ended.
+   * @param caller identifies the caller, so that callers can take turns at the replicas on other nodes
    */
-  read<T>(consistency: Consistency, deadlineMs: number, read: (reader: LedgerReader) => T): Promise<ReadResult<T>>;
+  read<T>(
+    consistency: Consistency,
+    deadlineMs: number,
+    read: (reader: LedgerReader) => T,
+    caller?: string,
+  ): Promise<ReadResult<T>>;
 }
 
 /** A ReadPort that can also wait for changes. */

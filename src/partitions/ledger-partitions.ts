@@ -82,8 +82,13 @@ export class PartitionedLedger implements Ledger {
     return this.partitions.barrier(this.partitions.all, consistency, deadlineMs);
   }
 
-  read<T>(consistency: Consistency, deadlineMs: number, read: (reader: LedgerReader) => T): Promise<ReadResult<T>> {
-    return new AccountsPort(this.partitions, this.partitions.all).read(consistency, deadlineMs, read);
+  read<T>(
+    consistency: Consistency,
+    deadlineMs: number,
+    read: (reader: LedgerReader) => T,
+    caller?: string,
+  ): Promise<ReadResult<T>> {
+    return new AccountsPort(this.partitions, this.partitions.all).read(consistency, deadlineMs, read, caller);
   }
 
   position(): NodePosition {

@@ -52,6 +52,8 @@ export interface ConsumerSessionsOptions {
   readonly collectMembers: () => Promise<KnownMembers>;
 }
 
+/** Permissions are granted per stream, so this keeps the callers of one stream from using all positions. */
+const MAX_POSITIONS_PER_STREAM = MAX_POSITIONS / 2;
 const HEARTBEATS_PER_SESSION = 6;
 /**
  * How many heartbeats a member sends per session timeout while it waits for partitions. The rate is high, so that
@@ -184,12 +186,28 @@ export class ConsumerSessions {
   }
 
   private sessionWithCapacity(heartbeat: ConsumerHeartbeat): Session {
+    if (!this.sessions.has(keyOf(heartbeat))) this.requirePositionsFor(heartbeat);
     const session = this.sessionOf(heartbeat);
     if (!session.assignor.hasCapacityFor(heartbeat.member)) {
       const message = `"${heartbeat.consumer}" has ${MAX_CONSUMER_MEMBERS} members, which is the limit.`;
       throw new NodeError('TOO_MANY_CONSUMERS', message);
     }
     return session;
+  }
+
+  private requirePositionsFor(name: ConsumerName): void {
+    const { consumer, stream } = name;
+    const catalog = this.options.catalog();
+    if (catalog.consumer(consumer, stream)) return;
+    // Consumers that are joining at the same time have a session, but no stored positions yet.
+    const prefix = keyOf({ ...name, consumer: '' });
+    const joining = [...this.sessions.keys()].filter(
+      (key) => key.startsWith(prefix) && !catalog.consumer(key.slice(prefix.length), stream),
+    );
+    const count = catalog.consumers(stream).length + joining.length + 1;
+    if (count * this.readStoredPositions(name).epochs.length <= MAX_POSITIONS_PER_STREAM) return;
+    const message = `A stream keeps at most ${MAX_POSITIONS_PER_STREAM} positions, one for each consumer and partition. Delete unused consumers.`;
+    throw new NodeError('TOO_MANY_CONSUMERS', message);
   }
 
   private createAssignor(epochs: readonly number[]): PartitionAssignor {

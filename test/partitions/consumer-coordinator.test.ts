@@ -367,3 +367,12 @@ test('a member that was cut off does not undo a reset when it comes back', async
   expect(world.offsets()[0]).toBe(3);
   expect((await member.assigned(undefined, signal))[0]).toMatchObject({ partition: 0, nextOffset: 3 });
 });
+
+test('the consumers of one stream leave positions for other streams, even if they join at the same time', async () => {
+  const world = new World();
+  world.system({ kind: 'create_stream', name: 'wide', partitions: 1000 });
+  const joins = Array.from({ length: 52 }, (_, i) => world.desks[0]!.join(`c${i}`, 'wide', 2_000));
+  const refused = (await world.finish(Promise.allSettled(joins))).filter(({ status }) => status === 'rejected');
+  expect(refused).toMatchObject(Array(2).fill({ reason: { reason: 'TOO_MANY_CONSUMERS' } }));
+  expect(await world.shares(await world.join(0))).toEqual([[0, 1, 2, 3, 4]]);
+});

@@ -39,7 +39,7 @@ export const CONSUMER_REASONS = {
   ],
   TOO_MANY_CONSUMERS: [
     'RESOURCE_EXHAUSTED',
-    'A consumer can have at most 1,000 members, and all consumers together can have at most 100,000 saved positions.',
+    'A consumer can have at most 1,000 members, and all consumers together can have at most 100,000 saved positions, half of them in one stream.',
     'Use fewer consumer names, or delete unused streams.',
   ],
 } satisfies Reasons;

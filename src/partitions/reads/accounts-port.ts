@@ -32,6 +32,7 @@ export class AccountsPort implements WatchPort {
     consistency: Consistency,
     deadlineMs: number,
     read: (reader: LedgerReader) => T,
+    caller?: string,
   ): Promise<ReadResult<T>> {
     const { set, partitions } = this;
     const deadline = set.time.now() + deadlineMs;
@@ -41,13 +42,13 @@ export class AccountsPort implements WatchPort {
       consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && set.reader(0).accessPolicy() !== '';
     await set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, deadlineMs);
     if (set.count === 1) return { position: this.position(), value: read(set.reader(0)) };
-    if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
+    if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read, caller);
     const involvedPartitions = this.involved().filter((partition) => !partitions.includes(partition));
     if (involvedPartitions.length > 0) await set.barrier(involvedPartitions, consistency, remainingMs());
     /** For each partition, the offset up to which this read has already waited. */
     const awaited = new Map<number, number>();
     for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
-      if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
+      if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read, caller);
       const involved = this.involved();
       const lagging = this.lagging(involved, awaited);
       if (lagging.length === 0) {
@@ -64,9 +65,10 @@ export class AccountsPort implements WatchPort {
     consistency: Consistency,
     remainingMs: () => number,
     read: (reader: LedgerReader) => T,
+    caller?: string,
   ): Promise<ReadResult<T>> {
     const { set, partitions } = this;
-    const remote = new RemoteRead({ set, awaited: partitions, consistency, remainingMs });
+    const remote = new RemoteRead({ set, awaited: partitions, consistency, remainingMs, caller });
     for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
       const result = await remote.run(read);
       if (result) {

@@ -1,6 +1,8 @@
+import { NodeError } from '../../errors/node-error';
 import { type Consistency, type GroupPosition, type NodePosition } from '../../group/node-port';
 import { type StateVersion } from '../../group/queries/state-queries';
 import { type LedgerReader } from '../../ledger/reader';
+import { SlotQueue } from '../../platform/slot-queue';
 import { pause } from '../cross/cross-transfer-clock';
 import { type PartitionSet } from '../partition-set';
 import { CommittedView } from './committed-view';
@@ -13,6 +15,15 @@ import { fetchCut, isConsistent, isTemporary } from './recorded-cut';
  */
 export const STALE_WAIT_MS = 500;
 const RETRY_PAUSE_MS = 20;
+/** A replica keeps only 256 recordings for all nodes together, so one caller must not start that many. */
+const CUT_LIMITS = { maxRunning: 128, maxRunningPerCaller: 32, maxWaiting: 4096 };
+const cutSlots = new WeakMap<PartitionSet, SlotQueue>();
+
+function busyError(): NodeError {
+  return new NodeError('OVERLOADED', 'Too many reads of several partitions are waiting; try again.', {
+    retryAfterMs: 200,
+  });
+}
 
 interface RemoteReadOptions {
   readonly set: PartitionSet;
@@ -20,6 +31,7 @@ interface RemoteReadOptions {
   readonly awaited: readonly number[];
   readonly consistency: Consistency;
   readonly remainingMs: () => number;
+  readonly caller?: string | undefined;
 }
 
 /** A read of one consistent state of the ledger, made by a node that does not hold every partition. */
@@ -69,7 +81,7 @@ export class RemoteRead {
         isConsistent(this.versions())
       )
         return { value: resultOf(attempt) };
-      else hasConsistentCut = await this.fetchConsistentCut();
+      else hasConsistentCut = await this.fetchCutInTurn();
     }
   }
 
@@ -82,6 +94,14 @@ export class RemoteRead {
     if (addedPartitions.length > 0) await set.barrier(addedPartitions, consistency, remainingMs());
     for (const partition of addedPartitions) this.awaited.add(partition);
     await this.attempts.fetch(incomplete, remainingMs());
+  }
+
+  private fetchCutInTurn(): Promise<boolean> {
+    const { set, caller, remainingMs } = this.options;
+    if (caller === undefined) return this.fetchConsistentCut();
+    const slots = cutSlots.get(set) ?? new SlotQueue({ ...CUT_LIMITS, queueFull: busyError, abandoned: busyError });
+    cutSlots.set(set, slots);
+    return slots.runWithin(remainingMs(), () => this.fetchConsistentCut(), caller);
   }
 
   /** Fetches answers that form a consistent cut. Resolves to false if the caller has to try again. */

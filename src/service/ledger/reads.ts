@@ -32,7 +32,7 @@ export async function readAt<T>(
   const { memory, workMs } = budget;
   const reading = memory?.chargesReads
     ? readWithin(memory, port, consistency, workMs, read)
-    : port.read(consistency, workMs, read);
+    : port.read(consistency, workMs, read, memory?.owner);
   const { value, position } = await withTimeout<Read<T>>(reading, budget.timeoutMs, 'read');
   return { value, position: { token: position.token, offset: position.offset } };
 }
@@ -46,7 +46,12 @@ async function readWithin<T>(
   read: (reader: LedgerReader) => T,
 ): Promise<Read<T>> {
   for (;;) {
-    const { value, position } = await port.read(consistency, workMs, (reader) => memory.tryBuild(() => read(reader)));
+    const { value, position } = await port.read(
+      consistency,
+      workMs,
+      (reader) => memory.tryBuild(() => read(reader)),
+      memory.owner,
+    );
     if (value) return { value: value.built, position };
     await memory.waitToBuild();
   }

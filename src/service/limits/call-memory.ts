@@ -33,6 +33,11 @@ export class CallMemory {
     private readonly isRead: boolean,
   ) {}
 
+  /** The caller whose quota is charged. */
+  get owner(): string {
+    return this.lease.owner;
+  }
+
   /**
    * Builds a response from the ledger's state and charges it. Returns undefined without building it if there is no
    * space; call `waitToBuild` then.
