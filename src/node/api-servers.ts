@@ -25,7 +25,7 @@ export class ApiServers {
     private readonly tracer: CallTracer | undefined,
   ) {
     this.quota = new RefusalQuota(config.refusalQuota);
-    this.limiter = new Limiter({ quotas: withinOpenFileLimit(config.quotas, events), log: events });
+    this.limiter = new Limiter({ quotas: withinOpenFileLimit(config.quotas), log: events });
   }
 
   /**
@@ -37,6 +37,11 @@ export class ApiServers {
     const openedAdmission = await openNodeAdmission(this.config, certificates, this.node.state, this.events);
     this.admission = openedAdmission.admission;
     return () => openedAdmission.stop();
+  }
+
+  /** The node's connection quota, which the limit on open files may have lowered. */
+  get maxConnections(): number {
+    return this.limiter.quotas.node.connections;
   }
 
   /** Returns the number of refused calls for each reason. */
@@ -80,16 +85,12 @@ export class ApiServers {
 }
 
 /** Lowers the connection quotas if they would let callers use the file descriptors that storage needs. */
-function withinOpenFileLimit(quotas: QuotaOverrides, events: EventLog): QuotaOverrides {
-  const { limit, callerSockets } = descriptorBudget();
+function withinOpenFileLimit(quotas: QuotaOverrides): QuotaOverrides {
+  const { callerSockets } = descriptorBudget();
   const connections = Math.floor(callerSockets / (1 + OPERATOR_RESERVE));
   if ((quotas.node?.connections ?? DEFAULT_QUOTAS.node.connections) <= connections) return quotas;
   const configured = quotas.caller?.connections ?? DEFAULT_QUOTAS.caller.connections;
   const perCaller = configured === Infinity ? configured : Math.min(configured, Math.ceil(connections / 2));
-  events.info(
-    { connections, perCaller },
-    `the limit of ${limit} open files allows ${connections} client connections; raise ulimit -Hn to allow more`,
-  );
   return { node: { ...quotas.node, connections }, caller: { ...quotas.caller, connections: perCaller } };
 }
 

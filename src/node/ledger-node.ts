@@ -221,6 +221,7 @@ export class LedgerNode {
         ...(config.clusterName && { clusterName: config.clusterName }),
         nodeId: data.nodeId,
         dataDir: config.dataDir,
+        maxConnections: this.apiServers.maxConnections,
       },
       'serving',
     );

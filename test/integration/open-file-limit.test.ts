@@ -44,7 +44,7 @@ describe('a node with 1,024 file descriptors', () => {
     for (let i = 0; i < 8; i++) await client.produce(Buffer.alloc(500_000, i));
     await client.takeSnapshot();
     expect((await fetch(`http://${node.http}/readyz`)).status).toBe(200);
-    expect(node.log()).toContain('allows 256 client connections');
+    expect(node.log()).toContain('"maxConnections":256');
     expect(node.log()).not.toContain('EMFILE');
   });
 });
