@@ -8,6 +8,7 @@
 const MODULES = [
   'platform',
   'errors',
+  'placement',
   'log',
   'discovery',
   'raft',

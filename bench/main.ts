@@ -18,7 +18,7 @@ import { addComparisonOptions, compare, type ComparisonFlags, wantsComparison } 
 import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
-import { MAX_TOKEN_POSITIONS } from '../src/group/consistency-token';
+import { MAX_TOKEN_POSITIONS } from '../src/placement/consistency-token';
 import { MEASURED_HEADER, measuredRow, measurePartitionCosts } from './partitions/partition-costs';
 import { type MixResult, PartitionedCluster } from './partitions/partitioned-cluster';
 import { measureProjection, type ProjectionFigures, projectionText } from './projection/measure';

@@ -7,7 +7,7 @@
  * address has answered a refresh.
  */
 import { setMaxListeners } from 'node:events';
-import { type Placement, SINGLE_PARTITION } from '../partitions/account-placement';
+import { type Placement, SINGLE_PARTITION } from '../placement/account-placement';
 import { clientDefinition } from '../proto/load';
 import { type GetServersResponse } from '../proto/log-v1';
 import { type ClientEnvironment, type ServerConnection } from './environment';

@@ -1,8 +1,8 @@
 /** The TypeScript client. See docs/client.md. */
 export { LedgerClient } from './ledger-client';
 export { LedgerError, ClientReason, type ErrorCode } from './errors';
-export { placementKeyOf } from '../partitions/account-placement';
-export { partitionOfKey } from '../partitions/key-partition';
+export { placementKeyOf } from '../placement/account-placement';
+export { partitionOfKey } from '../placement/key-partition';
 export type { LogStream } from './streams/log-stream';
 export { packTransfers } from './batching/row-packing';
 export { parseKeys, type ProvenTransfer, type PublishedKeys, verifyProof } from '../proof/verify-proof';

@@ -4,7 +4,7 @@
  * the cost of one more commit.
  */
 import { normaliseName } from '../ledger/commands/identifiers';
-import { partitionOfAccount, partitionOfHandle, type Placement } from '../partitions/account-placement';
+import { partitionOfAccount, partitionOfHandle, type Placement } from '../placement/account-placement';
 import { type TransferInput } from './types';
 import { uuidV7, uuidV7EndingIn } from './uuid-v7';
 

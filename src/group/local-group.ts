@@ -13,7 +13,7 @@ import {
   type SubmitRequest,
 } from './node-port';
 import type { Quarantine } from './integrity/quarantine';
-import { encodeToken } from './consistency-token';
+import { encodeToken } from '../placement/consistency-token';
 import type { CallReplica } from './queries/call-replica';
 import { callDirectly, type ReplicaCalls } from './queries/replica-calls';
 

@@ -4,6 +4,7 @@
  * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that
  * takes longer than `deadlineMs` rejects with a `NodeError`.
  */
+import { type GroupPosition } from '../placement/consistency-token';
 import { type Applied } from '../raft/replica/proposal-queue';
 import { type LedgerReader } from '../ledger/reader';
 import { type Continuation } from '../proof/consistency-proof';
@@ -71,11 +72,7 @@ export interface WritePhases {
   readonly applied: number;
 }
 
-/** The index up to which a group's log must be applied for a write to be visible. */
-export interface GroupPosition {
-  readonly group: number;
-  readonly index: number;
-}
+export type { GroupPosition };
 
 /** A chunk that was committed, and applied by the leader. */
 export interface Committed extends Applied {

@@ -2,7 +2,7 @@ import { NodeError } from '../errors/node-error';
 import { type Consistency } from './node-port';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
-import { decodeToken, invalidTokenError } from './consistency-token';
+import { decodeToken, invalidTokenError } from '../placement/consistency-token';
 import { nodeErrorOf } from './write-forwarding';
 
 /** Maximum time that a stale read waits for the leader when this node's state is older than the read allows. */

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type EventLog } from '../platform/environment';
 import { repeatWithoutOverlap } from '../platform/maintenance-timers';
-import { insecureKeyMode } from '../security/key-file-mode';
+import { insecureKeyMode } from '../platform/key-file-mode';
 import { LiveCertificates, type CertificateExpiry } from '../security/live-certificates';
 import type { TlsFiles, TlsUse } from '../security/tls-material';
 import type { NodeConfig } from './config/node-config';

@@ -2,7 +2,7 @@
 import { type LedgerMachine } from '../group/ledger-machine';
 import { type ClosedPeriod } from '../ledger/accounting/accounting-table';
 import { type PeriodMovements } from '../ledger/accounting/period-movements';
-import { isReservedName } from '../partitions/account-placement';
+import { isReservedName } from '../placement/account-placement';
 import { compareNames, isSameSeal, SealTree } from '../proof/period-seal';
 import { type OnFinding } from './finding';
 

@@ -9,7 +9,7 @@ import { decodeTransfer } from '../ledger/commands/transfer-codec';
 import { type AccountFields, IdKind, TransferFields } from '../ledger/commands/transfer-fields';
 import { WireReader, WireWriter } from '../ledger/commands/wire';
 import { word } from '../ledger/commands/words';
-import { partitionOfEncodedName, type Placement } from './account-placement';
+import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
 import { HOME_PARTITION_BYTE_AT } from './id-placement';
 import { type LedgerRoutes, type Parties } from './ledger-routes';
 

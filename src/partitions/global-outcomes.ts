@@ -4,7 +4,7 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { legCommand } from '../ledger/splits/split';
-import { globalHandle } from './account-placement';
+import { globalHandle } from '../placement/account-placement';
 import { type DirectPart } from './direct-routes';
 import { type Parties, type Route } from './ledger-routes';
 

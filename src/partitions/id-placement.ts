@@ -1,5 +1,5 @@
 import { type TransferId } from '../ledger/commands/identifiers';
-import { partitionOfKey } from './key-partition';
+import { partitionOfKey } from '../placement/key-partition';
 
 /** Index of the byte of a UUID that selects its home partition. */
 export const HOME_PARTITION_BYTE_AT = 15;

@@ -14,7 +14,13 @@ import {
   type TransactionView,
   type TransferView,
 } from '../ledger/reader';
-import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle, type Placement } from './account-placement';
+import {
+  localHandle,
+  globalHandle,
+  partitionOfAccount,
+  partitionOfHandle,
+  type Placement,
+} from '../placement/account-placement';
 
 export interface PartitionStates {
   readonly partitionCount: number;

@@ -17,7 +17,7 @@ import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../l
 
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-validity';
 
-import { localHandle, isReservedName, globalHandle, partitionOfHandle } from './account-placement';
+import { localHandle, isReservedName, globalHandle, partitionOfHandle } from '../placement/account-placement';
 import { type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';

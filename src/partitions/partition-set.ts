@@ -1,4 +1,4 @@
-import { decodePositions, encodePositions, invalidTokenError } from '../group/consistency-token';
+import { decodePositions, encodePositions, invalidTokenError } from '../placement/consistency-token';
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader, type PartitionStates } from './ledger-reader';

@@ -1,7 +1,7 @@
 /** Routes splits; see src/ledger/splits/split.ts. */
 import { type ResultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { payeesOf, payersOf, type SplitRequest } from '../ledger/splits/split';
-import { isReservedName } from './account-placement';
+import { isReservedName } from '../placement/account-placement';
 import { canCheckAtStart } from './condition-routes';
 import { type PartitionedReader } from './ledger-reader';
 

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { EventLog } from '../platform/environment';
 import { checkTlsMaterial, readTlsFiles, type TlsExpectations, type TlsMaterial } from './tls-material';
-import { parsePemCertificates } from './trust-anchors';
+import { parsePemCertificates } from '../platform/trust-anchors';
 
 const DAY_MS = 86_400_000;
 const WARN_DAYS = 30;

@@ -3,7 +3,13 @@ import { readFile } from 'node:fs/promises';
 import { createSecureContext, type PeerCertificate } from 'node:tls';
 import { StartupError } from '../platform/startup-error';
 import { commonNameOf, identifiesNode, uriOf } from './certificate-names';
-import { parsePemCertificates, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
+import {
+  parsePemCertificates,
+  CLIENT_AUTH,
+  isIssuedBy,
+  SERVER_AUTH,
+  withTrustAnchors,
+} from '../platform/trust-anchors';
 
 /**
  * The purpose of a set of certificate, key and CA files. The value is also the prefix of the flags for these files, as

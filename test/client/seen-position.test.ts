@@ -1,5 +1,5 @@
 import { SeenPosition } from '../../src/client/seen-position';
-import { decodePositions, encodePositions } from '../../src/group/consistency-token';
+import { decodePositions, encodePositions } from '../../src/placement/consistency-token';
 import { CLUSTER } from '../node/membership/members';
 
 const token = (...positions: (readonly [group: number, index: number])[]): string =>

@@ -1,7 +1,7 @@
 import { packTransfers, partitionOfKey, uuidForPartition } from '../../src/client';
 import { newTransferId } from '../../src/client/transfer-ids';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
-import { globalHandle } from '../../src/partitions/account-placement';
+import { globalHandle } from '../../src/placement/account-placement';
 import { homeOfId } from '../../src/partitions/id-placement';
 
 const homeOf = (id: string, count: number): number => homeOfId(normaliseId(id)!, count);

@@ -1,6 +1,6 @@
 import type { Consistency } from '../../src/group/node-port';
 import { ReadBarrier } from '../../src/group/read-barrier';
-import { encodeToken } from '../../src/group/consistency-token';
+import { encodeToken } from '../../src/placement/consistency-token';
 import { ReplicaError, type ReplicaErrorReason } from '../../src/raft/replica/errors';
 import { CLUSTER } from '../node/membership/members';
 

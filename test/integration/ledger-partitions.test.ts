@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type BalanceView, LedgerClient, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
-import { decodePositions, encodeToken } from '../../src/group/consistency-token';
+import { decodePositions, encodeToken } from '../../src/placement/consistency-token';
 import { joinProofs, splitProof } from '../../src/proof/two-record-proof';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';

@@ -7,7 +7,7 @@ import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-ho
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import { LedgerClient } from '../../src/client';
-import { partitionOfKey } from '../../src/partitions/key-partition';
+import { partitionOfKey } from '../../src/placement/key-partition';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 
 interface Span {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { LedgerClient, partitionOfKey, placementKeyOf, type TransferInput } from '../../src/client';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { repartition } from '../../src/offline/repartition/repartition';
-import { partitionOfHandle } from '../../src/partitions/account-placement';
+import { partitionOfHandle } from '../../src/placement/account-placement';
 import { NodeFiles } from '../../src/platform/node-files';
 import { ClusterProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';

@@ -3,7 +3,7 @@ import { uuidForPartition } from '../../src/client';
 import { encodeCommands } from '../../src/ledger/commands/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
-import { partitionOfAccount, partitionOfEncodedName } from '../../src/partitions/account-placement';
+import { partitionOfAccount, partitionOfEncodedName } from '../../src/placement/account-placement';
 import { DirectRoutes } from '../../src/partitions/direct-routes';
 import { createLedger, openAccount, transfer, update } from '../ledger/ledger-under-test';
 import { InMemoryPartitions, nameOf } from './in-memory-partitions';

@@ -2,8 +2,8 @@ import { type Command, encodeCommand, type TransferCommand } from '../../src/led
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { partitionOfKey } from '../../src/partitions/key-partition';
-import { globalHandle } from '../../src/partitions/account-placement';
+import { partitionOfKey } from '../../src/placement/key-partition';
+import { globalHandle } from '../../src/placement/account-placement';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
 import {

@@ -11,7 +11,7 @@ import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
-import { globalHandle } from '../../src/partitions/account-placement';
+import { globalHandle } from '../../src/placement/account-placement';
 import {
   adjust,
   createLedger,

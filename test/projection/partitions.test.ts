@@ -1,4 +1,4 @@
-import { encodePositions, encodeToken } from '../../src/group/consistency-token';
+import { encodePositions, encodeToken } from '../../src/placement/consistency-token';
 import { formatMinor } from '../../src/ledger/commands/amounts';
 import { type ReferringCrossTransfer } from '../../src/ledger/commands/command-codec';
 import { ResultCode } from '../../src/ledger/commands/result-codes';

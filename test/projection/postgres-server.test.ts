@@ -1,6 +1,6 @@
 import { Client } from 'pg';
 import { type Database, type TextRow } from '../../src/projection/database';
-import { encodeToken } from '../../src/group/consistency-token';
+import { encodeToken } from '../../src/placement/consistency-token';
 import { type TestPostgres } from '../support/postgres';
 import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';

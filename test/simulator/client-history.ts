@@ -2,7 +2,7 @@ import type { LedgerReader } from '../../src/ledger/reader';
 import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/result-codes';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
-import { isReservedName } from '../../src/partitions/account-placement';
+import { isReservedName } from '../../src/placement/account-placement';
 import { checkAccount, type AccountOperation } from './linearizability';
 import { contentsOf } from './transfer-contents';
 import { violated } from './violation';

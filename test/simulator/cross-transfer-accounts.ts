@@ -1,5 +1,5 @@
 import type { Command } from '../../src/ledger/commands/command-codec';
-import { partitionOfKey } from '../../src/partitions/key-partition';
+import { partitionOfKey } from '../../src/placement/key-partition';
 import { BOOKS_LEDGER } from '../accounting/period-drawer';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 

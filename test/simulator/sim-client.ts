@@ -6,7 +6,7 @@ import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import type { PackedTransfer } from '../../src/ledger/commands/packed-rows';
 import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { ReadBarrier } from '../../src/group/read-barrier';
-import { encodeToken } from '../../src/group/consistency-token';
+import { encodeToken } from '../../src/placement/consistency-token';
 import { nodeErrorOf } from '../../src/group/write-forwarding';
 import { EntryKind } from '../../src/raft/core';
 import { ReplicaError } from '../../src/raft/replica/errors';

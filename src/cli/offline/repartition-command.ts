@@ -1,5 +1,5 @@
 import { type Command } from 'commander';
-import { MAX_TOKEN_POSITIONS } from '../../group/consistency-token';
+import { MAX_TOKEN_POSITIONS } from '../../placement/consistency-token';
 import { StartupError } from '../../platform/startup-error';
 import { repartition, type RepartitionResult } from '../../offline/repartition/repartition';
 import { withBackup } from './backup-file';

@@ -4,7 +4,7 @@ import { type BatchPipe } from './batch-pipe';
 import { type CallLimits } from '../caller';
 import { awaitSentWrite, type Timers } from '../environment';
 import { abortedError, closedError, invalidArgument, LedgerError, unknownOutcome } from '../errors';
-import { mergedToken } from '../../partitions/merged-token';
+import { mergedToken } from '../merged-token';
 import { resultName } from '../../ledger/commands/result-codes';
 import { hasTimeForAnotherAttempt, IN_PROGRESS_RESULT, isUndecided } from '../undecided';
 import { WaitQueue } from './wait-queue';

@@ -25,7 +25,7 @@ import {
   retryWithId,
   unknownOutcome,
 } from '../errors';
-import { type Placement, SINGLE_PARTITION } from '../../partitions/account-placement';
+import { type Placement, SINGLE_PARTITION } from '../../placement/account-placement';
 import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { fieldsOf } from '../shape';
 import { type RowSenderOptions } from './row-sender';

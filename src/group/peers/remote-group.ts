@@ -19,7 +19,7 @@ import {
 } from '../node-port';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
 import { PeerRecords } from './peer-records';
-import { encodeToken, invalidTokenError } from '../consistency-token';
+import { encodeToken, invalidTokenError } from '../../placement/consistency-token';
 import { WriteForwarding } from '../write-forwarding';
 
 export interface RemoteGroupOptions {

@@ -5,7 +5,7 @@ import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';
 import { type NodeId } from '../../raft/core';
-import { decodeToken } from '../consistency-token';
+import { decodeToken } from '../../placement/consistency-token';
 import { type GroupRuntime } from '../group-runtime';
 import { type Consistency, type NodePosition } from '../node-port';
 import { QueryReader } from '../queries/query-reader';

@@ -1,6 +1,6 @@
 import { DRY_RUN_PROGRAM_PATH } from '../../api/grpc/dry-run-stream';
 import { NodeError } from '../../errors/node-error';
-import { decodePositions, invalidTokenError } from '../../group/consistency-token';
+import { decodePositions, invalidTokenError } from '../../placement/consistency-token';
 import { DryRunManager, type DryRunOptions } from '../../group/dry-run/dry-run-manager';
 import type { AnyDryRunSource } from '../../group/dry-run/dry-run-source';
 import { remoteDryRunSource } from '../../group/dry-run/remote-source';

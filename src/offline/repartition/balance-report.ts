@@ -1,7 +1,7 @@
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { invariant } from '../../ledger/invariant';
-import { isReservedName } from '../../partitions/account-placement';
+import { isReservedName } from '../../placement/account-placement';
 import { StartupError } from '../../platform/startup-error';
 
 const PAGE_SIZE = 1_000;

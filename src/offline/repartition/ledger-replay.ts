@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { RecordType } from '../../log/chunk';
-import { globalHandle } from '../../partitions/account-placement';
+import { globalHandle } from '../../placement/account-placement';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { StartupError } from '../../platform/startup-error';
 import { AccountingReplay } from './accounting-replay';

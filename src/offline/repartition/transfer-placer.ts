@@ -8,7 +8,7 @@ import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-co
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
 import { RecordType } from '../../log/chunk';
-import { isReservedName } from '../../partitions/account-placement';
+import { isReservedName } from '../../placement/account-placement';
 import { type Outcome } from '../../partitions/ledger';
 import { routeSplit } from '../../partitions/split-routes';
 import { StartupError } from '../../platform/startup-error';

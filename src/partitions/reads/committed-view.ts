@@ -14,7 +14,7 @@ import {
   type OpenCrossTransfer,
   usesExistingHold,
 } from '../../ledger/tables/cross-transfer-table';
-import { globalHandle, localHandle, partitionOfHandle } from '../account-placement';
+import { globalHandle, localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { PartitionedReader } from '../ledger-reader';
 import { decodeTransferCommand } from '../../ledger/commands/command-codec';
 import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';

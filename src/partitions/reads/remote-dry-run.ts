@@ -1,6 +1,6 @@
 import { NodeError } from '../../errors/node-error';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
-import { partitionOfHandle } from '../account-placement';
+import { partitionOfHandle } from '../../placement/account-placement';
 import { unitsOf } from '../call-rounds';
 import { type PartitionedReader } from '../ledger-reader';
 

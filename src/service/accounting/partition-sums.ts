@@ -1,6 +1,6 @@
 /** Runs the same sums query on the projection of every partition. */
 import { type SumsQuery } from '../../ledger/history';
-import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
+import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { type Ledger } from '../../partitions/ledger';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { queryEveryPartition } from '../history/every-partition';

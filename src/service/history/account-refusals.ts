@@ -13,7 +13,7 @@ import {
   type PastTransfersResult,
 } from '../../ledger/history';
 import { type AccountView } from '../../ledger/reader';
-import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
+import { localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { timeOf } from './merged-transfers';
 import { type TransferWindow } from './readable-transfers';
 

@@ -12,7 +12,7 @@ import { type Budget, withTimeout } from '../deadline';
 import { ApiError, notFound } from '../errors';
 import { mayListRefusedPayments, withRefusedPayments } from './account-refusals';
 import { type Consistency, type GroupPort } from '../../group/node-port';
-import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
+import { localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { mergedTransfers } from './merged-transfers';
 import { mayReadTransfer } from '../ledger/readable';
 import { readableTransfers, type TransferWindow } from './readable-transfers';

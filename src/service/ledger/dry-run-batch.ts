@@ -3,7 +3,7 @@ import { encodeValues, RecordType } from '../../log/chunk';
 import { encodeCommand, type OpenAccountCommand } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
-import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
+import { localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { type AccountSpec, type Transfer } from '../../proto/ledger-v1';
 import { openAccountCommand } from './account-item';
 import { ItemError } from './item-error';

@@ -12,7 +12,7 @@ import {
 import { type DryRunState } from '../../group/dry-run/dry-run-state';
 import { type Limits } from '../../group/limits';
 import { type Command } from '../../ledger/commands/commands';
-import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
+import { localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { dryRunCommands } from '../../partitions/ledger-dry-run';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { ItemError } from './item-error';

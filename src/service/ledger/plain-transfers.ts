@@ -15,7 +15,7 @@ import { WireReader, WireType, WireWriter } from '../../ledger/commands/wire';
 import { toBigInt64 } from '../../ledger/commands/words';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { sameBytes } from '../../ledger/tables/byte-arena';
-import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
+import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { MAX_LIST_ITEMS } from '../../proto/field-limits';
 
 /** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */

@@ -6,7 +6,7 @@ import { type Budget, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type CallMemory } from '../limits/call-memory';
 import { type Consistency, type ReadPort } from '../../group/node-port';
-import { MAX_TOKEN_LENGTH } from '../../group/consistency-token';
+import { MAX_TOKEN_LENGTH } from '../../placement/consistency-token';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type Ledger } from '../../partitions/ledger';
 

@@ -2,7 +2,7 @@
 import { type CatalogReader } from '../../ledger/reader';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { type GroupPort } from '../../group/node-port';
-import { partitionOfKey } from '../../partitions/key-partition';
+import { partitionOfKey } from '../../placement/key-partition';
 import { type Budget } from '../deadline';
 import { type ApiError, notFound } from '../errors';
 import { type Backend } from '../backend';

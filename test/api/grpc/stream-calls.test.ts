@@ -1,6 +1,6 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
-import { partitionOfKey } from '../../../src/partitions/key-partition';
+import { partitionOfKey } from '../../../src/placement/key-partition';
 import { clientDefinition } from '../../../src/proto/load';
 import { type ProduceRequestOut } from '../../../src/proto/log-v1';
 import { Access } from '../../../src/security/access';

@@ -1,4 +1,4 @@
-import { partitionOfKey } from '../../../src/partitions/key-partition';
+import { partitionOfKey } from '../../../src/placement/key-partition';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 

@@ -1,6 +1,6 @@
 import { LedgerClient } from '../../../src/client';
 import { InMemoryCluster, eventually } from '../../client/in-memory-cluster';
-import { partitionOfKey } from '../../../src/partitions/key-partition';
+import { partitionOfKey } from '../../../src/placement/key-partition';
 import { anyNumber, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
 let cluster: InMemoryCluster;

@@ -1,7 +1,7 @@
 /** The `relay` command: forwards the records of a stream to Kafka or NATS. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
-import { withTrustAnchors } from '../../../security/trust-anchors';
+import { withTrustAnchors } from '../../../platform/trust-anchors';
 import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
 import { relay } from '../relay/relay';

@@ -1,4 +1,4 @@
-import { partitionOfKey } from '../../src/partitions/key-partition';
+import { partitionOfKey } from '../../src/placement/key-partition';
 
 test.each([
   ['lloyd', 0],

@@ -1,5 +1,4 @@
-import { type GroupPosition } from '../group/node-port';
-import { decodePositions, encodePositions } from '../group/consistency-token';
+import { decodePositions, encodePositions, type GroupPosition } from '../placement/consistency-token';
 
 /**
  * Merges two consistency tokens into a single token that covers both. Returns undefined if the tokens are invalid or

@@ -8,7 +8,12 @@
  * position, in ascending order of partition.
  */
 import { NodeError } from '../errors/node-error';
-import { type GroupPosition } from './node-port';
+
+/** The index up to which a group's log must be applied for a write to be visible. */
+export interface GroupPosition {
+  readonly group: number;
+  readonly index: number;
+}
 
 const TOKEN_BYTES = 20;
 const TOKEN_VERSION = 1;

@@ -2,8 +2,8 @@ import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { placementKeyOf } from '../../src/partitions/account-placement';
-import { partitionOfKey } from '../../src/partitions/key-partition';
+import { placementKeyOf } from '../../src/placement/account-placement';
+import { partitionOfKey } from '../../src/placement/key-partition';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { createLedger } from '../ledger/ledger-under-test';
 

@@ -5,7 +5,7 @@ import {
   encodeToken,
   MAX_TOKEN_LENGTH,
   MAX_TOKEN_POSITIONS,
-} from '../../src/group/consistency-token';
+} from '../../src/placement/consistency-token';
 import { CLUSTER } from '../node/membership/members';
 
 describe('a consistency token', () => {
