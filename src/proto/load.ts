@@ -1,10 +1,8 @@
 /**
- * Loads the published .proto files and builds gRPC service definitions from them. The proto folder is two levels above
- * this file in the sources (src/proto), in the build (dist/proto) and in an installed package.
+ * Builds gRPC service definitions from the published .proto files. It reads their generated copy in schema-v1.ts,
+ * because a bundled program has no .proto files.
  */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { loadSync, type MessageTypeDefinition, type PackageDefinition } from '@grpc/proto-loader';
+import { fromJSON, type MessageTypeDefinition, type PackageDefinition } from '@grpc/proto-loader';
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { type ClusterDefinition, type Messages as ClusterMessages } from './cluster-v1';
 import { withCompiledCodecs } from './codec/service-codecs';
@@ -12,15 +10,9 @@ import { type AccountingDefinition, type LedgerDefinition, type Messages as Ledg
 import { type LogDefinition, type Messages as LogMessages } from './log-v1';
 import { MalformedRequest } from './malformed';
 import { OversizedRequest } from './oversized';
+import { SCHEMA } from './schema-v1';
 import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
 import { messageOf } from '../platform/error-text';
-
-const PROTO_FILES = [
-  'log/v1/log.proto',
-  'ledger/v1/ledger.proto',
-  'ledger/v1/accounting.proto',
-  'cluster/v1/cluster.proto',
-];
 
 interface Services {
   'log.v1.Log': LogDefinition;
@@ -36,15 +28,6 @@ type Messages = ClusterMessages & LedgerMessages & LogMessages;
 /** The definitions in the published files, with the types that `npm run generate` derives from the same files. */
 type PublishedPackage = PackageDefinition & Services & Messages;
 
-/** Returns the folder that contains log/v1, ledger/v1 and cluster/v1. Throws if the folder is missing. */
-export function protoFolder(): string {
-  const folder = join(__dirname, '..', '..', 'proto');
-  if (!existsSync(join(folder, PROTO_FILES[0]!))) {
-    throw new Error(`The .proto files are missing: expected them in ${folder}. Install the package again.`);
-  }
-  return folder;
-}
-
 let loadedPackage: PublishedPackage | undefined;
 
 /**
@@ -52,9 +35,7 @@ let loadedPackage: PublishedPackage | undefined;
  * strings, so no precision is lost. Enums are numbers, and field names are spelled as in the files.
  */
 export function publishedPackage(): PublishedPackage {
-  loadedPackage ??= withCompiledCodecs(
-    loadSync(PROTO_FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true }),
-  ) as PublishedPackage;
+  loadedPackage ??= withCompiledCodecs(fromJSON(SCHEMA, { longs: String, defaults: true })) as PublishedPackage;
   return loadedPackage;
 }
 

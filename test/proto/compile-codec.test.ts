@@ -2,10 +2,10 @@
 import { loadSync, type MessageTypeDefinition, type ServiceDefinition } from '@grpc/proto-loader';
 import fc from 'fast-check';
 import { compileCodec, type TypeDescriptor } from '../../src/proto/codec/compile-codec';
-import { protoFolder } from '../../src/proto/load';
+import { PROTO_FOLDER } from '../../scripts/proto-schema.cjs';
 
 const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'cluster/v1/cluster.proto'];
-const library = loadSync(FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true });
+const library = loadSync(FILES, { includeDirs: [PROTO_FOLDER], keepCase: true, longs: String, defaults: true });
 
 type Definition = MessageTypeDefinition<object, object>;
 

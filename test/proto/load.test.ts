@@ -1,11 +1,14 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { clientDefinition, protoFolder, publishedPackage, serverDefinition } from '../../src/proto/load';
+import { loadSync } from '@grpc/proto-loader';
+import { PROTO_FILES, PROTO_FOLDER } from '../../scripts/proto-schema.cjs';
+import { clientDefinition, publishedPackage, serverDefinition } from '../../src/proto/load';
 import { MalformedRequest } from '../../src/proto/malformed';
 
 describe('the published protos', () => {
-  test('are in the resolved folder', () => {
-    expect(existsSync(join(protoFolder(), 'ledger/v1/record.proto'))).toBe(true);
+  test('have the same descriptors in the generated schema as in the files', () => {
+    const descriptors = (definitions) =>
+      definitions['log.v1.Record'].fileDescriptorProtos.map((file) => file.toString('hex'));
+    const fromFiles = loadSync(PROTO_FILES, { includeDirs: [PROTO_FOLDER], keepCase: true });
+    expect(descriptors(publishedPackage())).toEqual(descriptors(fromFiles));
   });
 
   test('define the three services and the records of the log', () => {
