@@ -68,9 +68,7 @@ export class MembershipLoop {
   private step(): void {
     const { data, group, addresses, gossip, otherServers } = this.options;
     const { servers } = group.replica.status().configuration;
-    // Group 0's configuration has the newest addresses. It comes last in the list so that it takes precedence.
-    const knownServers = otherServers ? [...otherServers(), ...servers] : servers;
-    addresses.refresh(knownServers, gossip.members(), data.clusterId);
+    addresses.refresh(servers, gossip.members(), data.clusterId, otherServers?.());
     this.rememberPeers();
     void this.manager.step();
     if (this.steps++ % STEPS_PER_RULES_CHECK === 0) void group.rulesUpgrade.step();

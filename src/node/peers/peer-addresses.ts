@@ -30,14 +30,25 @@ export class PeerAddresses {
     this.addressesByNode.set(id, address);
   }
 
-  /** Updates all addresses from the members in the log and from this cluster's gossip. */
-  refresh(members: readonly Server[], gossip: readonly GossipMember[], clusterId: string): void {
-    const aliveMembers = newestMembers(gossip).filter(
-      ({ state, tags }) => state === 'alive' && tags.clusterId === clusterId,
-    );
+  /**
+   * Updates all addresses from the members in the log and from this cluster's gossip.
+   * @param members the members of group 0, whose configuration follows changes of address
+   * @param otherMembers the members of the other groups, whose configurations keep the address at which a node was
+   *   added. Such a group may still need the vote of a node that has left group 0
+   */
+  refresh(
+    members: readonly Server[],
+    gossip: readonly GossipMember[],
+    clusterId: string,
+    otherMembers: readonly Server[] = [],
+  ): void {
+    const gossiped = newestMembers(gossip).filter(({ tags }) => tags.clusterId === clusterId);
+    const aliveMembers = gossiped.filter(({ state }) => state === 'alive');
+    const lastAddresses = new Map(gossiped.map(({ tags }) => [tags.nodeId, tags.rpcAddr]));
+    const others = otherMembers.map(({ id, rpcAddr }) => ({ id, rpcAddr: lastAddresses.get(id) ?? rpcAddr }));
     const ownersByAddress = new Map(aliveMembers.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
     const currentAddresses = new Map<NodeId, string>();
-    for (const { id, rpcAddr } of members) {
+    for (const { id, rpcAddr } of [...others, ...members]) {
       // Skip a member whose address now belongs to another node.
       if ((ownersByAddress.get(rpcAddr) ?? id) === id) currentAddresses.set(id, rpcAddr);
     }

@@ -44,6 +44,12 @@ describe('PeerAddresses', () => {
     expect(links.open.get(idOf(2))).toBe('127.0.0.1:7');
   });
 
+  test('a removed node that a partition still lists is reached at its last address, not at its first', () => {
+    const moved = gossiped(3, { state: 'left', tags: { rpcAddr: '127.0.0.1:7' } });
+    addresses.refresh(servers.slice(0, 2), [gossiped(2), moved], CLUSTER, servers);
+    expect(links.open.get(idOf(3))).toBe('127.0.0.1:7');
+  });
+
   test('a newcomer finds the members before its log names them', () => {
     addresses.refresh([], [gossiped(1), gossiped(2), gossiped(3, { tags: { clusterId: '' } })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2) });
