@@ -33,6 +33,11 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
       'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys, labels, conditions, sends, changes of holds and of whole transactions, charts of accounts, closed and sealed periods',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
+  {
+    version: 5,
+    description: 'requests that span partitions are decided in one place and have one time',
+    apply: (state, batch, payload) => state.apply(batch, payload),
+  },
 ];
 
 /**
