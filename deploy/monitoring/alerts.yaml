@@ -95,6 +95,38 @@ groups:
           summary: The archive of {{ $labels.job }} is failing or behind, so recent writes are only on the nodes. "ledger status" says why.
           runbook: 'docs/archive.md#what-to-expect'
 
+      - alert: LedgerProjectionIsPaused
+        expr: ledger_health_problems{cause="projection_paused"} > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.cause }}, so history is unavailable. "ledger health" says what to do.'
+          runbook: 'docs/operations.md#check-health'
+
+      - alert: LedgerConsumerIsStuck
+        expr: ledger_health_problems{check="consumers"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.cause }} for a consumer or a webhook. "ledger health" says what to do.'
+          runbook: 'docs/operations.md#check-health'
+
+      - alert: LedgerReplicaIsUnhealthy
+        expr: ledger_health_problems{check="replicas", cause!="state_diverged"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.cause }}. "ledger health" says what to do.'
+          runbook: 'docs/operations.md#check-health'
+
+      - alert: LedgerResourcesAreLow
+        expr: ledger_health_problems{cause=~"disk_low|memory_low|heap_low"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.cause }}. "ledger health" says what to do.'
+          runbook: 'docs/operations.md#check-health'
+
       - alert: LedgerCertificateExpires
         expr: ledger_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

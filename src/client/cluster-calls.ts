@@ -4,7 +4,7 @@ import type * as wire from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
 import { type Directory } from './directory';
 import { type NodeRoute } from './node-route';
-import { LedgerError } from './errors';
+import { closedError, LedgerError } from './errors';
 
 const CLUSTER_SERVICE = clientDefinition('cluster.v1.Cluster');
 
@@ -84,6 +84,36 @@ export async function status(directory: Directory, timeoutMs: number, stateHash:
   );
   if (refreshError && statuses.every(({ error }) => error !== undefined)) throw refreshError;
   return statuses;
+}
+
+export interface HealthProblem {
+  /** `quorum`, `replicas`, `disks`, `memory`, `projection`, `archive`, `consumers` or `certificates`. */
+  readonly check: string;
+  /** A stable name for programs, such as `disk_full`. */
+  readonly cause: string;
+  /** Name of the affected node. Empty if the problem does not belong to one node. */
+  readonly node: string;
+  readonly message: string;
+  /** What the operator should do. */
+  readonly advice: string;
+}
+
+export interface ClusterHealth {
+  readonly healthy: boolean;
+  readonly problems: readonly HealthProblem[];
+}
+
+/**
+ * Asks every server for the health of the cluster, and returns the first answer. One server would not do, because it
+ * may be the one that hangs or that runs an older version.
+ */
+export async function health(directory: Directory, timeoutMs: number): Promise<ClusterHealth> {
+  const calls = directory.connections().map((server) => server.unary(CLUSTER_SERVICE.CheckHealth, {}, timeoutMs));
+  const { problems } = await Promise.any(calls).catch((failure: AggregateError) => {
+    const errors = failure.errors as LedgerError[];
+    throw errors.find(({ code }) => code !== 'UNAVAILABLE') ?? errors[0] ?? closedError();
+  });
+  return { healthy: problems.length === 0, problems };
 }
 
 /** A partition of the ledger and the nodes that hold it. */

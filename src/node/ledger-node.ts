@@ -27,6 +27,7 @@ import { memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
+import { ClusterHealth } from './health/cluster-health';
 import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
@@ -97,6 +98,7 @@ export class LedgerNode {
   private groups: NodeGroups | undefined;
   private projection: NodeProjection | undefined;
   private archiver: NodeArchiver | undefined;
+  private health: ClusterHealth | undefined;
   private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
   private readonly tracer: NodeTracer | undefined;
@@ -129,6 +131,7 @@ export class LedgerNode {
       archive: () => this.archiver?.status(),
       gossip: () => this.gossip,
       certificateExpiries: () => this.certificates?.ends() ?? [],
+      problems: () => this.health?.ownProblems() ?? [],
       callsRefused: () => this.apiServers.refused(),
       writeTimes: () => this.backend.ledger.writeTimes,
       webhookPosts: () => this.webhooks?.attemptCounts ?? new Map(),
@@ -150,6 +153,7 @@ export class LedgerNode {
       signingKey: () => this.key?.privateKey,
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
+      health: () => this.health,
       archiveStatus: () => this.archiver?.status(),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
@@ -199,6 +203,7 @@ export class LedgerNode {
     this.archiver = archive && this.createArchiver(archive, data);
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
+    this.openHealth(data, group, rpc, certificates);
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
     this.backend.state.startServing();
     this.backend.state.catchUpPartitions().catch(this.fatal);
@@ -565,6 +570,17 @@ export class LedgerNode {
     });
     loop.start();
     this.lifecycle.started('membership', () => loop.stop());
+  }
+
+  private openHealth(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, certificates: NodeCertificates): void {
+    const node = {
+      config: this.config,
+      cluster: this.backend.cluster,
+      ledgerPartitions: data.partitions,
+      groups: () => [first, ...(this.groups?.all() ?? [])],
+      certificateExpiries: () => certificates.ends(),
+    };
+    this.health = new ClusterHealth(node, rpc.transport);
   }
 
   private startProjection(data: DataDirectory): void {

@@ -7,7 +7,8 @@ import type { GroupMetrics, MetricsSource } from './metrics';
 import type { NodeProjection } from './projection';
 
 /** The metrics that the node provides directly, without any computation here. */
-type PassThroughMetric = 'archive' | 'cluster' | 'certificateExpiries' | 'callsRefused' | 'writeTimes' | 'webhookPosts';
+type PassThroughMetric =
+  'archive' | 'cluster' | 'certificateExpiries' | 'callsRefused' | 'writeTimes' | 'webhookPosts' | 'problems';
 
 interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {
   readonly group: () => GroupRuntime | undefined;

@@ -5,6 +5,7 @@ import type { ConsumerLag } from './consumer-lag';
 import type { WriteTimes } from '../group/write-times';
 import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
+import type { HealthProblem } from '../service/backend';
 
 /** The source of the metrics. The values are read only during a scrape, so that counting stays cheap. */
 export interface MetricsSource {
@@ -27,6 +28,8 @@ export interface MetricsSource {
   certificateExpiries(): readonly CertificateExpiry[];
   /** Number of calls refused because of the caller's identity, permissions or quotas, keyed by reason. */
   callsRefused(): ReadonlyMap<string, number>;
+  /** The problems that this node's health checks find. */
+  problems?(): readonly HealthProblem[];
   /** Number of dropped datagrams and messages, keyed by reason. */
   gossipDropped(): ReadonlyMap<string, number>;
 }
@@ -117,6 +120,9 @@ export class NodeMetrics {
       'Transfers applied by this node since it started, by result.',
       'result',
       () => source.transferResults(),
+    );
+    this.add('ledger_health_problems', 'Problems that this node reports to "ledger health".', ['check', 'cause'], () =>
+      (source.problems?.() ?? []).map(({ check, cause }) => [{ check, cause }, 1]),
     );
     this.addValue('ledger_accounts', 'Accounts in the ledger.', () => source.accounts());
     this.addValue('ledger_projection_lag_records', 'Records applied by this node and not yet in its database.', () =>

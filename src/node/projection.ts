@@ -5,7 +5,7 @@ import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
 import type { ProjectionTarget } from '../projection/database';
 import { ProjectionProcess } from '../projection/process';
-import type { FetchResult, ProjectionStatus } from '../projection/source';
+import { type FetchResult, type ProjectionStatus, STANDBY_REASON } from '../projection/source';
 import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
 import type { NodeConfig } from './config/node-config';
@@ -123,7 +123,9 @@ export class NodeProjection {
   view(): { readonly state: string; readonly lagRecords: number } {
     const lagRecords = this.partitions.reduce((sum, partition) => sum + this.lagRecords(partition), 0);
     const statuses = this.partitions.map((partition) => ({ partition, ...this.statusOf(partition) }));
-    const pausedStatus = statuses.find(({ state }) => state === 'paused');
+    const paused = statuses.filter(({ state }) => state === 'paused');
+    // Standby is normal, so it must not hide the failure of another partition.
+    const pausedStatus = paused.find(({ why }) => why !== STANDBY_REASON) ?? paused[0];
     if (pausedStatus) {
       const location = this.partitions.length > 1 ? `partition ${pausedStatus.partition}: ` : '';
       return { state: `paused: ${location}${pausedStatus.why}`, lagRecords };

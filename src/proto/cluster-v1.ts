@@ -47,6 +47,18 @@ export type BackupRequest = object;
 
 export type BackupRequestOut = object;
 
+export type CheckHealthRequest = object;
+
+export type CheckHealthRequestOut = object;
+
+export interface CheckHealthResponse {
+  problems: HealthProblem[];
+}
+
+export interface CheckHealthResponseOut {
+  problems?: HealthProblemOut[];
+}
+
 export interface CreateAccessKeyRequest {
   name: string;
 }
@@ -105,6 +117,22 @@ export interface GroupStatusOut {
   state_hash?: string;
   rules_version?: number;
   rules_known?: number;
+}
+
+export interface HealthProblem {
+  check: string;
+  cause: string;
+  node: string;
+  message: string;
+  advice: string;
+}
+
+export interface HealthProblemOut {
+  check?: string;
+  cause?: string;
+  node?: string;
+  message?: string;
+  advice?: string;
 }
 
 export interface LedgerPartition {
@@ -354,6 +382,7 @@ export interface TransferLeadershipResponseOut {
 export interface ClusterDefinition extends ServiceDefinition {
   AddMember: MethodDefinition<AddMemberRequestOut, AddMemberResponse>;
   Backup: MethodDefinition<BackupRequestOut, BackupChunk>;
+  CheckHealth: MethodDefinition<CheckHealthRequestOut, CheckHealthResponse>;
   CreateAccessKey: MethodDefinition<CreateAccessKeyRequestOut, CreateAccessKeyResponse>;
   GetPolicy: MethodDefinition<GetPolicyRequestOut, GetPolicyResponse>;
   ListAccessKeys: MethodDefinition<ListAccessKeysRequestOut, ListAccessKeysResponse>;
@@ -375,11 +404,14 @@ export interface Messages {
   'cluster.v1.AddMemberResponse': MessageTypeDefinition<AddMemberResponseOut, AddMemberResponse>;
   'cluster.v1.BackupChunk': MessageTypeDefinition<BackupChunkOut, BackupChunk>;
   'cluster.v1.BackupRequest': MessageTypeDefinition<BackupRequestOut, BackupRequest>;
+  'cluster.v1.CheckHealthRequest': MessageTypeDefinition<CheckHealthRequestOut, CheckHealthRequest>;
+  'cluster.v1.CheckHealthResponse': MessageTypeDefinition<CheckHealthResponseOut, CheckHealthResponse>;
   'cluster.v1.CreateAccessKeyRequest': MessageTypeDefinition<CreateAccessKeyRequestOut, CreateAccessKeyRequest>;
   'cluster.v1.CreateAccessKeyResponse': MessageTypeDefinition<CreateAccessKeyResponseOut, CreateAccessKeyResponse>;
   'cluster.v1.GetPolicyRequest': MessageTypeDefinition<GetPolicyRequestOut, GetPolicyRequest>;
   'cluster.v1.GetPolicyResponse': MessageTypeDefinition<GetPolicyResponseOut, GetPolicyResponse>;
   'cluster.v1.GroupStatus': MessageTypeDefinition<GroupStatusOut, GroupStatus>;
+  'cluster.v1.HealthProblem': MessageTypeDefinition<HealthProblemOut, HealthProblem>;
   'cluster.v1.LedgerPartition': MessageTypeDefinition<LedgerPartitionOut, LedgerPartition>;
   'cluster.v1.ListAccessKeysRequest': MessageTypeDefinition<ListAccessKeysRequestOut, ListAccessKeysRequest>;
   'cluster.v1.ListAccessKeysResponse': MessageTypeDefinition<ListAccessKeysResponseOut, ListAccessKeysResponse>;

@@ -51,14 +51,18 @@ export interface ConsumerPositionOut {
   lag?: Int64;
 }
 
-export interface CreateStreamRequest {
+export interface CreateStreamRequest<N = string> {
   name: string;
   partitions: number;
+  retention_bytes: N;
+  retention_ms: N;
 }
 
 export interface CreateStreamRequestOut {
   name?: string;
   partitions?: number;
+  retention_bytes?: Int64;
+  retention_ms?: Int64;
 }
 
 export interface CreateStreamResponse<N = string> {
@@ -176,6 +180,8 @@ export interface JoinConsumerRequest<N = string> {
   processing_timeout_ms: number;
   confirms_assignments: boolean;
   confirmed_assignment: number;
+  start: string;
+  start_time?: N;
 }
 
 export interface JoinConsumerRequestOut {
@@ -185,6 +191,8 @@ export interface JoinConsumerRequestOut {
   processing_timeout_ms?: number;
   confirms_assignments?: boolean;
   confirmed_assignment?: number;
+  start?: string;
+  start_time?: Int64;
 }
 
 export interface JoinConsumerResponse<N = string> {
@@ -192,6 +200,7 @@ export interface JoinConsumerResponse<N = string> {
   partition: number;
   assigned: PartitionPosition<N>[];
   assignment_number: number;
+  supports_start: boolean;
 }
 
 export interface JoinConsumerResponseOut {
@@ -199,6 +208,7 @@ export interface JoinConsumerResponseOut {
   partition?: number;
   assigned?: PartitionPositionOut[];
   assignment_number?: number;
+  supports_start?: boolean;
 }
 
 export type ListStreamsRequest = object;
@@ -327,6 +337,7 @@ export interface ResetConsumerRequest<N = string> {
   partition?: number;
   to: string;
   offset?: N;
+  time?: N;
 }
 
 export interface ResetConsumerRequestOut {
@@ -335,6 +346,7 @@ export interface ResetConsumerRequestOut {
   partition?: number;
   to?: string;
   offset?: Int64;
+  time?: Int64;
 }
 
 export interface ResetConsumerResponse<N = string> {
@@ -391,12 +403,16 @@ export interface Stream<N = string> {
   name: string;
   partitions: number;
   created_at: N;
+  retention_bytes: N;
+  retention_ms: N;
 }
 
 export interface StreamOut {
   name?: string;
   partitions?: number;
   created_at?: Int64;
+  retention_bytes?: Int64;
+  retention_ms?: Int64;
 }
 
 export interface StreamPartition<N = string> {

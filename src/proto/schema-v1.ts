@@ -115,12 +115,16 @@ export const SCHEMA: object = {
                 name: {"type":"string","id":1},
                 partitions: {"type":"uint32","id":2},
                 created_at: {"type":"uint64","id":3},
+                retention_bytes: {"type":"uint64","id":4},
+                retention_ms: {"type":"uint64","id":5},
               },
             },
             CreateStreamRequest: {
               fields: {
                 name: {"type":"string","id":1},
                 partitions: {"type":"uint32","id":2},
+                retention_bytes: {"type":"uint64","id":3},
+                retention_ms: {"type":"uint64","id":4},
               },
             },
             CreateStreamResponse: {
@@ -177,6 +181,11 @@ export const SCHEMA: object = {
               },
             },
             JoinConsumerRequest: {
+              oneofs: {
+                _start_time: {
+                  oneof: ["start_time"],
+                },
+              },
               fields: {
                 consumer: {"type":"string","id":1},
                 stream: {"type":"string","id":2},
@@ -184,6 +193,8 @@ export const SCHEMA: object = {
                 processing_timeout_ms: {"type":"uint32","id":4},
                 confirms_assignments: {"type":"bool","id":5},
                 confirmed_assignment: {"type":"uint32","id":6},
+                start: {"type":"string","id":7},
+                start_time: {"type":"uint64","id":8,"options":{"proto3_optional":true}},
               },
             },
             PartitionPosition: {
@@ -198,6 +209,7 @@ export const SCHEMA: object = {
                 partition: {"type":"uint32","id":2},
                 assigned: {"rule":"repeated","type":"PartitionPosition","id":3},
                 assignment_number: {"type":"uint32","id":4},
+                supports_start: {"type":"bool","id":5},
               },
             },
             ResetConsumerRequest: {
@@ -208,6 +220,9 @@ export const SCHEMA: object = {
                 _offset: {
                   oneof: ["offset"],
                 },
+                _time: {
+                  oneof: ["time"],
+                },
               },
               fields: {
                 consumer: {"type":"string","id":1},
@@ -215,6 +230,7 @@ export const SCHEMA: object = {
                 partition: {"type":"uint32","id":3,"options":{"proto3_optional":true}},
                 to: {"type":"string","id":4},
                 offset: {"type":"uint64","id":5,"options":{"proto3_optional":true}},
+                time: {"type":"uint64","id":6,"options":{"proto3_optional":true}},
               },
             },
             ResetConsumerResponse: {
@@ -2109,6 +2125,7 @@ export const SCHEMA: object = {
             Cluster: {
               methods: {
                 Status: {"requestType":"StatusRequest","responseType":"StatusResponse"},
+                CheckHealth: {"requestType":"CheckHealthRequest","responseType":"CheckHealthResponse"},
                 Members: {"requestType":"MembersRequest","responseType":"MembersResponse"},
                 TransferLeadership: {"requestType":"TransferLeadershipRequest","responseType":"TransferLeadershipResponse"},
                 AddMember: {"requestType":"AddMemberRequest","responseType":"AddMemberResponse"},
@@ -2163,6 +2180,24 @@ export const SCHEMA: object = {
                 archive: {"type":"string","id":85},
                 archive_lag_ms: {"type":"uint64","id":86},
                 forwards_calls: {"type":"bool","id":87},
+              },
+            },
+            CheckHealthRequest: {
+              fields: {
+              },
+            },
+            HealthProblem: {
+              fields: {
+                check: {"type":"string","id":1},
+                cause: {"type":"string","id":2},
+                node: {"type":"string","id":3},
+                message: {"type":"string","id":4},
+                advice: {"type":"string","id":5},
+              },
+            },
+            CheckHealthResponse: {
+              fields: {
+                problems: {"rule":"repeated","type":"HealthProblem","id":1},
               },
             },
             MembersRequest: {

@@ -25,6 +25,17 @@ export interface NodeStatus extends StatusView {
   readonly archive?: Pick<ArchiveStatus, 'state' | 'lagMs'> | undefined;
 }
 
+export interface HealthProblem {
+  /** One of HEALTH_CHECKS, unless a newer node has reported the problem. */
+  readonly check: string;
+  /** A stable name for programs and alerts, such as `disk_full`. */
+  readonly cause: string;
+  /** Name of the affected node. Empty if the problem does not belong to one node. */
+  readonly node: string;
+  readonly message: string;
+  readonly advice: string;
+}
+
 /** The logs of streams and their named consumers. */
 export interface Streams {
   /** The destinations that webhooks may send to. Undefined if no destination is allowed. */
@@ -53,6 +64,8 @@ export interface Cluster {
   leaderName(): string | undefined;
   status(options?: StatusOptions): NodeStatus;
   readiness(): Readiness;
+  /** Checks all members, and resolves to the problems. A member that does not answer in time is one of them. */
+  health(deadlineMs: number): Promise<readonly HealthProblem[]>;
   /** Returns the metrics in the Prometheus text exposition format 0.0.4. */
   metricsText(): Promise<string>;
   /** Signs the seal of a closed period with this node's key. */

@@ -349,6 +349,10 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return signSeal({ ...seal, clusterId, nodeId }, generateKeyPairSync('ed25519').privateKey);
   }
 
+  async health(): Promise<never[]> {
+    return [];
+  }
+
   async metricsText(): Promise<string> {
     return `# TYPE ledger_raft_applied_index gauge\nledger_raft_applied_index{group="0"} ${this.index}\n`;
   }

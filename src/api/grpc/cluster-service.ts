@@ -17,6 +17,7 @@ import {
 } from '../../service/cluster/access-changes';
 import { type CallContext } from '../../service/call-context';
 import { checkNodeName, changeLeader, setPartitionReplicas } from '../../service/cluster/cluster-changes';
+import { clusterProblems } from '../../service/cluster/health';
 import { withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { type MemberView } from '../../group/node-port';
@@ -38,6 +39,7 @@ function clusterCalls(api: GrpcApi): UnaryHandlers {
       if (request.state_hash) access.authorize('admin');
       return onNamedNode(node, 'Status', request, budget);
     },
+    CheckHealth: async (_request, context) => ({ problems: await clusterProblems(cluster, context) }),
     Members: () => ({ members: cluster.members().map(memberToWire) }),
     TransferLeadership: async ({ node_name }, { budget }) => ({
       leader: await changeLeader(cluster, node_name, budget),

@@ -36,7 +36,7 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
 }
 
 function streamToWire({ name, partitions, createdAt }: CatalogStream): Stream<Int64> {
-  return { name, partitions: partitions.length, created_at: createdAt };
+  return { name, partitions: partitions.length, created_at: createdAt, retention_bytes: 0, retention_ms: 0 };
 }
 
 function describeStreamResponse({ stream, partitions, positions }: StreamView): DescribeStreamResponse<Int64> {

@@ -18,6 +18,7 @@ import type { Json } from '../../api/http/schemas';
 
 export type Cluster = Json<typeof cluster.ClusterSchema>;
 export type Member = Cluster['members'][number];
+export type Health = Json<typeof cluster.HealthSchema>;
 export type Access = Json<typeof cluster.AccessSchema>;
 export type Accounts = Json<typeof AccountPageSchema>;
 export type Account = Accounts['accounts'][number];

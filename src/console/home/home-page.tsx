@@ -9,7 +9,7 @@ import { TYPE_TITLES } from '../books/account-types';
 import { formatAmount, sum } from '../format/money';
 import { countWithNoun, formatCount, sentenceCase } from '../format/text';
 import { DAY_MS, dayOf } from '../format/time';
-import { healthOf } from '../operations/health';
+import { useHealth } from '../operations/health';
 import { LedgerPage } from '../shell/ledger-choice';
 import { link } from '../shell/router';
 import { TransactionTable } from '../transactions/transaction-table';
@@ -28,7 +28,7 @@ const LIST_REFRESH_MS = 5_000;
 
 function Health() {
   const state = useStore(clusterState);
-  const { tone, text } = healthOf(state);
+  const { tone, text } = useHealth(state);
   return (
     <p class="health">
       <span class={`dot ${tone}`} />

@@ -9,7 +9,7 @@ import { Card, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { Badge, CopyButton } from '../ui/values';
-import { entriesBehind, healthOf, nodeStatus } from './health';
+import { entriesBehind, nodeStatus, useHealth } from './health';
 import { MetricCharts } from './metric-charts';
 import { PartitionTable } from './partition-table';
 import { StorageTable } from './storage-table';
@@ -104,7 +104,7 @@ function Operations({ cluster: { members, node } }: { cluster: Cluster }) {
 
 export function ClusterPage() {
   const state = useStore(clusterState);
-  const { tone, text } = healthOf(state);
+  const { tone, text, problems } = useHealth(state);
   return (
     <Page title="Cluster" actions={state.cluster && <Operations cluster={state.cluster} />}>
       <p class="health">
@@ -114,6 +114,20 @@ export function ClusterPage() {
       <Loading of={{ value: state.cluster, error: state.error?.needsToken ? state.error : undefined }}>
         {(cluster) => (
           <>
+            {problems.length > 0 && (
+              <Card title="Problems">
+                <ul>
+                  {problems.map(({ node, message, advice }) => (
+                    <li>
+                      {node && <strong>{node}: </strong>}
+                      {message}
+                      <br />
+                      {advice}
+                    </li>
+                  ))}
+                </ul>
+              </Card>
+            )}
             <Card title="Nodes">
               <Table label="Nodes" columns={nodeColumns(state)} rows={cluster.members} />
             </Card>

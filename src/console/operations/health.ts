@@ -1,6 +1,7 @@
-/** Derives the health of the cluster and of each node from the status that the nodes report. */
+/** The health of the cluster, from the checks of `ledger health`, and the status of each node. */
 import { type ClusterState } from '../api/cluster-monitor';
-import { type Member } from '../api/types';
+import { type Health, type Member } from '../api/types';
+import { useLoaded } from '../api/use-loaded';
 import { countWithNoun } from '../format/text';
 import { type Status } from '../transactions/transfer-groups';
 
@@ -9,6 +10,7 @@ import { type Status } from '../transactions/transfer-groups';
  * moments.
  */
 const MAX_HEALTHY_LAG = 100;
+const HEALTH_REFRESH_MS = 2_000;
 
 /** Returns how many log entries a node has yet to apply, in all its groups. Undefined if it has never answered. */
 export function entriesBehind({ nodes }: ClusterState, name: string): number | undefined {
@@ -43,27 +45,19 @@ export function nodeStatus(state: ClusterState, { name, liveness }: Member): Sta
     : { tone: 'good', text: 'Up to date' };
 }
 
-/** Returns a one-line summary of the cluster's health. Writes need a majority of the voters. */
-export function healthOf(state: ClusterState): Status {
-  const { cluster, error } = state;
-  if (error) return { tone: 'bad', text: 'The state of the cluster is unknown' };
-  if (!cluster) return { tone: 'neutral', text: 'Checking the cluster…' };
-  if (cluster.leader === null) return { tone: 'bad', text: 'The cluster has no leader' };
-  const members = cluster.members.filter(({ suffrage }) => suffrage !== 'none');
-  const problems = members.flatMap((member) => {
-    const { tone, text } = nodeStatus(state, member);
-    return tone === 'good' || text === 'Alive' ? [] : [`${member.name}: ${text.toLowerCase()}.`];
-  });
-  const reports = [...state.nodes.values()].filter(({ isAnswering }) => isAnswering);
-  if (reports.some((node) => node.cluster.archive.state.startsWith('failing')))
-    problems.push('The archive is failing.');
-  const voters = members.filter(({ suffrage }) => suffrage === 'voter');
-  const aliveCount = voters.filter(({ liveness }) => liveness === 'alive').length;
-  if (voters.length > 1 && aliveCount === Math.floor(voters.length / 2) + 1)
-    problems.push('If one more node is lost, writes stop.');
-  if (problems.length > 0) return { tone: 'warning', text: problems.join(' ') };
-  return {
-    tone: 'good',
-    text: `The cluster is healthy: ${countWithNoun(members.length, 'node')}, led by ${cluster.leader}`,
-  };
+/** Returns the cluster's problems, and a one-line summary of them. */
+export function useHealth({ cluster, error }: ClusterState): Status & Pick<Health, 'problems'> {
+  const health = useLoaded<Health>('/api/v1/cluster/health', HEALTH_REFRESH_MS);
+  if (error || health.error) return { tone: 'bad', text: 'The state of the cluster is unknown', problems: [] };
+  if (!cluster || !health.value) return { tone: 'neutral', text: 'Checking the cluster…', problems: [] };
+  const { problems } = health.value;
+  const [first, ...others] = problems;
+  if (first) {
+    const more = others.length > 0 ? ` (and ${countWithNoun(others.length, 'other problem')})` : '';
+    const text = `${first.node && `${first.node}: `}${first.message}${more}`;
+    return { tone: first.check === 'quorum' ? 'bad' : 'warning', text, problems };
+  }
+  if (cluster.leader === null) return { tone: 'bad', text: 'The cluster has no leader', problems };
+  const nodes = countWithNoun(cluster.members.filter(({ suffrage }) => suffrage !== 'none').length, 'node');
+  return { tone: 'good', text: `The cluster is healthy: ${nodes}, led by ${cluster.leader}`, problems };
 }

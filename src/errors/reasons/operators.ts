@@ -20,6 +20,11 @@ export const OPERATOR_REASONS = {
     'The node was started with --non-voter and stays a learner.',
     'Restart it without that flag. It then becomes a voter automatically.',
   ],
+  UNHEALTHY: [
+    undefined,
+    '`ledger health` or `ledger status` found a problem.',
+    'Follow the advice of `ledger health`.',
+  ],
   TRANSFER_NOT_DONE: [
     'UNAVAILABLE',
     'No other node took over the leadership in time. The old leader continues.',

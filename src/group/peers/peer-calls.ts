@@ -73,6 +73,8 @@ export const PEER_CALLS = {
   replica: 50,
   /** Forwards an API call that names the node which must answer; see api/grpc/forwarded-calls.ts. */
   apiCall: 65,
+  /** Gets a node's problems and the leaders that it knows, see ClusterHealth. */
+  health: 61,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

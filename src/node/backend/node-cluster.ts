@@ -15,9 +15,10 @@ import type {
 import type { MemberPosition } from '../../group/peers/member-position';
 import type { GroupBackup } from '../../group/storage/group-backup';
 import { prepareRemoteBackup } from '../../group/storage/remote-backup';
-import type { Cluster, NodeStatus } from '../../service/backend';
+import type { Cluster, HealthProblem, NodeStatus } from '../../service/backend';
 import { backupOfNode } from '../groups/node-backup';
 import { hasReached, partitionTarget } from '../groups/partition-target';
+import type { ClusterHealth } from '../health/cluster-health';
 import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
@@ -25,6 +26,8 @@ export interface NodeClusterOptions {
   /** Returns the node's signing key, or undefined until the key is loaded. */
   readonly signingKey: () => KeyObject | undefined;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
+  /** Returns undefined until the node has opened its groups. */
+  readonly health?: () => ClusterHealth | undefined;
   readonly archiveStatus?: () => NodeStatus['archive'];
 }
 
@@ -60,6 +63,12 @@ export class NodeCluster implements Cluster {
 
   readiness(): Readiness {
     return this.state.readiness();
+  }
+
+  async health(deadlineMs: number): Promise<readonly HealthProblem[]> {
+    const health = this.options.health?.();
+    if (!health) throw new NodeError('NOT_READY', 'This node is starting or has no cluster yet; ask another one.');
+    return health.check(deadlineMs);
   }
 
   signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal {

@@ -117,6 +117,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Accounting/ExportJournal': READ_ACCOUNTS,
 
   'cluster.v1.Cluster/Status': NEEDS_CREDENTIALS,
+  'cluster.v1.Cluster/CheckHealth': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/Members': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/TransferLeadership': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/AddMember': needsOnAllObjects('admin'),

@@ -11,9 +11,12 @@ export function lostRecordsError(
   partition: number,
 ): ApiError | undefined {
   if (!(error instanceof ApiError) || error.reason !== 'OFFSET_NOT_RETAINED') return undefined;
-  const streamFlag = stream === '' ? '' : ` --stream ${stream}`;
-  const message =
-    `Retention deleted unprocessed records of partition ${partition}. ${error.message} To skip them, run ` +
-    `"ledger stream reset-consumer ${consumer}${streamFlag} --partition ${partition} --to earliest".`;
+  const advice = skipLostRecordsAdvice(consumer, stream, partition);
+  const message = `Retention deleted unprocessed records of partition ${partition}. ${error.message} ${advice}`;
   return new ApiError('OFFSET_NOT_RETAINED', message, { details: { ...error.details, partition: String(partition) } });
+}
+
+export function skipLostRecordsAdvice(consumer: string, stream: string, partition: number): string {
+  const streamFlag = stream === '' ? '' : ` --stream ${stream}`;
+  return `To skip them, run "ledger stream reset-consumer ${consumer}${streamFlag} --partition ${partition} --to earliest".`;
 }

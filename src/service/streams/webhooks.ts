@@ -55,7 +55,7 @@ const STATE_NAMES = {
   [WebhookState.PAUSED]: 'paused',
 } as const;
 const DEFAULT_OVERLAP_MS = 86_400_000;
-const PAUSED_BY_OPERATOR = 'Paused by an operator.';
+export const PAUSED_BY_OPERATOR = 'Paused by an operator.';
 
 /**
  * Creates a webhook.

@@ -5,6 +5,7 @@ import { REPLICAS } from '../../../ledger/metadata/replication';
 import { NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
+import { clusterProblems, HEALTH_CHECKS } from '../../../service/cluster/health';
 import * as field from '../fields';
 import { optionalText } from '../query';
 import { ok } from '../reply';
@@ -75,6 +76,18 @@ export const ClusterSchema = namedSchema(
   }),
 );
 
+const ProblemSchema = z.object({
+  check: Text.describe(`One of ${HEALTH_CHECKS.join(', ')}.`),
+  cause: Text.describe('A stable name for programs, such as `disk_full`.'),
+  node: Text.describe('The affected node; empty if the problem does not belong to one node.'),
+  message: Text,
+  advice: Text,
+});
+export const HealthSchema = namedSchema(
+  'ClusterHealth',
+  z.object({ healthy: z.boolean(), problems: z.array(ProblemSchema) }),
+);
+
 export const AccessSchema = namedSchema(
   'Access',
   z.object({
@@ -118,6 +131,16 @@ export const CLUSTER_ROUTES = [
         write_seconds: times && { bounds: times.bounds, counts: [...times.counts], sum: times.sum },
         disk: disk && { full: disk.full, free_bytes: disk.freeBytes },
       });
+    },
+  }),
+  route('GET /api/v1/cluster/health', {
+    id: 'getClusterHealth',
+    summary: 'Check all nodes, and list the problems with advice',
+    permission: NEEDS_CREDENTIALS,
+    responses: { 200: ['The result of the checks, also if there are problems.', HealthSchema] },
+    async handle(context, { node }) {
+      const problems = await clusterProblems(node.cluster, context);
+      return ok({ healthy: problems.length === 0, problems });
     },
   }),
   route('POST /api/v1/cluster/leader', {

@@ -1,0 +1,63 @@
+import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
+import { CallError } from '../../raft/transport/call-error';
+import type { PeerTransport } from '../../raft/transport/peer-transport';
+import type { HealthProblem } from '../../service/backend';
+import { FIRST_GROUP } from '../data/data-directory';
+import { combineReports, type MemberAnswer, type NodeReport, REPORT_SCHEMA } from './combine-reports';
+import { type CheckedNode, nodeProblems } from './node-problems';
+
+/** A member that takes longer to answer counts as down. */
+const ANSWER_TIMEOUT_MS = 3_000;
+
+/** Collects the health reports of all members, and gives this node's report to them. It needs no leader. */
+export class ClusterHealth {
+  constructor(
+    private readonly node: CheckedNode,
+    private readonly transport: Pick<PeerTransport, 'call' | 'handle'>,
+  ) {
+    transport.handle(PEER_CALLS.health, ({ peer }) => {
+      // The transport also accepts nodes that have no cluster yet.
+      if (peer.clusterId !== node.cluster.info.clusterId)
+        throw new CallError('PERMISSION_DENIED', 'PEER_REFUSED', 'only members may ask for health', { sent: true });
+      return Promise.resolve(encodeJson(this.ownReport()));
+    });
+  }
+
+  ownProblems(): HealthProblem[] {
+    return nodeProblems(this.node);
+  }
+
+  async check(deadlineMs: number): Promise<HealthProblem[]> {
+    const { cluster, groups, ledgerPartitions } = this.node;
+    const members = cluster.members().filter(({ suffrage }) => suffrage !== 'none');
+    const timeoutMs = Math.min(ANSWER_TIMEOUT_MS, deadlineMs / 2);
+    const answers = await Promise.all(
+      members.map(async ({ nodeId, name }) => ({ nodeId, name, report: await this.reportOf(nodeId, timeoutMs) })),
+    );
+    const everyNode = members.map(({ nodeId }) => nodeId);
+    const placement = new Map<number, readonly string[]>();
+    for (let partition = 0; partition < ledgerPartitions; partition++) placement.set(partition, everyNode);
+    for (const placed of groups()[0]!.machine.reader.catalog.groups()) placement.set(placed.group, placed.members);
+    return combineReports(answers, placement, ledgerPartitions);
+  }
+
+  private async reportOf(nodeId: string, deadlineMs: number): Promise<MemberAnswer['report']> {
+    if (nodeId === this.node.cluster.info.nodeId) return this.ownReport();
+    try {
+      const body = await this.transport.call(nodeId, FIRST_GROUP, PEER_CALLS.health, encodeJson({}), { deadlineMs });
+      return decodeBody(REPORT_SCHEMA, body);
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      return error.reason === 'METHOD_UNKNOWN' ? 'unchecked' : 'down';
+    }
+  }
+
+  private ownReport(): NodeReport {
+    const groups = this.node.groups().map(({ id, replica }) => ({
+      group: id,
+      leader: replica.leaderId,
+      voters: [...replica.status().configuration.voters],
+    }));
+    return { problems: this.ownProblems(), groups };
+  }
+}

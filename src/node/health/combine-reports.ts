@@ -1,0 +1,81 @@
+/** Derives the problems of the cluster from the reports of its members. */
+import { z } from 'zod';
+import type { HealthProblem } from '../../service/backend';
+import { groupsText } from './finding';
+
+const TEXT = z.string();
+export const REPORT_SCHEMA = z.object({
+  problems: z.array(z.object({ check: TEXT, cause: TEXT, node: TEXT, message: TEXT, advice: TEXT })),
+  /** The groups on the node. Leaders and voters are node ids. */
+  groups: z.array(z.object({ group: z.number(), leader: TEXT, voters: z.array(TEXT) })),
+});
+export type NodeReport = z.infer<typeof REPORT_SCHEMA>;
+
+export interface MemberAnswer {
+  readonly nodeId: string;
+  readonly name: string;
+  /** A node is `unchecked` if it runs but has no health checks, because it is starting or has an older version. */
+  readonly report: NodeReport | 'down' | 'unchecked';
+}
+
+/** @param placement the ids of the nodes that should hold each group */
+export function combineReports(
+  answers: readonly MemberAnswer[],
+  placement: ReadonlyMap<number, readonly string[]>,
+  ledgerPartitions: number,
+): HealthProblem[] {
+  const down = new Set(answers.flatMap(({ name, report }) => (report === 'down' ? [name] : [])));
+  const spareVoters = spareVotersByGroup(answers, placement);
+  const groupsWith = (test: (spare: number) => boolean): number[] =>
+    [...spareVoters].flatMap(([group, spare]) => (test(spare) ? [group] : []));
+  const problems = answers.flatMap(({ nodeId, name, report }): HealthProblem[] => {
+    if (report === 'unchecked') return [uncheckedNode(name)];
+    if (report !== 'down') return report.problems.filter(({ node }) => !down.has(node));
+    const atRisk = groupsWith((spare) => spare === 0).filter((group) => placement.get(group)?.includes(nodeId));
+    return [downNode(name, groupsText(atRisk, ledgerPartitions))];
+  });
+  const stopped = groupsWith((spare) => spare < 0);
+  return stopped.length === 0 ? problems : [noLeader(groupsText(stopped, ledgerPartitions), [...down]), ...problems];
+}
+
+/** Returns how many more voters each group can lose. The number is negative if the group cannot commit now. */
+function spareVotersByGroup(
+  answers: readonly MemberAnswer[],
+  placement: ReadonlyMap<number, readonly string[]>,
+): Map<number, number> {
+  const reports = new Map(answers.map(({ nodeId, report }) => [nodeId, report]));
+  const spareOf = (voters: readonly string[]): number =>
+    voters.filter((id) => (reports.get(id) ?? 'down') !== 'down').length - (Math.floor(voters.length / 2) + 1);
+  const reported = new Map<number, number>();
+  for (const [nodeId, report] of reports) {
+    for (const { group, leader, voters } of typeof report === 'string' ? [] : report.groups) {
+      // The followers of an idle group may still name a leader that has stopped, so only the leader's word counts.
+      const hasLeader = leader === nodeId || reports.get(leader) === 'unchecked';
+      reported.set(group, Math.max(reported.get(group) ?? -1, hasLeader ? spareOf(voters) : -1));
+    }
+  }
+  const unreported = (members: readonly string[]): number =>
+    members.some((id) => reports.get(id) === 'unchecked') ? spareOf(members) : -1;
+  return new Map([...placement].map(([group, members]) => [group, reported.get(group) ?? unreported(members)]));
+}
+
+function noLeader(groups: string, down: readonly string[]): HealthProblem {
+  const advice =
+    down.length === 0
+      ? 'If no leader is elected within seconds, check the disks and the network between the nodes.'
+      : `Start ${down.join(', ')}. If a majority is lost for good, see "ledger-node recover --help".`;
+  const message = `Writes to ${groups} have stopped, because there is no leader with a majority.`;
+  return { check: 'quorum', cause: 'no_leader', node: '', message, advice };
+}
+
+function downNode(node: string, groupsAtRisk: string): HealthProblem {
+  const risk = groupsAtRisk === '' ? '' : ` If one more node is lost, writes to ${groupsAtRisk} may stop.`;
+  const advice = `Start it or repair its network. If it is gone for good, replace it or run "ledger member remove ${node}".`;
+  return { check: 'replicas', cause: 'node_down', node, message: `The node does not answer.${risk}`, advice };
+}
+
+function uncheckedNode(node: string): HealthProblem {
+  const message = 'The node cannot be checked, because it is starting or runs an older version.';
+  const advice = 'Wait until it has started, or finish the upgrade. "ledger status" shows its state.';
+  return { check: 'replicas', cause: 'node_unchecked', node, message, advice };
+}

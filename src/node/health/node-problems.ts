@@ -1,0 +1,57 @@
+import type { GroupRuntime } from '../../group/group-runtime';
+import type { CertificateExpiry } from '../../security/live-certificates';
+import type { Cluster, HealthProblem } from '../../service/backend';
+import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
+import type { NodeConfig } from '../config/node-config';
+import { checkConsumers } from './consumer-checks';
+import type { Finding } from './finding';
+import { checkReplicas } from './replica-checks';
+import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection, memoryUse } from './resource-checks';
+
+export interface CheckedNode {
+  readonly config: NodeConfig;
+  readonly cluster: Cluster;
+  readonly ledgerPartitions: number;
+  /** The groups on this node, beginning with group 0. */
+  readonly groups: () => readonly GroupRuntime[];
+  readonly certificateExpiries: () => readonly CertificateExpiry[];
+}
+
+const MAX_PROBLEMS_PER_CAUSE = 20;
+
+/** Runs the checks that need no other node. They use no disk or network, so they answer when those hang. */
+export function nodeProblems(node: CheckedNode): HealthProblem[] {
+  const { config, cluster, ledgerPartitions } = node;
+  const groups = node.groups();
+  const status = cluster.status();
+  const findings: Record<HealthCheck, Iterable<Finding>> = {
+    // Only the reports of all members together show whether a group has a majority.
+    quorum: [],
+    replicas: [...checkReadiness(cluster), ...checkReplicas(groups, ledgerPartitions)],
+    disks: checkDisk(groups, config.segmentBytes),
+    memory: checkMemory(memoryUse()),
+    projection: checkProjection(status.projection, status.projectionLagRecords),
+    archive: checkArchive(status.archive, config.archiveInterval),
+    consumers: checkConsumers(groups),
+    certificates: checkCertificates(node.certificateExpiries(), Date.now()),
+  };
+  const counts = new Map<string, number>();
+  const isWithinLimit = ({ cause }: Finding): boolean => {
+    const count = (counts.get(cause) ?? 0) + 1;
+    counts.set(cause, count);
+    return count <= MAX_PROBLEMS_PER_CAUSE;
+  };
+  return HEALTH_CHECKS.flatMap((check) =>
+    [...findings[check]].filter(isWithinLimit).map((finding) => ({ check, node: config.nodeName, ...finding })),
+  );
+}
+
+function* checkReadiness(cluster: Cluster): Iterable<Finding> {
+  const { ready, reason } = cluster.readiness();
+  if (ready) return;
+  yield {
+    cause: 'node_not_ready',
+    message: `The node is not ready: ${reason}.`,
+    advice: 'If this lasts, read its log and check its connections to the other nodes.',
+  };
+}

@@ -1,0 +1,119 @@
+/** Checks of what one node depends on. The thresholds match deploy/monitoring/alerts.yaml. */
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import type { ArchiveStatus } from '../../archive/node-archiver';
+import type { GroupRuntime } from '../../group/group-runtime';
+import { reserveBytesFor } from '../../platform/disk-space';
+import { STANDBY_REASON } from '../../projection/source';
+import type { CertificateExpiry } from '../../security/live-certificates';
+import type { Finding } from './finding';
+
+/** Free space is low below this multiple of the reserve at which writes stop. */
+const LOW_DISK_FACTOR = 4;
+const MAX_MEMORY_SHARE = 0.85;
+const MAX_PROJECTION_LAG_RECORDS = 100_000;
+const MAX_ARCHIVE_LAG_MS = 120_000;
+const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
+
+const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
+
+/** @param groups the groups on this node, beginning with group 0 */
+export function* checkDisk(groups: readonly GroupRuntime[], segmentBytes: number): Iterable<Finding> {
+  const { full, freeBytes } = groups[0]!.space;
+  if (full || freeBytes < LOW_DISK_FACTOR * reserveBytesFor(segmentBytes)) {
+    yield {
+      cause: full ? 'disk_full' : 'disk_low',
+      message: `The disk is ${full ? 'full' : 'almost full'}: ${mebibytes(freeBytes)} are free.`,
+      advice: 'Enlarge the disk or set --retention-bytes. Never delete files from the data directory.',
+    };
+  }
+  if (groups.some(({ log }) => log.damage.count > 0)) {
+    yield {
+      cause: 'log_damaged',
+      message: 'The log on the disk is damaged.',
+      advice: 'Check the disk and restart the node, which repairs the log from the other nodes.',
+    };
+  }
+}
+
+/** All values are in bytes. */
+export interface MemoryUse {
+  readonly heap: number;
+  readonly heapLimit: number;
+  readonly resident: number;
+  /** The memory of the container or, without a container limit, of the machine. */
+  readonly limit: number;
+}
+
+export function memoryUse(): MemoryUse {
+  const { used_heap_size: heap, heap_size_limit: heapLimit } = getHeapStatistics();
+  // Without a container limit, Node.js reports 0, undefined or 2^64, depending on its version.
+  const limit = Math.min(process.constrainedMemory() || Infinity, totalmem());
+  return { heap, heapLimit, resident: process.memoryUsage.rss(), limit };
+}
+
+export function* checkMemory({ heap, heapLimit, resident, limit }: MemoryUse): Iterable<Finding> {
+  if (resident > MAX_MEMORY_SHARE * limit) {
+    yield {
+      cause: 'memory_low',
+      message: `The node uses ${mebibytes(resident)} of ${mebibytes(limit)} of memory.`,
+      advice: 'Give the machine or the container more memory.',
+    };
+  }
+  if (heap > MAX_MEMORY_SHARE * heapLimit) {
+    yield {
+      cause: 'heap_low',
+      message: `The JavaScript heap uses ${mebibytes(heap)} of ${mebibytes(heapLimit)}.`,
+      advice: 'Restart the node with a higher --max-old-space-size in NODE_OPTIONS.',
+    };
+  }
+}
+
+export function* checkProjection(state: string, lagRecords: number): Iterable<Finding> {
+  if (state.startsWith('paused') && !state.endsWith(STANDBY_REASON)) {
+    yield {
+      cause: 'projection_paused',
+      message: `The projection is ${state}`,
+      advice: 'Remove that cause, and the projection resumes. Until then, this node may refuse history and reports.',
+    };
+  } else if (lagRecords > MAX_PROJECTION_LAG_RECORDS) {
+    yield {
+      cause: 'projection_behind',
+      message: `The projection is ${lagRecords} records behind.`,
+      advice: 'If the lag does not fall, check the load and the locks of Postgres.',
+    };
+  }
+}
+
+export function* checkArchive(
+  status: Pick<ArchiveStatus, 'state' | 'lagMs'> | undefined,
+  intervalMs: number,
+): Iterable<Finding> {
+  if (status?.state.startsWith('failing')) {
+    yield {
+      cause: 'archive_failing',
+      message: `The archive is ${status.state}`,
+      advice: 'Remove that cause, and archiving resumes. Until then, recent writes are only on the nodes.',
+    };
+  } else if (status && status.lagMs > Math.max(MAX_ARCHIVE_LAG_MS, 2 * intervalMs)) {
+    yield {
+      cause: 'archive_behind',
+      message: `The archive is ${Math.floor(status.lagMs / 1_000)} s behind.`,
+      advice: 'Check the speed of the archive and of the network to it.',
+    };
+  }
+}
+
+/** @param now milliseconds since the Unix epoch */
+export function* checkCertificates(expiries: readonly CertificateExpiry[], now: number): Iterable<Finding> {
+  // The server and the peer transport may use the same file.
+  for (const [file, expiresAt] of new Map(expiries.map((expiry) => [expiry.file, expiry.expiresAt]))) {
+    if (expiresAt - now >= CERTIFICATE_WARNING_MS) continue;
+    const verb = expiresAt <= now ? 'expired' : 'expires';
+    yield {
+      cause: `certificate_${verb}`,
+      message: `A certificate in ${file} ${verb} at ${new Date(expiresAt).toISOString()}.`,
+      advice: 'Replace the file. The node reloads it without a restart.',
+    };
+  }
+}
