@@ -15,7 +15,7 @@ import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from '../platform/change-signal';
-import { FullDiskHandover } from './storage/full-disk';
+import { DiskHandover } from './storage/disk-handover';
 import { throwArchiveUnavailable, type GroupArchive } from './storage/group-archive';
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
@@ -46,6 +46,7 @@ import { serveSnapshots, snapshotTransfer } from './peers/snapshot-calls';
 import { StateMonitor } from './integrity/state-monitor';
 import { StorageMaintenance } from './storage/storage-maintenance';
 import { readStoredEntries, type StoredEntry } from './storage/stored-entries';
+import { SyncMonitor } from './storage/sync-monitor';
 import { TransferProofs } from './integrity/transfer-proofs';
 import { WriteForwarding } from './write-forwarding';
 import { type LeaderWrite, leaderWrite, type ResumeTraces } from './leader-write';
@@ -69,6 +70,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly livePeers: () => readonly NodeId[];
   /** The node's disk space monitor, if there is one already. Otherwise the group creates its own monitor. */
   readonly disk?: WatchedDisk | undefined;
+  /** The node's sync monitor, if there is one already. Otherwise the group creates one and runs its checks. */
+  readonly syncs?: SyncMonitor | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
   readonly hasUrgentWork?: ReplicaOptions['hasUrgentWork'];
@@ -100,7 +103,7 @@ const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
 const QUERY_TIMEOUT_MS = 2_000;
 /**
- * How often to compare this node's state with the states of its peers. A leader whose disk is full or whose state has
+ * How often to compare this node's state with the states of its peers. A leader whose disk is unusable or whose state has
  * diverged also tries to transfer leadership at this interval.
  */
 const MAINTENANCE_INTERVAL_MS = 1_000;
@@ -133,12 +136,13 @@ export class GroupRuntime {
   readonly proofs: TransferProofs | undefined;
   readonly outcomes: OutcomeManager;
   readonly calls: ReplicaCalls;
+  readonly syncs: SyncMonitor;
+  readonly diskHandover: DiskHandover;
   isStopped = false;
   private readonly environment: GroupEnvironment;
   private readonly archive: GroupArchive | undefined;
   private readonly peerRecords: PeerRecords;
   private readonly snapshotTransfer: SnapshotTransfer;
-  private readonly fullDiskHandover: FullDiskHandover;
   private readonly maintenance: StorageMaintenance;
   private readonly holdExpiry: HoldExpiry;
   private stopMaintenance: (() => void) | undefined;
@@ -155,6 +159,7 @@ export class GroupRuntime {
     this.appliedSignal = new ChangeSignal(environment.after);
     this.leaderSignal = new ChangeSignal(environment.after);
     this.id = group;
+    this.syncs = options.syncs ?? new SyncMonitor(environment.clock, events);
     this.log = log;
     this.machine = machine;
     this.archive = options.openArchive?.(() => startOf(log));
@@ -175,7 +180,7 @@ export class GroupRuntime {
     this.leadership = new Leadership({ replica, call });
     this.memberChanges = this.makeMemberChanges(call);
     this.rulesUpgrade = this.makeRulesUpgrade();
-    this.fullDiskHandover = this.makeFullDiskHandover();
+    this.diskHandover = this.makeDiskHandover();
     this.maintenance = this.makeMaintenance();
     this.stateMonitor = this.makeStateMonitor();
     this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
@@ -247,7 +252,7 @@ export class GroupRuntime {
         let msUntilQuiescentRun = 0;
         return maintenance.every(ms, () => {
           msUntilQuiescentRun -= ms;
-          if (msUntilQuiescentRun > 0 && this.id !== 0 && this.replica.isQuiescent) return;
+          if (msUntilQuiescentRun > 0 && this.id !== 0 && this.replica.isQuiescent && !this.syncs.stalled) return;
           msUntilQuiescentRun = QUIESCENT_MAINTENANCE_INTERVAL_MS;
           task();
         });
@@ -343,7 +348,9 @@ export class GroupRuntime {
   private startMaintenance(): void {
     this.maintenance.start();
     this.stopMaintenance = this.maintenanceScheduler.every(MAINTENANCE_INTERVAL_MS, () => {
-      void this.fullDiskHandover.step();
+      if (!this.options.syncs) this.syncs.check(this.space.full);
+      if (this.syncs.stalled && !this.replica.isLeader) this.replica.abandonWaitingCalls();
+      void this.diskHandover.step();
       void this.stateMonitor.step();
     });
   }
@@ -374,7 +381,7 @@ export class GroupRuntime {
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
     handle(PEER_CALLS.entries, (call) => serveEntries(this.log, this.replica.status().commit, call.body));
-    handle(PEER_CALLS.disk, async () => this.fullDiskHandover.serve());
+    handle(PEER_CALLS.disk, async () => this.diskHandover.serve());
     serveSnapshots(handle, this.snapshotTransfer);
   }
 
@@ -392,6 +399,7 @@ export class GroupRuntime {
       ...(storage.mayHaveLost && { mayHaveLost: storage.mayHaveLost }),
       saveHardState: (hardState) => data.stable.saveHardState(group, hardState),
       lossRecovered: () => storage.clearRecordedLoss(),
+      beginWrite: () => this.syncs.begin(),
       diskFull: () => this.space.full,
       appendCheck: new ProducerCheck(storage.machine, () => this.replica.logMicros()),
       send: (to, message) => transport.send(to, group, message),
@@ -478,9 +486,10 @@ export class GroupRuntime {
     });
   }
 
-  private makeFullDiskHandover(): FullDiskHandover {
+  private makeDiskHandover(): DiskHandover {
     const { nameOf, events } = this.options;
-    return new FullDiskHandover({
+    return new DiskHandover({
+      syncs: this.syncs,
       space: this.space,
       replica: this.replica,
       call: (to, method, body) => this.queryMember(to, method, body),

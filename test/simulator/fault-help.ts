@@ -39,6 +39,8 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   'lagging-reader': 'A consumer reads from a lagging node, which fetches the records from a peer.',
   'full-disk': 'A disk fills up.',
   'late-steps': 'Steps of cross-partition transfers arrive late, twice or out of order.',
+  'hung-disk': 'No sync of a disk finishes for several seconds.',
+  'hung-leader': "The leader's disk hangs until the others have taken over all its groups and completed writes.",
   'half-connected': 'A minority of the nodes permanently has links that work in only one direction.',
   overslept: 'A quiescent leader is paused until the others have elected a new one.',
   leaderless: "There is no leader for longer than the client's timeout.",

@@ -56,13 +56,14 @@ const RANDOM_KINDS = [
   'lagging-reader',
   'full-disk',
   'late-steps',
+  'hung-disk',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
 /**
- * All kinds of faults that a run can be told to skip. The last three are separate phases that follow the random faults.
+ * All kinds of faults that a run can be told to skip. The last four are separate phases that follow the random faults.
  */
-export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept', 'leaderless'] as const;
+export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept', 'leaderless', 'hung-leader'] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** These faults write directly to one log, without the routing that a partitioned ledger needs. */
@@ -184,6 +185,7 @@ export class FaultPlan extends FaultInjector {
       'slow-look-up': [6, () => this.slowLookUp?.start()],
       'lagging-reader': [4, () => this.laggingReader?.start()],
       'full-disk': [1.5, () => machines.fillDisk()],
+      'hung-disk': [0.5, () => machines.hangDisk()],
       'late-steps': [8, () => this.lateSteps.silenceOne()],
     };
     const drawn = RANDOM_KINDS.map((kind): Action => {

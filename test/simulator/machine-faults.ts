@@ -6,6 +6,7 @@ const USUAL_DISK_MICROS = 300;
 const MAX_SKEW_MICROS = 4_000_000;
 const MAX_LOOK_UP = 600 * MILLISECOND;
 const MAX_FREE_BYTES_ON_FULL_DISK = 2 * 1024 * 1024;
+const MAX_HUNG = 8 * SECOND;
 const MAX_FULL = 4 * SECOND;
 
 /** Faults of a machine or its process, and operator actions on it. */
@@ -15,6 +16,7 @@ export class MachineFaults extends FaultInjector {
   /** Restores all clocks and disks, and resumes paused processes. */
   heal(): void {
     this.active = false;
+    for (const node of this.targets.nodes) node.hungUntil = 0;
     for (const node of this.inService) {
       node.skewMicros = 0;
       node.diskMicros = USUAL_DISK_MICROS;
@@ -86,6 +88,14 @@ export class MachineFaults extends FaultInjector {
     const node = this.any(this.inService)!;
     node.diskMicros = this.random.chance(0.5) ? USUAL_DISK_MICROS : 1 + this.random.below(60 * MILLISECOND);
     this.report(node.name, 'disk speed');
+  }
+
+  /** Blocks all syncs of a machine for a while. Its process keeps sending and receiving messages. */
+  hangDisk(): void {
+    const node = this.victim();
+    if (!node) return;
+    node.hungUntil = this.targets.time.now + this.random.below(MAX_HUNG);
+    this.report(node.name, 'disk hung');
   }
 
   /** Slows down the disk reads for id lookups, while the log runs at normal speed. */

@@ -5,7 +5,6 @@ import { encodeValues } from '../../src/log/chunk';
 import { BooksClient } from './books-client';
 import type { RunReport } from './client-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
-import { type FaultKind } from './fault-plan';
 import { HalfConnected, SETTLING_SECONDS, STEADY_SECONDS } from './half-connected';
 import { KINDS_ACCOUNTS, KindsClient } from './kinds-client';
 import { Leaderless, LEADERLESS_SECONDS, OUTAGE_TIMEOUT_MS, UNHEARD_SECONDS } from './leaderless';
@@ -154,11 +153,6 @@ export class OnePartitionScenario extends Scenario {
     const client = this.patientClient('last');
     await this.finish('write', RECOVERY_SECONDS, client.transfer(1));
     for (const node of this.serving) await this.finish('read', RECOVERY_SECONDS, client.readBalance(node));
-  }
-
-  private bears(kind: FaultKind, drawnFrom: string, chance: number): boolean {
-    const { options } = this.sim;
-    return options.without?.includes(kind) !== true && this.sim.random(drawnFrom).chance(chance);
   }
 
   private async bearOversleeping(): Promise<void> {

@@ -3,11 +3,13 @@ import { MAX_VOTERS } from '../../src/group/limits';
 import type { Configuration } from '../../src/raft/core';
 import type { Replica } from '../../src/raft/replica/replica';
 import type { RunReport } from './client-history';
+import type { FaultKind } from './fault-plan';
 import { connectLibrary, LibraryClient } from './library-client';
 import { SimClient, type ClientWorld } from './sim-client';
 import type { SimNode } from './sim-node';
 import type { Simulation } from './simulation';
 import { violated } from './violation';
+import { SECOND } from './virtual-time';
 
 export const SETUP_SECONDS = 20;
 /**
@@ -16,6 +18,7 @@ export const SETUP_SECONDS = 20;
  */
 export const RECOVERY_SECONDS = 60;
 export const PEACE_SECONDS = 2;
+const HUNG_LEADER_CHANCE = 0.25;
 
 /**
  * The phases of a run: setup without faults, a fault phase that checks safety, and a healed phase that also checks
@@ -43,6 +46,8 @@ export abstract class Scenario {
     await sim.until('end of the clients', RECOVERY_SECONDS, working);
     await this.gather?.();
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
+    // A damaged node may still stop, which would leave no majority beside the hung one.
+    if (this.bears('hung-leader', 'hung leader', HUNG_LEADER_CHANCE) && sim.damage.isWhole) await this.bearHungLeader();
     await this.recover();
     await this.expectPeace();
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
@@ -64,6 +69,37 @@ export abstract class Scenario {
 
   /** Compares the responses that clients received with the final state. */
   protected abstract check(): Promise<RunReport>;
+
+  protected bears(kind: FaultKind, drawnFrom: string, chance: number): boolean {
+    const { options } = this.sim;
+    return options.without?.includes(kind) !== true && this.sim.random(drawnFrom).chance(chance);
+  }
+
+  /** Checks that a node whose disk hangs gives up all its groups, does not get them back, and lets writes continue. */
+  private async bearHungLeader(): Promise<void> {
+    const { sim } = this;
+    const node = this.serving.find(({ running }) => running?.replica.isLeader)!;
+    node.hungUntil = Infinity;
+    sim.counts.add('disk of the leader hung');
+    sim.trace.add(node.name, 'disk hung');
+    let stopping = false;
+    const working = this.watch(this.useLibrary('l4', () => stopping));
+    const hasGivenWay = (): boolean => node.members.every(({ running }) => !running?.replica.isLeader);
+    await sim.until('successor of a leader whose disk hangs', RECOVERY_SECONDS, hasGivenWay);
+    const { transfers } = sim.history;
+    const before = transfers.length;
+    const hasWritten = (): boolean => transfers.slice(before).some(({ outcome }) => outcome !== undefined);
+    await sim.until('write while a disk hangs', RECOVERY_SECONDS, hasWritten);
+    stopping = true;
+    const isOffered = ({ members }: SimNode): boolean =>
+      members.some(({ running }) => running?.replica.status().transferee === node.id);
+    const end = sim.time.now + PEACE_SECONDS * SECOND;
+    await sim.until('event', RECOVERY_SECONDS, () => sim.time.now >= end || sim.nodes.some(isOffered));
+    if (sim.time.now < end) violated('stability', `${node.name} is offered leadership while its disk hangs`);
+    node.hungUntil = 0;
+    await sim.until('end of the client', RECOVERY_SECONDS, working);
+    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
+  }
 
   protected async useLibrary(name: string, stopped: () => boolean): Promise<void> {
     const client = await this.connect(name, stopped);

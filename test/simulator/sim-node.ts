@@ -38,6 +38,7 @@ export const REPAIRS = [
 ] as const;
 /** Matches the files of old transfers that are used for id lookups. */
 const ROWS_ON_DISK = /\/ids\//;
+const HUNG_DISK_POLL = 50 * MILLISECOND;
 const NAMES_A_FILE = /\/(node|db)(\/|:)/;
 
 const DAMAGE = [
@@ -88,6 +89,8 @@ export class SimNode {
   skewMicros = 0;
   /** Maximum duration of a disk operation, in microseconds. */
   diskMicros = 300;
+  /** No sync finishes before this time, unless the value is lowered. */
+  hungUntil = 0;
   /** Maximum extra delay when reading the rows of old transfers. It delays only the applying of entries. */
   lookUpMicros = 0;
   /** If true, the next sync fails and all unsynced data is lost. */
@@ -257,8 +260,10 @@ export class SimNode {
   ): Promise<void> {
     const isLookUp = operation === 'read' && this.lookUpMicros > 0 && ROWS_ON_DISK.test(path);
     await life.sleep(1 + this.random.below(this.diskMicros) + (isLookUp ? this.random.below(this.lookUpMicros) : 0));
+    const isSync = operation === 'datasync' || operation === 'sync';
+    while (isSync && this.world.time.now < this.hungUntil) await life.sleep(HUNG_DISK_POLL);
     if (this.ambush?.(operation, path)) await new Promise<never>(() => undefined);
-    if (!this.failNextSync || !file || !(operation === 'datasync' || operation === 'sync')) return;
+    if (!this.failNextSync || !file || !isSync) return;
     this.failNextSync = false;
     this.world.counts.add('failed fsync');
     this.world.trace.add(this.name, `a sync of ${path} fails`);

@@ -4,6 +4,7 @@ import type { GroupRuntime } from '../../group/group-runtime';
 import { LocalGroup, type ServingGroup } from '../../group/local-group';
 import type { GroupPort, NodeInfo, Readiness } from '../../group/node-port';
 import type { RemotePartition } from '../../group/peers/remote-partition';
+import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import type { LedgerReader } from '../../ledger/reader';
 import type { PartitionSource } from '../../partitions/partition-set';
 import type { Cluster } from '../../service/backend';
@@ -136,6 +137,10 @@ export class ServingState implements PartitionSource {
       throw notReadyError(`This node ${explanation}; ask another one, or try again.`);
     }
     parts.first.quarantine.assertNotQuarantined();
+    // A node that still leads has found no successor, so its callers have nowhere else to go. A node that has not caught
+    // up yet may be starting, and a slow disk must not make the start fail.
+    if (parts.first.syncs.stalled && !parts.first.replica.isLeader && this.caughtUpState !== undefined)
+      throw notReadyError('The disk of this node is stalled; ask another node.');
     return parts;
   }
 
@@ -245,6 +250,7 @@ export class ServingState implements PartitionSource {
     if (!this.isOpen) return 'the node is starting';
     const { quarantine, replica } = parts.first;
     if (quarantine.reason !== undefined) return quarantine.reason;
+    if (parts.first.syncs.stalled) return STALLED_DISK_TEXT;
     if (replica.leaderId === '') return 'no leader is known';
     if (this.caughtUpState === undefined) return 'it is not known yet what is committed';
     for (let partition = 1; partition < parts.partitionCount; partition++) {

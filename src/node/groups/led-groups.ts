@@ -143,9 +143,13 @@ export class LedGroups {
       this.preferredCacheKey = { catalog: currentCatalog, revision, votersKey };
     }
     let remainingHandovers = MAX_HANDOVERS_PER_STEP;
+    const hasUsableDisk = new Map<NodeId, boolean>();
     for (const group of this.groupsLedByThisNode()) {
       const to = this.preferredLeaderByGroup.get(group.id);
       if (to === undefined || to === self || remainingHandovers === 0 || !canLead(group, to)) continue;
+      // The preferred leader may have given this group away because its disk is full or stalled.
+      if (!hasUsableDisk.has(to)) hasUsableDisk.set(to, await group.diskHandover.hasUsableDisk(to));
+      if (!hasUsableDisk.get(to) || !canLead(group, to)) continue;
       remainingHandovers -= 1;
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
       await handOver(group, to, this.options.environment.clock);

@@ -383,6 +383,7 @@ export class NodeGroups {
       sharedQueue: budgets.queue,
       events: eventsOf(group, options.events),
       disk: this.options.first.space,
+      syncs: this.options.first.syncs,
       maintenance: this.maintenanceTimers,
     });
     this.partitions.onOpen(openedGroup);

@@ -194,11 +194,13 @@ export class ReadyLoop {
     const { ack, messagesAfterSync } = ready;
     if (!ack && (messagesAfterSync.length === 0 || this.waitingResponses >= MAX_WAITING_RESPONSES)) return;
     this.waitingResponses += messagesAfterSync.length;
+    const endWrite = ack && this.options.beginWrite?.();
     const work: Promise<unknown>[] = [this.allWritesDurable];
     if (ready.hardState) work.push(this.options.saveHardState(ready.hardState));
     if (truncation) work.push(truncation);
     if (truncation || ready.entries.length > 0) work.push(this.options.log.sync());
     this.allWritesDurable = Promise.all(work);
+    if (endWrite) this.allWritesDurable.then(endWrite, endWrite);
     this.runInBackground(
       this.allWritesDurable.then(() => {
         this.waitingResponses -= messagesAfterSync.length;

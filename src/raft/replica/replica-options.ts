@@ -102,6 +102,8 @@ export interface ReplicaOptions {
   lossRecovered(): Promise<void>;
   /** Whether the disk is too full for new writes. A leader with a full disk refuses its callers' proposals. */
   diskFull?(): boolean;
+  /** Called before entries or a vote are synced. Returns a function that is called when the sync has ended. */
+  beginWrite?(): () => void;
   /**
    * Whether callers are waiting for other work on this node's thread. A follower then briefly postpones applying the
    * entries that no read is waiting for. It still writes and acknowledges them at once.

@@ -252,6 +252,15 @@ export class Replica {
     this.waiters.skipped(index);
   }
 
+  /**
+   * Ends the calls that wait for entries to be applied, as if their deadlines had passed. A replica applies only what is
+   * on its own disk, so while that disk hangs, the callers should ask another node.
+   */
+  abandonWaitingCalls(): void {
+    this.waiters.expire(Infinity);
+    this.applier.expire(Infinity);
+  }
+
   /** Rejects all pending calls. Resolves when all writes that were started are durable. */
   async stop(): Promise<void> {
     if (this.stopped) return;

@@ -142,4 +142,30 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
       },
     ],
   },
+  {
+    name: 'leader-with-a-hung-disk-stays',
+    source: 'an earlier release',
+    breaks: 'A leader whose syncs hang keeps sending heartbeats, so no other node takes over.',
+    runs: ['--only', 'hung-leader', '--seconds', '1'],
+    edits: [
+      {
+        file: 'src/group/storage/disk-handover.ts',
+        original: `return (space.full || syncs.stalled) && replica.isLeader;`,
+        replacement: `return space.full && replica.isLeader;`,
+      },
+    ],
+  },
+  {
+    name: 'hung-node-gets-its-partitions-back',
+    source: 'an earlier release',
+    breaks: 'A partition refuses writes while it is handed to its preferred leader, whose disk hangs.',
+    runs: ['--only', 'hung-leader', '--seconds', '1', '--partitions', '4', '--nodes', '3'],
+    edits: [
+      {
+        file: 'src/node/groups/led-groups.ts',
+        original: `if (!hasUsableDisk.get(to) || !canLead(group, to)) continue;`,
+        replacement: `if (!canLead(group, to)) continue;`,
+      },
+    ],
+  },
 ];

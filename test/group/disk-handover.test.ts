@@ -1,4 +1,4 @@
-import { FullDiskHandover } from '../../src/group/storage/full-disk';
+import { DiskHandover } from '../../src/group/storage/disk-handover';
 import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
 import type { CoreStatus, NodeId } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
@@ -7,6 +7,8 @@ import { recordedEvents } from '../node/recorded-events';
 
 class World {
   full = true;
+  stalled = false;
+  readonly stalledOthers = new Set<NodeId>();
   isLeader = true;
   /** Other nodes whose disks are also full. */
   others = new Set<NodeId>();
@@ -17,15 +19,16 @@ class World {
   onAsked: () => void = () => undefined;
   readonly events = recordedEvents();
 
-  readonly disk = new FullDiskHandover({
+  readonly disk = new DiskHandover({
     space: this,
+    syncs: this,
     replica: this,
     call: async (to, method) => {
       expect(method).toBe(PEER_CALLS.disk);
       this.asked.push(to);
       this.onAsked();
       if (this.deaf.has(to)) throw new CallError('UNAVAILABLE', 'METHOD_UNKNOWN', 'no such call', { sent: true });
-      return encodeJson({ full: this.others.has(to) });
+      return encodeJson({ full: this.others.has(to), ...(this.stalledOthers.has(to) && { stalled: true }) });
     },
     handOver: async (to) => void this.handedTo.push(to),
     nameOf: (id) => id,
@@ -83,6 +86,16 @@ describe('a leader whose disk is full', () => {
   });
 
   test('tells its peers', () => {
-    expect(decodeJson(world.disk.serve())).toEqual({ full: true });
+    expect(decodeJson(world.disk.serve())).toEqual({ full: true, stalled: false });
   });
+});
+
+test('a leader whose disk is stalled hands over only if a majority can store votes without it', async () => {
+  const world = Object.assign(new World(), { full: false, stalled: true });
+  world.stalledOthers.add(idOf(3));
+  await world.disk.step();
+  expect(world.handedTo).toEqual([]);
+  world.stalledOthers.clear();
+  await world.disk.step();
+  expect(world.handedTo).toEqual([idOf(2)]);
 });
