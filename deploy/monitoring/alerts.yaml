@@ -88,11 +88,11 @@ groups:
           runbook: 'docs/projection.md'
 
       - alert: LedgerArchiveIsBehind
-        expr: max by (job) (ledger_archive_lag_seconds) > 120 or sum by (job) (increase(ledger_archive_failures_total[2m])) > 1
+        expr: max by (job) (ledger_archive_lag_seconds) > 120 or sum by (job) (increase(ledger_archive_failures_total[2m])) > 1 or max by (job) (ledger_archive_failing) > 0
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: The archive of {{ $labels.job }} is failing or behind, so recent writes are only on the nodes. "ledger status" says why.
+          summary: The archive of {{ $labels.job }} is failing or behind, so recent writes may be only on the nodes. "ledger status" says why.
           runbook: 'docs/archive.md#what-to-expect'
 
       - alert: LedgerProjectionIsPaused

@@ -5,3 +5,17 @@ export class ArchiveError extends Error {
 
 /** Thrown if an object is encrypted and no key was given. */
 export class MissingKeyError extends ArchiveError {}
+
+/** Thrown if a request to the store fails. That says nothing about the objects, so it must never count as damage. */
+export class ArchiveUnavailableError extends ArchiveError {}
+
+/** Whether an error shows that an object is missing, or that its content cannot be used. */
+export function isObjectError(error: unknown): error is ArchiveError {
+  return error instanceof ArchiveError && !(error instanceof ArchiveUnavailableError);
+}
+
+/** A `catch` handler that returns the error of a missing or unusable object, and throws any other error. */
+export function returnObjectError(error: unknown): ArchiveError {
+  if (isObjectError(error)) return error;
+  throw error;
+}

@@ -11,9 +11,10 @@
 import { randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { type z } from 'zod';
-import { Keyring, KeyringError, NONCE_BYTES } from '../discovery/keyring';
+import { type Keyring, NONCE_BYTES } from '../discovery/keyring';
 import { StartupError } from '../platform/startup-error';
 import { ArchiveError, MissingKeyError } from './archive-error';
+import { ArchiveKeys } from './archive-keys';
 import { type ArchiveLocation, describeLocation } from './store/archive-url';
 import { FolderStore } from './store/folder-store';
 import { LIST_PAGE_SIZE, type ObjectStore } from './store/object-store';
@@ -37,7 +38,9 @@ export class Archive {
     readonly store: ObjectStore,
     /** The URL or path of the root, with a trailing slash. */
     readonly url: string,
-    private readonly keyring: Keyring | undefined,
+    readonly keys: ArchiveKeys | undefined,
+    /** Like `url`, but it also tells buckets of the same name on different servers apart. */
+    readonly address = url,
   ) {}
 
   /**
@@ -45,8 +48,10 @@ export class Archive {
    * StartupError.
    */
   static async open({ location, keyFile }: ArchiveSettings, environment: NodeJS.ProcessEnv): Promise<Archive> {
-    const keyring = keyFile === undefined ? undefined : await loadKeys(keyFile);
-    return new Archive(await openStore(location, environment), describeLocation(location), keyring);
+    const keys = keyFile === undefined ? undefined : await ArchiveKeys.fromFile(keyFile);
+    const url = describeLocation(location);
+    const server = location.kind === 's3' && location.endpoint ? `?endpoint=${new URL(location.endpoint).href}` : '';
+    return new Archive(await openStore(location, environment), url, keys, url + server);
   }
 
   async clusters(): Promise<readonly string[]> {
@@ -75,14 +80,15 @@ export class Archive {
    * @returns the size of the stored object
    */
   async write(key: string, content: readonly Buffer[]): Promise<number> {
+    const keyring = await this.keys?.current();
     const preface = Buffer.alloc(PREFACE_BYTES);
     preface.writeUInt32LE(MAGIC_NUMBER, 0);
     preface.writeUInt16LE(FORMAT_VERSION, 4);
-    preface.writeUInt16LE(this.keyring ? 1 : 0, 6);
+    preface.writeUInt16LE(keyring ? 1 : 0, 6);
     const associatedData = associatedDataOf(preface, key);
     const nonce = randomBytes(NONCE_BYTES);
-    const sealed = this.keyring
-      ? [nonce, this.keyring.encrypt(nonce, associatedData, Buffer.concat(content))]
+    const sealed = keyring
+      ? [nonce, keyring.encrypt(nonce, associatedData, Buffer.concat(content))]
       : [...content, checksumOf([associatedData, ...content])];
     await this.store.put(key, [preface, ...sealed]);
     return sealed.reduce((sum, { length }) => sum + length, PREFACE_BYTES);
@@ -91,7 +97,7 @@ export class Archive {
   /** Reads an object. Resolves to undefined if there is no such object. */
   async find(key: string): Promise<Buffer | undefined> {
     const bytes = await this.store.get(key);
-    return bytes && this.unseal(key, bytes);
+    return bytes && this.unseal(key, bytes, await this.keys?.current());
   }
 
   async read(key: string): Promise<Buffer> {
@@ -116,7 +122,7 @@ export class Archive {
     this.store.close();
   }
 
-  private unseal(key: string, bytes: Buffer): Buffer {
+  private unseal(key: string, bytes: Buffer, keyring: Keyring | undefined): Buffer {
     if (bytes.length < PREFACE_BYTES + CHECKSUM_BYTES || bytes.readUInt32LE(0) !== MAGIC_NUMBER) {
       throw this.error(key, 'is truncated, or is not an object of an archive');
     }
@@ -124,21 +130,21 @@ export class Archive {
     if (version !== FORMAT_VERSION)
       throw this.error(key, `has format ${version}; it is damaged, or needs a newer program`);
     const isEncrypted = bytes.readUInt16LE(6) !== 0;
-    if (isEncrypted && !this.keyring) {
+    if (isEncrypted && !keyring) {
       throw new MissingKeyError(`${this.url}${key} is encrypted; give its key with --archive-key-file.`);
     }
     // Refuse an unencrypted object. Otherwise anyone who can write to the store could replace an encrypted object with
     // a forged one.
-    if (!isEncrypted && this.keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
+    if (!isEncrypted && keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
     const associatedData = associatedDataOf(bytes.subarray(0, PREFACE_BYTES), key);
     const sealed = bytes.subarray(PREFACE_BYTES);
-    if (this.keyring) {
-      const plaintext = this.keyring.decrypt(
-        sealed.subarray(0, NONCE_BYTES),
-        associatedData,
-        sealed.subarray(NONCE_BYTES),
-      );
-      if (!plaintext) throw this.error(key, 'is truncated or altered, or was encrypted with another key');
+    if (keyring) {
+      const plaintext = keyring.decrypt(sealed.subarray(0, NONCE_BYTES), associatedData, sealed.subarray(NONCE_BYTES));
+      if (!plaintext)
+        throw this.error(
+          key,
+          'is truncated or altered, or was encrypted with another key than those in --archive-key-file',
+        );
       return plaintext;
     }
     const content = sealed.subarray(0, -CHECKSUM_BYTES);
@@ -157,15 +163,6 @@ function checksumOf(parts: readonly Buffer[]): Buffer {
   const checksum = Buffer.alloc(CHECKSUM_BYTES);
   checksum.writeUInt32LE(parts.reduce((crc, part) => crc32(part, crc), 0));
   return checksum;
-}
-
-async function loadKeys(path: string): Promise<Keyring> {
-  try {
-    return await Keyring.fromFile(path, 'archive');
-  } catch (error) {
-    if (error instanceof KeyringError) throw new StartupError(`--archive-key-file: ${error.message}`, 2);
-    throw error;
-  }
 }
 
 async function openStore(location: ArchiveLocation, environment: NodeJS.ProcessEnv): Promise<ObjectStore> {

@@ -1,12 +1,13 @@
 import { type BatchHeader } from '../log/batch';
 import { type LogBoundary } from '../log/log-store';
 import { type FetchedBatch } from '../projection/source';
-import { ArchiveError } from './archive-error';
-import { ArchivedLog, type Head } from './archived-log';
+import { type ArchiveError, isObjectError } from './archive-error';
+import { type Head } from './archived-heads';
+import { ArchivedLog } from './archived-log';
 import { type LogObject, type LogObjectName, withOutcomes } from './log-object';
 
 /** The part of a group's history that one cluster has archived. */
-interface Span {
+export interface Span {
   readonly log: ArchivedLog;
   readonly first: Head['first'];
   /** The last entry of the span. The cluster may have archived later entries, but a restore discarded them. */
@@ -50,6 +51,8 @@ export class ArchivedHistory {
     private readonly ownLog: ArchivedLog,
     private readonly localStart: () => LogBoundary,
     private readonly cache = new LogObjectCache(),
+    /** Rejects if the archive is not mounted, so that its entries are not reported as dropped. */
+    private readonly assertPresent?: () => Promise<void>,
   ) {}
 
   /** Returns about `maxBytes` of entries, or none if the archive begins after `fromIndex`. */
@@ -88,8 +91,8 @@ export class ArchivedHistory {
     return header.index;
   }
 
-  private async loadObjectAtOffset({ log }: Span, offset: number): Promise<LogObject> {
-    const lastIndex = (await log.head())?.last.index ?? 0;
+  private async loadObjectAtOffset({ log, lastIndex: spanEnd }: Span, offset: number): Promise<LogObject> {
+    const lastIndex = Number.isFinite(spanEnd) ? spanEnd : this.localStart().index;
     const name = await log.firstObject(lastIndex, ({ nextOffset }) => nextOffset > offset);
     if (!name) throw log.archive.error(log.folder, `does not have the record at offset ${offset}`);
     return this.cache.load(log, name);
@@ -98,8 +101,10 @@ export class ArchivedHistory {
   private async findSpan(beginsEarlyEnough: (first: Head['first']) => boolean): Promise<Span | undefined> {
     for (let at = 0; ; at++) {
       const newerSpan = this.spans[at - 1];
-      const span = this.spans[at] ?? (newerSpan ? await this.spanBefore(newerSpan.first) : await this.newestSpan());
+      const span =
+        this.spans[at] ?? (newerSpan ? await findSpanBefore(this.ownLog, newerSpan.first) : await this.newestSpan());
       if (!span) {
+        await this.assertPresent?.();
         if (newerSpan) this.firstOffset = newerSpan.first.offset;
         return undefined;
       }
@@ -116,30 +121,31 @@ export class ArchivedHistory {
   private async newestSpan(): Promise<Span> {
     const { index, nextOffset, time, hash } = this.localStart();
     const localLogStart = { index: index + 1, offset: nextOffset, time, previousHash: hash.toString('hex') };
-    return { log: this.ownLog, first: (await this.ownLog.head())?.first ?? localLogStart, lastIndex: Infinity };
+    const head = await this.ownLog.heads.newest();
+    if (!head) await this.assertPresent?.();
+    return { log: this.ownLog, first: head?.first ?? localLogStart, lastIndex: Infinity };
   }
+}
 
-  /** Finds the cluster whose archived log contains the entry just before `next`. */
-  private async spanBefore(next: Head['first']): Promise<Span | undefined> {
-    const { archive, group } = this.ownLog;
-    const lastIndex = next.index - 1;
-    let failure: ArchiveError | undefined;
-    for (const clusterId of await archive.clusters()) {
-      const log = new ArchivedLog(archive, clusterId, group);
-      try {
-        const head = await log.head();
-        if (!head || head.first.index > lastIndex || head.last.index < lastIndex) continue;
-        const name = await log.objectWith(lastIndex);
-        const entry = (await log.load(name)).entries[lastIndex - name.firstIndex];
-        if (entry?.header.hash.toString('hex') === next.previousHash) return { log, first: head.first, lastIndex };
-      } catch (error) {
-        // An unrelated cluster may use another encryption key. An error in reading one cluster's folder therefore
-        // matters only if no other cluster has the entry.
-        if (!(error instanceof ArchiveError)) throw error;
-        failure ??= error;
-      }
+/** Finds the cluster whose archived log contains the entry just before `next`. */
+export async function findSpanBefore({ archive, group }: ArchivedLog, next: Head['first']): Promise<Span | undefined> {
+  const lastIndex = next.index - 1;
+  let failure: ArchiveError | undefined;
+  for (const clusterId of await archive.clusters()) {
+    const log = new ArchivedLog(archive, clusterId, group);
+    try {
+      const head = await log.extent();
+      if (!head || head.first.index > lastIndex || head.last.index < lastIndex) continue;
+      const name = await log.objectWith(lastIndex);
+      const entry = (await log.load(name)).entries[lastIndex - name.firstIndex];
+      if (entry?.header.hash.toString('hex') === next.previousHash) return { log, first: head.first, lastIndex };
+    } catch (error) {
+      // An unrelated cluster may use another encryption key. An error in reading one cluster's folder therefore
+      // matters only if no other cluster has the entry.
+      if (!isObjectError(error)) throw error;
+      failure ??= error;
     }
-    if (failure) throw failure;
-    return undefined;
   }
+  if (failure) throw failure;
+  return undefined;
 }

@@ -1,53 +1,31 @@
-import { z } from 'zod';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { errorText } from '../platform/error-text';
-import { BOUNDARY_SCHEMA } from '../raft/backup';
 import { type Archive } from './archive';
 import { type ArchiveError } from './archive-error';
+import { ArchivedHeads, type Head } from './archived-heads';
 import {
   type ArchivedEntry,
-  COUNT_SCHEMA,
   decodeLogObject,
   formatLogObjectName,
   type LogObject,
   type LogObjectName,
   paddedIndex,
   parseLogObjectName,
-  SEEN_OFFSETS_SCHEMA,
 } from './log-object';
 import { LIST_PAGE_SIZE } from './store/object-store';
 
-const HEAD_SCHEMA = z.object({
-  clusterName: z.string(),
-  /** The node that wrote this head. */
-  nodeName: z.string(),
-  partitions: COUNT_SCHEMA,
-  /** The first archived entry, with the hash of the entry before it. */
-  first: z.object({ index: COUNT_SCHEMA, offset: COUNT_SCHEMA, time: COUNT_SCHEMA, previousHash: z.string() }),
-  last: BOUNDARY_SCHEMA,
-  /** Every write that was acknowledged before this time is in the archive. */
-  completeUntil: COUNT_SCHEMA,
-  /** The offsets in other partitions that the archived entries depend on. */
-  needed: SEEN_OFFSETS_SCHEMA,
-  /** The index of the newest archived snapshot. This field and `streams` let a reader detect missing objects. */
-  snapshotIndex: COUNT_SCHEMA.default(0),
-  /** The streams in the catalog. Only group 0 has a catalog. The groups of a stream have consecutive numbers. */
-  streams: z
-    .array(z.object({ firstGroup: COUNT_SCHEMA, partitions: COUNT_SCHEMA, createdAt: COUNT_SCHEMA }))
-    .default([]),
-});
-
-/**
- * The head records how far a group's log is archived. It is the only object that is ever replaced with other content.
- */
-export type Head = z.output<typeof HEAD_SCHEMA>;
+/** What a head says, together with the log objects that were stored after it. */
+export interface Extent extends Omit<Head, 'last' | 'needed'> {
+  /** The hash is known only if the head covers the last entry. */
+  readonly last: Pick<LogBoundary, 'index' | 'nextOffset' | 'time'> & { readonly hash?: Buffer };
+}
 
 /**
  * Returns the group numbers of the streams that the head lists. Only streams created before the log time `before` are
  * included.
  */
-export function streamGroupsOf({ streams }: Head, before = Infinity): number[] {
+export function streamGroupsOf({ streams }: Extent, before = Infinity): number[] {
   return streams
     .filter(({ createdAt }) => createdAt < before)
     .flatMap(({ firstGroup, partitions }) => Array.from({ length: partitions }, (_, i) => firstGroup + i));
@@ -59,7 +37,7 @@ export function streamGroupsOf({ streams }: Head, before = Infinity): number[] {
  */
 export class ArchivedLog {
   readonly folder: string;
-  readonly headKey: string;
+  readonly heads: ArchivedHeads;
   private readonly logFolder: string;
 
   constructor(
@@ -68,17 +46,21 @@ export class ArchivedLog {
     readonly group: number,
   ) {
     this.folder = `${clusterId}/${group}/`;
-    this.headKey = `${this.folder}head`;
+    this.heads = new ArchivedHeads(archive, this.folder);
     this.logFolder = `${this.folder}log/`;
   }
 
-  async head(): Promise<Head | undefined> {
-    const content = await this.archive.find(this.headKey);
-    return content && this.archive.parseJson(this.headKey, content, HEAD_SCHEMA);
-  }
-
-  writeHead(head: Head): Promise<number> {
-    return this.archive.write(this.headKey, [Buffer.from(JSON.stringify(z.encode(HEAD_SCHEMA, head)))]);
+  /**
+   * Returns how far the log is archived, or undefined if it has no head. Objects beyond the head count too: the writer
+   * may have crashed before it wrote their head, and in the archive of an older release a late write may have undone it.
+   */
+  async extent(): Promise<Extent | undefined> {
+    let extent: Extent | undefined = await this.heads.newest();
+    if (!extent) return undefined;
+    for await (const { lastIndex: index, nextOffset, lastTime: time } of this.objects(extent.last.index + 1)) {
+      extent = { ...extent, last: { index, nextOffset, time }, completeUntil: Math.max(extent.completeUntil, time) };
+    }
+    return extent;
   }
 
   keyOf(name: LogObjectName): string {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type Attachment } from '../raft/snapshot';
-import { ArchiveError } from './archive-error';
+import { type ArchiveError, isObjectError } from './archive-error';
 import { BOUNDARY_SCHEMA } from '../raft/backup';
 import { type ArchivedLog } from './archived-log';
 import { COUNT_SCHEMA, paddedIndex } from './log-object';
@@ -22,6 +22,16 @@ export type SnapshotManifest = z.output<typeof MANIFEST_SCHEMA>;
 /** Reads `length` bytes of a file into the given buffer, and returns them. */
 export type PartReader = (position: number, length: number, into: Buffer) => Promise<Buffer>;
 
+/** The snapshots between these two indexes were deleted on purpose. Both bounds are exclusive. */
+export interface ExpiredRange {
+  readonly after: number;
+  readonly before: number;
+}
+
+export function isInRange(index: number, range: ExpiredRange | undefined): boolean {
+  return range !== undefined && range.after < index && index < range.before;
+}
+
 const PART_BYTES = 4 << 20;
 
 /**
@@ -31,8 +41,14 @@ const PART_BYTES = 4 << 20;
 export class ArchivedSnapshots {
   constructor(private readonly log: ArchivedLog) {}
 
-  /** Yields the last index of each snapshot, in ascending order. */
+  /** Yields the last index of each snapshot that has not expired, in ascending order. */
   async *indexes(): AsyncGenerator<number, void, undefined> {
+    const expired = await this.expiredRange();
+    for await (const index of this.storedIndexes()) if (!isInRange(index, expired)) yield index;
+  }
+
+  /** Like `indexes`, but includes the expired snapshots that are not completely deleted yet. */
+  async *storedIndexes(): AsyncGenerator<number, void, undefined> {
     for await (const name of this.log.archive.names(`${this.log.folder}snapshots/`)) {
       if (/^\d{16}$/.test(name)) yield Number(name);
     }
@@ -64,10 +80,32 @@ export class ArchivedSnapshots {
     } catch (error) {
       // The damaged manifest belongs to a later snapshot that the restore does not need, so the damage is only
       // reported.
-      if (error instanceof ArchiveError) return error.message;
+      if (isObjectError(error)) return error.message;
       throw error;
     }
-    return expectedIndex > foundIndex && expectedIndex <= lastIndex ? this.missing(expectedIndex).message : undefined;
+    if (expectedIndex <= foundIndex || expectedIndex > lastIndex) return undefined;
+    return isInRange(expectedIndex, await this.expiredRange()) ? undefined : this.missing(expectedIndex).message;
+  }
+
+  /** Returns the newest expired range, which includes the earlier ones. */
+  async expiredRange(): Promise<ExpiredRange | undefined> {
+    let range: ExpiredRange | undefined;
+    for await (const name of this.log.archive.names(`${this.log.folder}expired/`)) {
+      const [, before, after] = /^(\d{16})-(\d+)$/.exec(name) ?? [];
+      if (before !== undefined) range = { after: Number(after), before: Number(before) };
+    }
+    return range;
+  }
+
+  async markExpired({ after, before }: ExpiredRange): Promise<void> {
+    await this.log.archive.write(`${this.log.folder}expired/${paddedIndex(before)}-${after}`, []);
+  }
+
+  /** Deletes an expired snapshot, but not its attachments. The manifest goes last, because it names the file. */
+  async delete({ last, file }: SnapshotManifest): Promise<void> {
+    const { store } = this.log.archive;
+    for (let at = 0; at < file.bytes; at += PART_BYTES) await store.delete(this.partKey(file.name, at));
+    await store.delete(this.manifestKey(last.index));
   }
 
   missing(index: number): ArchiveError {

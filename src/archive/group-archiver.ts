@@ -1,6 +1,8 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
-import { type ArchivedLog, type Head } from './archived-log';
+import { sleep } from '../platform/waiting';
+import { type Head } from './archived-heads';
+import { type ArchivedLog } from './archived-log';
 import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader';
 
 export interface GroupArchiverOptions {
@@ -13,12 +15,14 @@ export interface GroupArchiverOptions {
 }
 
 /**
- * The leader runs `log` and `snapshot` jobs, which upload. A follower runs `head` jobs, which check how far the leader
- * has uploaded.
+ * The leader runs `log` and `snapshot` jobs, which upload, and `copy` jobs, which replace the copy of the head. A
+ * follower runs `head` jobs, which check how far the leader has uploaded.
  */
-export type ArchiveJob = 'log' | 'snapshot' | 'head';
+export type ArchiveJob = 'log' | 'snapshot' | 'copy' | 'head';
 
 const BARRIER_TIMEOUT_MS = 10_000;
+/** Cloudflare R2 and Google Cloud Storage allow one write per second to a key. */
+const COPY_PAUSE_MS = 1_050;
 
 /** Decides which archive jobs are due for one group on this node, and tracks how far the group's log is archived. */
 export class GroupArchiver {
@@ -28,6 +32,8 @@ export class GroupArchiver {
   /** The time at which the last successful upload of the log began, or at which this node became the leader. */
   private upToDateAt: number;
   private uploadedAt = -Infinity;
+  /** The last time at which this node, or possibly another leader, wrote the copy of the head. */
+  private copiedAt = -Infinity;
   private checkedAt = -Infinity;
   /** The log's byte counter at the last upload. */
   private logBytesAtLastUpload = 0;
@@ -78,10 +84,12 @@ export class GroupArchiver {
     if (!this.isLeader || !this.isBehind) this.upToDateAt = now();
     if (!this.isLeader) {
       this.uploadedAt = -Infinity;
+      this.copiedAt = now();
       const hasFullSegments = hasRetention && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
-      return hasFullSegments && now() - this.checkedAt >= intervalMs ? ['head'] : [];
+      // Group 0 is always checked, so that a follower reports a missing key before it becomes the leader.
+      return (hasFullSegments || id === 0) && now() - this.checkedAt >= intervalMs ? ['head'] : [];
     }
-    // The head is rewritten even if a ledger partition is idle, because a restore must know that the partition's
+    // A head is written even if a ledger partition is idle, because a restore must know that the partition's
     // archived log is complete.
     const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
@@ -93,19 +101,22 @@ export class GroupArchiver {
     return [
       ...(isIntervalOver || hasFullObject || isBeforeSnapshot ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
+      ...(this.log.heads.isCopyStale && now() - this.copiedAt >= COPY_PAUSE_MS ? (['copy'] as const) : []),
     ];
   }
 
   async run(job: ArchiveJob): Promise<void> {
+    if (job === 'copy') return this.copyHead();
+    await this.options.uploader.assertPresent();
     if (job === 'snapshot') return this.uploader.uploadSnapshot();
     const startedAt = this.options.now();
     if (job === 'head') {
-      this.archivedIndex = (await this.log.head())?.last.index ?? 0;
+      this.archivedIndex = (await this.log.heads.recent())?.last.index ?? 0;
       this.checkedAt = startedAt;
       return;
     }
     const { replica, log } = this.group;
-    const head = await this.log.head();
+    const head = await this.log.heads.recent();
     const [time, { bytes }] = [replica.logMicros(), log.stats()];
     // After this barrier, this node has applied every entry that the head covers, and every write acknowledged before
     // `time`.
@@ -120,9 +131,20 @@ export class GroupArchiver {
    * because they are committed.
    */
   async flush(): Promise<void> {
-    const head = await this.log.head();
+    await this.options.uploader.assertPresent();
+    const head = await this.log.heads.recent();
     if (head && head.last.index >= this.group.replica.appliedIndex) this.archivedIndex = head.last.index;
     else await this.uploadAppliedEntries(head, 0);
+  }
+
+  private async copyHead(): Promise<void> {
+    const { uploader, now } = this.options;
+    if (!this.log.heads.isCopyStale) return;
+    const pauseMs = this.copiedAt + COPY_PAUSE_MS - now();
+    if (pauseMs > 0) await sleep(pauseMs, uploader.signal);
+    uploader.signal.throwIfAborted();
+    await uploader.assertPresent();
+    uploader.onStored(await this.log.heads.writeCopy().finally(() => (this.copiedAt = now())));
   }
 
   private async uploadAppliedEntries(head: Head | undefined, completeUntil: number): Promise<void> {

@@ -4,7 +4,8 @@ import { type BatchHeader, readHeader } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { dependentEntry } from '../partitions/consistent-cut';
 import { type Attachment, type AttachmentStore, type SnapshotStore } from '../raft/snapshot';
-import { type ArchivedLog, type Head } from './archived-log';
+import { type Head } from './archived-heads';
+import { type ArchivedLog } from './archived-log';
 import { ArchivedSnapshots, type PartReader } from './archived-snapshots';
 import { encodeEntry, encodeLogObjectStart } from './log-object';
 
@@ -24,6 +25,8 @@ export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'parti
   readonly nodeId: string;
   /** Called with the size of each stored object. */
   readonly onStored: (bytes: number) => void;
+  /** Rejects if the cluster's archive is not at its address. An upload counts only if this succeeds afterwards. */
+  readonly assertPresent: () => Promise<void>;
   readonly signal: AbortSignal;
 }
 
@@ -42,6 +45,7 @@ export class GroupUploader {
   private readonly snapshots: ArchivedSnapshots;
   /** Index of the newest snapshot that is known to be archived. */
   private snapshotIndex = 0;
+  private hasSeenHead = false;
   private readonly archivedAttachments = new Set<string>();
 
   constructor(
@@ -71,6 +75,10 @@ export class GroupUploader {
     if (head) await this.assertSameHistory(head, lastIndex);
     else this.forgetSnapshots();
     let next = head ? head.last.index + 1 : await this.source.firstAvailableIndex();
+    if (!head && this.hasSeenHead && next > 1) {
+      const advice = 'Put the folder back, or begin a new archive with another --archive-url';
+      throw this.log.archive.error(this.log.folder, `is gone, and the nodes have dropped a part of its log. ${advice}`);
+    }
     do {
       this.uploader.signal.throwIfAborted();
       if (next <= lastIndex) head = await this.uploadObject(head, next, lastIndex);
@@ -78,8 +86,16 @@ export class GroupUploader {
       next = head.last.index + 1;
       const newCompleteUntil = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
       const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
-      head = { ...head, completeUntil: newCompleteUntil, snapshotIndex, ...(next > lastIndex && { streams }) };
-      this.uploader.onStored(await this.log.writeHead(head));
+      head = {
+        ...head,
+        clusterName: this.uploader.clusterName,
+        completeUntil: newCompleteUntil,
+        snapshotIndex,
+        ...(next > lastIndex && { streams }),
+      };
+      this.uploader.onStored(await this.log.heads.write(head));
+      await this.uploader.assertPresent();
+      this.hasSeenHead = true;
       yield head.last.index;
     } while (next <= lastIndex);
   }
@@ -88,6 +104,7 @@ export class GroupUploader {
   async uploadSnapshot(): Promise<void> {
     const { snapshots, attachments } = this.source;
     const archived = await this.snapshots.newest();
+    if ((archived?.last.index ?? 0) < this.snapshotIndex) this.forgetSnapshots();
     for (const { name } of archived?.attachments ?? []) this.archivedAttachments.add(name);
     this.snapshotIndex = archived?.last.index ?? 0;
     const newest = this.hasNewSnapshot ? await snapshots.newestValid() : undefined;
@@ -108,6 +125,7 @@ export class GroupUploader {
       const last = { index, term, nextOffset, time, hash };
       const manifest = { last, file, attachments: [...needed], previous: this.snapshotIndex };
       this.uploader.onStored(await this.snapshots.writeManifest(manifest));
+      await this.uploader.assertPresent();
       this.snapshotIndex = index;
     } finally {
       await reader.close();
@@ -136,7 +154,7 @@ export class GroupUploader {
 
   private historyMismatchError(problem: string): Error {
     const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
-    return this.log.archive.error(this.log.headKey, `does not match this node's log: ${problem}. ${advice}`);
+    return this.log.archive.error(this.log.heads.copyKey, `does not match this node's log: ${problem}. ${advice}`);
   }
 
   private async uploadObject(head: Head | undefined, firstIndex: number, lastIndex: number): Promise<Head> {
@@ -171,6 +189,7 @@ export class GroupUploader {
   private async uploadFile(file: Attachment, read: PartReader): Promise<void> {
     for await (const bytes of this.snapshots.writeFile(file, read)) {
       this.uploader.onStored(bytes);
+      await this.uploader.assertPresent();
       this.uploader.signal.throwIfAborted();
     }
   }

@@ -6,6 +6,7 @@ import { type EventLog, type Scheduler } from '../platform/environment';
 import { errorText } from '../platform/error-text';
 import { waitAtMost } from '../platform/waiting';
 import { type Archive } from './archive';
+import { type ArchiveGuard } from './archive-guard';
 import { ArchivedHistory, LogObjectCache } from './archived-history';
 import { ArchivedLog } from './archived-log';
 import { type ArchiveJob, GroupArchiver, type GroupArchiverOptions } from './group-archiver';
@@ -13,8 +14,9 @@ import { type Uploader } from './group-uploader';
 
 interface NodeArchiverOptions extends Omit<GroupArchiverOptions, 'uploader'> {
   readonly archive: Archive;
+  readonly guard: ArchiveGuard;
   readonly clusterId: string;
-  readonly owner: Omit<Uploader, 'onStored' | 'signal'>;
+  readonly owner: Omit<Uploader, 'onStored' | 'assertPresent' | 'signal'>;
   /** The groups that are open on this node. */
   readonly groups: () => Iterable<GroupRuntime>;
   readonly scheduler: Pick<Scheduler, 'every'>;
@@ -42,16 +44,23 @@ interface ArchivedGroup {
   readonly jobs: Readonly<Record<ArchiveJob, JobState>>;
 }
 
+const JOB_KINDS: readonly ArchiveJob[] = ['log', 'snapshot', 'copy', 'head'];
 const TICK_MS = 250;
 const MAX_RETRY_DELAY_MS = 5_000;
+/** How often a node looks for an archive that the leader has not begun yet. */
+const ADMISSION_RETRY_MS = 500;
+/** A mount that hangs returns no error, so a check that takes this long counts as a failure. */
+const CHECK_OVERDUE_MS = 30_000;
+/** Nothing retries a failed read, so the status shows it for this long, unless the same read succeeds. */
+const READ_FAILURE_SHOWN_MS = 300_000;
 /**
  * Maximum number of concurrent jobs of each kind, since each job holds a few objects in memory. The limits are
  * separate, so that large snapshots never delay the log.
  */
-const MAX_RUNNING_JOBS: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
+const MAX_RUNNING_JOBS: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, copy: 4, head: 2 };
 /**
- * Time allowed for the last uploads while the node stops. The timeout applies twice: before and after the handover of
- * leadership.
+ * Time allowed for the last uploads while the node stops. The timeout applies to each step: before and after the
+ * handover of leadership, and for the copies of the heads.
  */
 const STOP_TIMEOUT_MS = 1_500;
 
@@ -59,14 +68,16 @@ const STOP_TIMEOUT_MS = 1_500;
 export class NodeArchiver {
   /** The groups, ordered by when their last job started, so that all groups get their turn. */
   private readonly groups = new Map<number, ArchivedGroup>();
-  private readonly running: Record<ArchiveJob, number> = { log: 0, snapshot: 0, head: 0 };
+  private readonly running: Record<ArchiveJob, number> = { log: 0, snapshot: 0, copy: 0, head: 0 };
   private readonly cache = new LogObjectCache();
   private readonly stopController = new AbortController();
   private stopTicking: (() => void) | undefined;
   private groupsLedAtStop: readonly ArchivedGroup[] = [];
   private storedBytes = 0;
   private failures = 0;
-  private lastReadFailure = '';
+  private readonly check = idleJobState();
+  private checkStartedAt = 0;
+  private readFailure: { readonly place: string; readonly reason: string; readonly at: number } | undefined;
 
   constructor(private readonly options: NodeArchiverOptions) {}
 
@@ -76,34 +87,57 @@ export class NodeArchiver {
   }
 
   private archiveOf(group: number, localStart: () => LogBoundary): GroupArchive {
-    const archivedHistory = new ArchivedHistory(this.logOf(group), localStart, this.cache);
-    const logAndRethrow = (error: unknown): never => {
-      const reason = errorText(error);
-      if (reason !== this.lastReadFailure)
-        this.options.events.warn({ group, why: reason }, 'the archive cannot be read');
-      this.lastReadFailure = reason;
-      throw error;
-    };
+    const archivedHistory = new ArchivedHistory(this.logOf(group), localStart, this.cache, () =>
+      this.options.guard.assertPresent(),
+    );
     const history: GroupHistory = {
       get firstOffset() {
         return archivedHistory.firstOffset;
       },
-      batches: (fromIndex, maxBytes) => archivedHistory.batches(fromIndex, maxBytes).catch(logAndRethrow),
-      indexOfOffset: (offset) => archivedHistory.indexOfOffset(offset).catch(logAndRethrow),
+      batches: (fromIndex, maxBytes) =>
+        this.watchRead(group, `entry ${fromIndex}`, archivedHistory.batches(fromIndex, maxBytes)),
+      indexOfOffset: (offset) => this.watchRead(group, `offset ${offset}`, archivedHistory.indexOfOffset(offset)),
     };
     return { archivedIndex: () => this.groups.get(group)?.archiver.archivedIndex ?? 0, history };
   }
 
+  private async watchRead<T>(group: number, position: string, read: Promise<T>): Promise<T> {
+    const { events, now } = this.options;
+    const place = `${position} of group ${group}`;
+    try {
+      const result = await read;
+      if (this.readFailure?.place === place) this.readFailure = undefined;
+      return result;
+    } catch (error) {
+      const reason = errorText(error);
+      if (reason !== this.readFailure?.reason) events.warn({ group, why: reason }, 'the archive cannot be read');
+      this.readFailure = { place, reason, at: now() };
+      throw error;
+    }
+  }
+
   start(): void {
+    this.tick();
     this.stopTicking = this.options.scheduler.every(TICK_MS, () => this.tick());
   }
 
   status(): ArchiveStatus {
     const groups = [...this.groups.values()];
-    const failure = groups.flatMap(({ jobs }) => Object.values(jobs)).find((job) => job.failure !== undefined)?.failure;
+    const failure = this.currentFailure();
     const lagMs = Math.round(Math.max(0, ...groups.map(({ archiver }) => archiver.lagMs)));
     const { storedBytes, failures } = this;
     return { state: failure === undefined ? 'running' : `failing: ${failure}`, lagMs, storedBytes, failures };
+  }
+
+  private currentFailure(): string | undefined {
+    const { archive, now } = this.options;
+    const { check, readFailure } = this;
+    if (check.running && now() - this.checkStartedAt >= CHECK_OVERDUE_MS)
+      return `${archive.url} does not answer. Check the mount or the server.`;
+    const jobs = [check, ...[...this.groups.values()].flatMap((group) => Object.values(group.jobs))];
+    const failure = jobs.find((job) => job.failure !== undefined)?.failure ?? archive.keys?.problem;
+    if (failure !== undefined || !readFailure || now() - readFailure.at >= READ_FAILURE_SHOWN_MS) return failure;
+    return `${readFailure.place} could not be read: ${readFailure.reason}`;
   }
 
   /**
@@ -113,16 +147,20 @@ export class NodeArchiver {
   async beginStop(): Promise<void> {
     this.stopTicking?.();
     this.stopTicking = undefined;
+    if (!this.options.guard.isAdmitted && this.groups.size > 0)
+      await waitAtMost((this.check.running ??= this.runCheck()), STOP_TIMEOUT_MS);
     this.groupsLedAtStop = [...this.groups.values()].filter(({ archiver }) => archiver.isLeader);
     const partitions = this.groupsLedAtStop.filter(({ archiver }) => archiver.group.id < FIRST_STREAM_GROUP);
-    await this.finishUploads(partitions, (archiver) => archiver.run('log'));
+    await this.finishUploads(partitions, 'log', (archiver) => archiver.run('log'));
   }
 
   /** Tries for a short time to upload the rest of the log, since the whole cluster may be stopping. */
   async stop(): Promise<void> {
     this.stopTicking?.();
     const laggingGroups = (): ArchivedGroup[] => this.groupsLedAtStop.filter(({ archiver }) => archiver.isBehind);
-    await this.finishUploads(laggingGroups(), (archiver) => archiver.flush());
+    await this.finishUploads(laggingGroups(), 'log', (archiver) => archiver.flush());
+    // After a rollback, an older release would restore only as far as these copies reach.
+    await this.finishUploads([...this.groupsLedAtStop], 'copy', (archiver) => archiver.run('copy'));
     this.stopController.abort();
     this.options.archive.close();
     if (laggingGroups().length > 0) {
@@ -130,27 +168,48 @@ export class NodeArchiver {
     }
   }
 
-  /** Runs one more upload of each group's log. Resolves when the uploads are done or the time is up. */
+  /** Runs one more job for each group. Resolves when the uploads are done or the time is up. */
   private async finishUploads(
     groups: ArchivedGroup[],
+    kind: ArchiveJob,
     upload: (archiver: GroupArchiver) => Promise<void>,
   ): Promise<void> {
+    if (!this.options.guard.isAdmitted) return;
     const runWorker = async (): Promise<void> => {
       for (let next = groups.pop(); next && !this.stopController.signal.aborted; next = groups.pop()) {
         const { archiver, jobs } = next;
-        const running = (jobs.log.running ?? Promise.resolve()).then(() => upload(archiver));
-        jobs.log.running = running.catch((error: unknown) => this.recordFailure(archiver, jobs.log, error));
-        await jobs.log.running;
+        const job = jobs[kind];
+        const running = (job.running ?? Promise.resolve()).then(() => upload(archiver));
+        job.running = running.catch((error: unknown) => this.recordFailure(archiver.group.id, job, error));
+        await job.running;
       }
     };
-    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING_JOBS.log }, runWorker)), STOP_TIMEOUT_MS);
+    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING_JOBS[kind] }, runWorker)), STOP_TIMEOUT_MS);
   }
 
   private tick(): void {
     const openGroups = new Set(this.options.groups());
     for (const [id, { archiver }] of this.groups) if (!openGroups.has(archiver.group)) this.groups.delete(id);
     for (const group of openGroups) if (!this.groups.has(group.id)) this.groups.set(group.id, this.track(group));
+    if (this.check.retryAt <= this.options.now()) this.check.running ??= this.runCheck();
     this.startDueJobs();
+  }
+
+  /** Followers check the archive too, so that a missing mount is reported before the node has to upload. */
+  private async runCheck(): Promise<void> {
+    const { guard, intervalMs, now } = this.options;
+    this.checkStartedAt = now();
+    try {
+      await guard.check();
+      // Reads that failed during the outage say nothing about the archive that has come back.
+      if (this.check.failure !== undefined) this.readFailure = undefined;
+      this.recordSuccess(undefined, this.check);
+      this.check.retryAt = now() + (guard.isAdmitted ? intervalMs : ADMISSION_RETRY_MS);
+    } catch (error) {
+      this.recordFailure(undefined, this.check, error);
+    } finally {
+      this.check.running = undefined;
+    }
   }
 
   private startDueJobs(): void {
@@ -158,8 +217,11 @@ export class NodeArchiver {
       const { archiver, jobs } = group;
       const dueJobs = archiver.dueJobs();
       // Clear the failures of jobs that this node no longer runs, so that the status stops showing those failures.
-      for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot]) job.failure = undefined;
-      for (const kind of dueJobs) {
+      for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot, jobs.copy]) job.failure = undefined;
+      if (!this.options.guard.isAdmitted) continue;
+      // A failed job is repeated even if it is no longer due, because only a success clears its failure.
+      const failedJobs = JOB_KINDS.filter((kind) => jobs[kind].failure !== undefined);
+      for (const kind of [...dueJobs, ...failedJobs]) {
         const job = jobs[kind];
         if (job.running || job.retryAt > this.options.now() || this.running[kind] >= MAX_RUNNING_JOBS[kind]) continue;
         this.groups.delete(archiver.group.id);
@@ -173,10 +235,9 @@ export class NodeArchiver {
     const wasAtLimit = (this.running[kind] += 1) === MAX_RUNNING_JOBS[kind];
     try {
       await archiver.run(kind);
-      if (job.failure !== undefined) this.options.events.info({ group: archiver.group.id }, 'archiving works again');
-      job.failure = undefined;
+      this.recordSuccess(archiver.group.id, job);
     } catch (error) {
-      this.recordFailure(archiver, job, error);
+      this.recordFailure(archiver.group.id, job, error);
     } finally {
       job.running = undefined;
       this.running[kind] -= 1;
@@ -185,11 +246,16 @@ export class NodeArchiver {
     if (wasAtLimit && kind !== 'snapshot' && this.stopTicking) this.startDueJobs();
   }
 
-  private recordFailure({ group }: GroupArchiver, job: JobState, error: unknown): void {
+  private recordSuccess(group: number | undefined, job: JobState): void {
+    if (job.failure !== undefined) this.options.events.info({ group }, 'archiving works again');
+    job.failure = undefined;
+  }
+
+  private recordFailure(group: number | undefined, job: JobState, error: unknown): void {
     const { events, intervalMs, now } = this.options;
     if (this.stopController.signal.aborted) return;
     const reason = errorText(error);
-    if (job.failure === undefined) events.warn({ group: group.id, why: reason }, 'archiving failed; trying again');
+    if (job.failure === undefined) events.warn({ group, why: reason }, 'archiving failed; trying again');
     job.failure = reason;
     job.retryAt = now() + Math.min(intervalMs, MAX_RETRY_DELAY_MS);
     this.failures += 1;
@@ -197,13 +263,20 @@ export class NodeArchiver {
 
   private track(group: GroupRuntime): ArchivedGroup {
     const onStored = (bytes: number): void => void (this.storedBytes += bytes);
-    const uploader = { ...this.options.owner, onStored, signal: this.stopController.signal };
-    const idleJobState = (): JobState => ({ running: undefined, failure: undefined, retryAt: 0 });
+    const assertPresent = (): Promise<void> => this.options.guard.assertPresent();
+    const uploader = { ...this.options.owner, onStored, assertPresent, signal: this.stopController.signal };
     const archiver = new GroupArchiver(group, this.logOf(group.id), { ...this.options, uploader });
-    return { archiver, jobs: { log: idleJobState(), snapshot: idleJobState(), head: idleJobState() } };
+    return {
+      archiver,
+      jobs: { log: idleJobState(), snapshot: idleJobState(), copy: idleJobState(), head: idleJobState() },
+    };
   }
 
   private logOf(group: number): ArchivedLog {
     return new ArchivedLog(this.options.archive, this.options.clusterId, group);
   }
+}
+
+function idleJobState(): JobState {
+  return { running: undefined, failure: undefined, retryAt: 0 };
 }

@@ -3,7 +3,7 @@ import { type SeenOffset } from '../ledger/commands/seen-offsets';
 import { type BatchHeader } from '../log/batch';
 import { consistentCut, dependentEntry, type PartitionEnd, type PartitionLog } from '../partitions/consistent-cut';
 import { ArchiveError } from './archive-error';
-import { type ArchivedLog, type Head } from './archived-log';
+import { type ArchivedLog, type Extent } from './archived-log';
 import { type LogObjectName } from './log-object';
 
 /** The exclusive end of a restore: a log time in microseconds, or a record of a ledger partition. */
@@ -11,7 +11,7 @@ export type RestoreLimit = { readonly time: number } | { readonly partition: num
 
 export interface ArchivedGroup {
   readonly log: ArchivedLog;
-  readonly head: Head;
+  readonly head: Extent;
 }
 
 /** Formats a log time in ISO 8601, with microseconds. */

@@ -62,8 +62,8 @@ async function describeCluster(log: ArchivedLog): Promise<string> {
 }
 
 export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
-  const head = await log.head();
-  if (!head) throw log.archive.error(log.headKey, 'is missing');
+  const head = await log.extent();
+  if (!head) throw log.archive.error(log.heads.copyKey, 'is missing');
   return { log, head };
 }
 
@@ -91,7 +91,7 @@ export async function planRestore(
   for (const group of new Set([...streamGroups, ...(await archive.groups(clusterId))])) {
     if (group < FIRST_STREAM_GROUP || acceptedLoss.includes(group)) continue;
     const log = new ArchivedLog(archive, clusterId, group);
-    const head = await log.head();
+    const head = await log.extent();
     if (!head && streamGroups.has(group)) lostGroups.push(group);
     // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether such a
     // stream existed at the restore point, so `assertNoStreamIsLost` is called again after the replay.
@@ -110,10 +110,10 @@ export async function planRestore(
 export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], acceptedLoss: readonly number[]): void {
   const [first, ...others] = lost.filter((group) => !acceptedLoss.includes(group));
   if (first === undefined) return;
-  const { archive, headKey } = new ArchivedLog(log.archive, log.clusterId, first);
+  const { archive, heads } = new ArchivedLog(log.archive, log.clusterId, first);
   const suffix = others.length === 0 ? '' : `, nor can ${others.length} more`;
   throw archive.error(
-    headKey,
+    heads.copyKey,
     `is missing or begins after the restore point, so this partition of a stream cannot be restored${suffix}. ` +
       `To restore everything else, add --accept-loss ${[...acceptedLoss, first, ...others].join(',')}`,
   );

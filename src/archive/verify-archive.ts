@@ -1,11 +1,19 @@
-/** Checks every object of a cluster's archive, without writing anything. */
-import { type BatchHeader } from '../log/batch';
+/** Checks every object of a cluster's archive, and the log that it inherits from earlier clusters, without writing anything. */
+import { type BatchHeader, BatchKind } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { type Archive } from './archive';
-import { ArchiveError, MissingKeyError } from './archive-error';
-import { ArchivedLog, type Head, streamGroupsOf } from './archived-log';
-import { ArchivedSnapshots } from './archived-snapshots';
+import {
+  type ArchiveError,
+  ArchiveUnavailableError,
+  isObjectError,
+  MissingKeyError,
+  returnObjectError,
+} from './archive-error';
+import { ArchiveIdentity } from './archive-identity';
+import { findSpanBefore, type Span } from './archived-history';
+import { ArchivedLog, type Extent, streamGroupsOf } from './archived-log';
+import { ArchivedSnapshots, isInRange } from './archived-snapshots';
 import { type LogObjectName } from './log-object';
 import { requireHead } from './restore-source';
 
@@ -23,6 +31,8 @@ export interface ArchivedGroupReport {
 
 export interface ArchiveObserver {
   readonly onDamage: (description: string) => void;
+  /** Reports a limit of the archive that is not damage. */
+  readonly onNote?: (description: string) => void;
   readonly onProgress: (done: number, total: number, description: string) => void;
 }
 
@@ -44,12 +54,14 @@ export async function verifyArchive(
 }
 
 class GroupVerifier {
-  head: Head | undefined;
+  head: Extent | undefined;
   /** The last entry of each snapshot, by index. */
   private readonly snapshotEnds = new Map<number, LogBoundary>();
   private readonly snapshots: ArchivedSnapshots;
   /** The last entry that was read intact. */
   private end: LogBoundary | undefined;
+  /** Whether the log has the entry with which a restore or a recovery begins a new cluster. */
+  private isRestored = false;
 
   constructor(
     private readonly log: ArchivedLog,
@@ -61,8 +73,11 @@ class GroupVerifier {
   async run(): Promise<ArchivedGroupReport> {
     const { log } = this;
     await this.check(async () => void (this.head = (await requireHead(log)).head));
+    for (const key of [log.heads.copyKey, ...(await log.heads.usedKeys())]) await this.check(() => log.heads.find(key));
+    if (log.group === 0) await this.verifyIdentity();
     await this.verifySnapshots();
-    const objects = await this.verifyLog();
+    const objects = await this.verifyLog(this.head?.first.index);
+    if (this.head) await this.verifyEarlierClusters(this.head.first);
     const { first, last, completeUntil } = this.head ?? {};
     const baseSnapshot = [...this.snapshotEnds.values()].find(({ index }) => index + 1 >= (first?.index ?? 0));
     const from = first?.index === 1 ? first.time : baseSnapshot?.time;
@@ -83,6 +98,33 @@ class GroupVerifier {
     };
   }
 
+  /** Returns whether the archive is known to have been empty when this cluster began to use it. */
+  private async verifyIdentity(): Promise<boolean> {
+    const identity = new ArchiveIdentity(this.log.archive, this.log.clusterId);
+    let wasEmpty = false;
+    for (const id of await identity.ids()) wasEmpty = (await this.check(() => identity.read(id)))?.wasEmpty || wasEmpty;
+    return wasEmpty;
+  }
+
+  /** Follows the hash chain back through the clusters from which this one was restored. */
+  private async verifyEarlierClusters(first: Span['first']): Promise<void> {
+    if (first.index === 1) return;
+    const { log, observer } = this;
+    const span = await findSpanBefore(log, first).catch(returnObjectError);
+    if (span && !isObjectError(span)) {
+      const earlier = new GroupVerifier(span.log, observer);
+      await earlier.verifyLog(span.first.index, span.lastIndex);
+      return earlier.verifyEarlierClusters(span.first);
+    }
+    const gap = `begins with entry ${first.index}, and the archive does not have the entries before it`;
+    if (!this.isRestored || (await this.verifyIdentity()))
+      return observer.onNote?.(log.archive.error(log.folder, gap).message);
+    if (span) this.report(span);
+    this.report(
+      log.archive.error(log.folder, `${gap}. Put back the folder of the cluster from which this one was restored`),
+    );
+  }
+
   private async verifySnapshots(): Promise<void> {
     const checkedFileNames = new Set<string>();
     const listedIndexes = new Set([0]);
@@ -101,17 +143,20 @@ class GroupVerifier {
         }
       });
     }
-    for (const index of expectedIndexes) if (!listedIndexes.has(index)) this.report(this.snapshots.missing(index));
+    const expired = await this.snapshots.expiredRange();
+    if (expired) expectedIndexes.add(expired.after).add(expired.before);
+    for (const index of expectedIndexes)
+      if (!listedIndexes.has(index) && !isInRange(index, expired)) this.report(this.snapshots.missing(index));
   }
 
   /**
-   * Verifies all log objects.
+   * Verifies the log objects up to the one that contains `lastIndex`.
    * @returns the number of log objects
    */
-  private async verifyLog(): Promise<number> {
+  private async verifyLog(firstIndex: number | undefined, lastIndex = Infinity): Promise<number> {
     const { log, head } = this;
     let objects = 0;
-    let lastCoveredIndex = head && head.first.index - 1;
+    let lastCoveredIndex = firstIndex === undefined ? undefined : firstIndex - 1;
     for await (const name of log.objects(0)) {
       objects += 1;
       const next = (lastCoveredIndex ?? Infinity) + 1;
@@ -120,6 +165,7 @@ class GroupVerifier {
       await this.check(() => this.verifyObject(name));
       lastCoveredIndex = Math.max(lastCoveredIndex ?? 0, name.lastIndex);
       this.observer.onProgress(lastCoveredIndex, head?.last.index ?? 0, `group ${log.group}`);
+      if (lastCoveredIndex >= lastIndex) break;
     }
     if (head && (lastCoveredIndex ?? 0) < head.last.index)
       this.report(log.missing((lastCoveredIndex ?? 0) + 1, head.last.index));
@@ -130,15 +176,21 @@ class GroupVerifier {
     const { log } = this;
     for (const { header } of (await log.load(name)).entries) {
       const problem = this.findContradiction(header);
+      this.isRestored ||= this.beginsNewCluster(header);
       if (header.index > (this.end?.index ?? 0)) this.end = boundaryAfter(header);
       if (problem) this.report(log.archive.error(log.keyOf(name), `has an entry ${header.index} that ${problem}`));
     }
   }
 
+  /** An elected leader begins its term with an empty entry. Only a restore begins a term with a configuration. */
+  private beginsNewCluster({ kind, term, index }: BatchHeader): boolean {
+    return kind === BatchKind.Configuration && term > ((this.end ?? this.snapshotEnds.get(index - 1))?.term ?? 0);
+  }
+
   private findContradiction(header: BatchHeader): string | undefined {
     const { end, head } = this;
-    const differsFromBoundary = (other: LogBoundary | undefined): boolean =>
-      other?.index === header.index && !other.hash.equals(header.hash);
+    const differsFromBoundary = (other: Extent['last'] | undefined): boolean =>
+      other?.index === header.index && other.hash?.equals(header.hash) === false;
     if (differsFromBoundary(end)) return 'differs from that in another object';
     if (differsFromBoundary(head?.last)) return 'differs from that in the head';
     if (differsFromBoundary(this.snapshotEnds.get(header.index))) return 'differs from that in the snapshot';
@@ -146,13 +198,17 @@ class GroupVerifier {
     return problem && `does not continue the log: ${problem}`;
   }
 
-  private async check(step: () => Promise<void>): Promise<void> {
+  private async check<T>(step: () => Promise<T>): Promise<T | undefined> {
     try {
-      await step();
+      return await step();
     } catch (error) {
       // Nothing can be checked without the encryption key, but a missing key is not damage to the archive.
-      if (!(error instanceof ArchiveError) || (error instanceof MissingKeyError && !this.head)) throw error;
+      if (!isObjectError(error) || (error instanceof MissingKeyError && !this.head)) throw error;
+      const { archive, clusterId } = this.log;
+      if (!(await archive.clusters()).includes(clusterId))
+        throw new ArchiveUnavailableError(`${archive.url}${clusterId}/ disappeared during the check. Mount it again.`);
       this.report(error);
+      return undefined;
     }
   }
 

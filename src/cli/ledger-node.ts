@@ -24,6 +24,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void
   restore: async () => (await import('./offline/restore-command.js')).addRestoreCommand,
   recover: async () => (await import('./offline/recover-command.js')).addRecoverCommand,
   repartition: async () => (await import('./offline/repartition-command.js')).addRepartitionCommand,
+  'expire-snapshots': async () => (await import('./offline/expire-command.js')).addExpireCommand,
   'rebuild-projection': async () => (await import('./offline/rebuild-command.js')).addRebuildCommand,
 };
 const HELP_ARGUMENTS: ReadonlySet<string> = new Set(['help', '--help', '-h']);

@@ -1,7 +1,7 @@
 import { type GrpcServer } from '../api/grpc/server';
 import { type HttpServer } from '../api/http/server';
 import { Archive } from '../archive/archive';
-import { NodeArchiver } from '../archive/node-archiver';
+import { type NodeArchiver } from '../archive/node-archiver';
 import { formatAddress, type Address } from '../discovery/address';
 import { Gossip } from '../discovery/gossip';
 import { Rules } from '../ledger/rules-versions';
@@ -18,6 +18,7 @@ import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
 import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
+import { createArchiver } from './archiving';
 import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
@@ -200,7 +201,8 @@ export class LedgerNode {
     await this.unlessStopping(this.enterCluster(data, joinService, rpc, gossip));
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
-    this.archiver = archive && this.createArchiver(archive, data);
+    const groups = (): GroupRuntime[] => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []);
+    this.archiver = archive && createArchiver({ archive, config, data, transport: rpc.transport, groups, events });
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     this.openHealth(data, group, rpc, certificates);
@@ -596,21 +598,6 @@ export class LedgerNode {
     });
     const { projection } = this;
     if (projection) this.lifecycle.started('projection', () => projection.stop());
-  }
-
-  private createArchiver(archive: Archive, { clusterId, nodeId, nodeName, partitions }: DataDirectory): NodeArchiver {
-    const { clusterName, retentionBytes, retentionAge, archiveInterval: intervalMs } = this.config;
-    return new NodeArchiver({
-      archive,
-      clusterId,
-      owner: { clusterName, nodeId, nodeName, partitions },
-      groups: () => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []),
-      intervalMs,
-      hasRetention: retentionBytes !== undefined || retentionAge !== undefined,
-      scheduler: maintenanceTimers,
-      now: () => systemClock.monotonicMs(),
-      events: this.events,
-    });
   }
 
   private startArchiver(): void {

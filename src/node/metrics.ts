@@ -64,6 +64,11 @@ const ARCHIVE_METRICS: readonly [name: string, help: string, read: (status: Arch
     ({ lagMs }) => lagMs / 1_000,
   ],
   ['ledger_archive_bytes_total', 'Bytes that this node has stored in the archive.', ({ storedBytes }) => storedBytes],
+  [
+    'ledger_archive_failing',
+    '1 while the archive status of this node shows a failure.',
+    ({ state }) => Number(state !== 'running'),
+  ],
   ['ledger_archive_failures_total', 'Failed attempts to archive.', ({ failures }) => failures],
 ];
 

@@ -46,6 +46,6 @@ export function nameConflictText(
   );
 }
 
-function describeNameFlag(name: string | undefined): string {
+export function describeNameFlag(name: string | undefined): string {
   return name ? `--cluster-name ${name}` : 'no --cluster-name';
 }

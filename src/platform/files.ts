@@ -7,6 +7,7 @@
  * may be complete, missing or partial, in any order.
  */
 
+import { dirname } from 'node:path';
 import { errorCode } from './error-text';
 
 /** How a file is opened. `update` opens an existing file; `create` fails if it exists. */
@@ -128,6 +129,18 @@ export async function readBytes(
 /** Reads a file from its start, up to `maxBytes`. */
 export function readFileStart(files: FileSystem, path: string, maxBytes: number): Promise<Buffer> {
   return withFile(files, path, 'read', async (file) => readBytes(file, 0, Math.min(await file.size(), maxBytes)));
+}
+
+/** Creates or replaces a small file atomically and durably. */
+export async function replaceFile(files: FileSystem, path: string, content: Buffer): Promise<void> {
+  const temporaryPath = `${path}.new`;
+  if (await files.exists(temporaryPath)) await files.unlink(temporaryPath);
+  await withFile(files, temporaryPath, 'create', async (file) => {
+    await file.write([content], 0);
+    await file.sync();
+  });
+  await files.rename(temporaryPath, path);
+  await files.syncDirectory(dirname(path));
 }
 
 /** Lists a folder. A folder that does not exist is empty. */

@@ -30,7 +30,7 @@ import {
   readString,
   requireObject,
 } from './transfer-proof';
-import { type PublishedKeys, publishedKeyOf } from './verify-proof';
+import { type TrustedKeys, publishedKeyOf } from './verify-proof';
 
 const FORMAT = 'ledger-node balance proof 1';
 
@@ -91,7 +91,7 @@ export function signSeal(seal: SealStatement, privateKey: KeyObject): SignedSeal
  * Verifies a balance proof. Throws ProofError unless the balance is part of a seal that was signed by a node whose key
  * is published.
  */
-export function verifyBalanceProof(proof: BalanceProof, publishedKeys: PublishedKeys): ProvenBalance {
+export function verifyBalanceProof(proof: BalanceProof, publishedKeys: TrustedKeys): ProvenBalance {
   const { account, balance, salt, index, path, seal } = proof;
   if (!isSignedWith(publishedKeyOf(seal, publishedKeys, 'seal'), sealText(seal), seal.signature)) {
     throw new ProofError('The signature of the seal is not valid.');

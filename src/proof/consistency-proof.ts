@@ -5,7 +5,7 @@
 import { isConsistent } from './merkle-tree';
 import { type SignedHead } from './signed-head';
 import { readHead, headJson, requireObject, parseJson, readPath, ProofError } from './transfer-proof';
-import { checkSignature, type PublishedKeys } from './verify-proof';
+import { checkSignature, type TrustedKeys } from './verify-proof';
 
 export interface ConsistencyProof {
   readonly older: SignedHead;
@@ -54,7 +54,7 @@ export function parseConsistency(text: string): ConsistencyProof {
 }
 
 /** Throws ProofError with the reason if the proof is not valid. */
-export function verifyConsistency({ older, newer, path }: ConsistencyProof, published: PublishedKeys): void {
+export function verifyConsistency({ older, newer, path }: ConsistencyProof, published: TrustedKeys): void {
   for (const head of [older, newer]) checkSignature(head, published);
   if (older.group !== newer.group) throw new ProofError('The two heads belong to different groups.');
   if (older.size > newer.size) {

@@ -35,6 +35,9 @@ export interface PublishedKeys {
   readonly keys: ReadonlyMap<string, Buffer>;
 }
 
+/** One list of keys, or several. A restore creates a new cluster, so a proof that spans it needs the keys of both. */
+export type TrustedKeys = PublishedKeys | readonly PublishedKeys[];
+
 /** The facts that a valid proof establishes. */
 export interface ProvenTransfer {
   readonly kind: ProofKind;
@@ -80,7 +83,7 @@ export function parseKeys(text: string): PublishedKeys {
 }
 
 /** Throws ProofError with the reason if the proof is not valid. */
-export function verifyProof(proof: TransferProof, publishedKeys: PublishedKeys): ProvenTransfer {
+export function verifyProof(proof: TransferProof, publishedKeys: TrustedKeys): ProvenTransfer {
   checkSignature(proof.head, publishedKeys);
   const parts = splitProof(proof);
   if (!parts) {
@@ -186,19 +189,22 @@ function recordOfExcerpt({ batch, record, outcomes, path, head }: TransferProof)
  */
 export function publishedKeyOf(
   signed: Pick<SignedHead, 'clusterId' | 'nodeId'>,
-  { clusterId, keys }: PublishedKeys,
+  trusted: TrustedKeys,
   signedKind: 'head' | 'seal',
 ): Buffer {
-  if (signed.clusterId !== clusterId)
-    throw new ProofError(`The ${signedKind} belongs to another cluster than the keys.`);
-  const key = keys.get(signed.nodeId);
+  const lists = [trusted].flat().filter(({ clusterId }) => clusterId === signed.clusterId);
+  if (lists.length === 0)
+    throw new ProofError(
+      `The ${signedKind} belongs to another cluster than the keys. If you trust cluster ${signed.clusterId}, as after a restore, give its keys too.`,
+    );
+  const key = lists.flatMap(({ keys }) => keys.get(signed.nodeId) ?? []).at(-1);
   if (key === undefined)
     throw new ProofError(`There is no key of node ${signed.nodeId}, which signed the ${signedKind}.`);
   return key;
 }
 
 /** Throws ProofError unless the head was signed by the node that is named in the head. */
-export function checkSignature(head: SignedHead, publishedKeys: PublishedKeys): void {
+export function checkSignature(head: SignedHead, publishedKeys: TrustedKeys): void {
   const key = publishedKeyOf(head, publishedKeys, 'head');
   if (!key.equals(head.publicKey))
     throw new ProofError(`The head was not signed with the published key of node ${head.nodeId}.`);

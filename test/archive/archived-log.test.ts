@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { Archive } from '../../src/archive/archive';
+import { ArchiveKeys } from '../../src/archive/archive-keys';
+import { type Head } from '../../src/archive/archived-heads';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { GroupUploader } from '../../src/archive/group-uploader';
 import { withOutcomes } from '../../src/archive/log-object';
@@ -38,10 +40,14 @@ class MemoryStore implements ObjectStore {
     return [CLUSTER];
   }
 
+  async delete(key: string): Promise<void> {
+    this.objects.delete(key);
+  }
+
   close(): void {}
 }
 
-async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: number): Promise<void> {
+async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: number, head?: Head): Promise<void> {
   const unused = (): never => {
     throw new Error('The log is uploaded without snapshots.');
   };
@@ -64,26 +70,42 @@ async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: numbe
       nodeId: '',
       partitions: 1,
       onStored: () => undefined,
+      assertPresent: async () => undefined,
       signal: new AbortController().signal,
     },
   );
-  for await (const index of uploader.uploadLog(await log.head(), lastIndex, 0))
+  for await (const index of uploader.uploadLog(head ?? (await log.heads.recent()), lastIndex, 0))
     expect(index).toBeLessThanOrEqual(lastIndex);
 }
 
-test('entries and outcomes come back unchanged, although a former leader set the head back', async () => {
+test('entries and outcomes come back unchanged, although a former leader continued from an old head', async () => {
   const history = new RandomHistory(1);
   history.grow(60);
   const store = new MemoryStore();
   const log = new ArchivedLog(new Archive(store, 'memory/', undefined), CLUSTER, 0);
   await upload(log, history, 10);
-  const oldHead = store.objects.get(log.headKey)!;
+  const oldHead = await log.heads.newest();
   for (const lastIndex of [20, 30, 40]) await upload(log, history, lastIndex);
-  store.objects.set(log.headKey, oldHead);
-  for (const lastIndex of [35, history.lastIndex]) await upload(log, history, lastIndex);
+  await upload(log, history, 35, oldHead);
+  await upload(log, history, history.lastIndex);
   const read: unknown[] = [];
   for await (const entry of log.entries(INITIAL_BOUNDARY, history.lastIndex)) read.push(await withOutcomes(entry));
   expect(read).toEqual(history.batches);
+});
+
+test('a late write of the head hides nothing, even in the archive of an older release', async () => {
+  const history = new RandomHistory(1);
+  history.grow(30);
+  const store = new MemoryStore();
+  const log = new ArchivedLog(new Archive(store, 'memory/', undefined), CLUSTER, 0);
+  await upload(log, history, 10);
+  await log.heads.writeCopy();
+  for (const lastIndex of [20, 30]) await upload(log, history, lastIndex);
+  expect((await log.heads.newest())?.last.index).toBe(30);
+  expect(log.heads.isCopyStale).toBe(true);
+  for (const key of await log.heads.usedKeys()) store.objects.delete(key);
+  expect((await log.heads.recent())?.last.index).toBe(10);
+  expect((await log.extent())?.last.index).toBe(30);
 });
 
 test('an object is found among many with a few listings', async () => {
@@ -108,7 +130,7 @@ describe('an encrypted archive', () => {
   const [first, second] = [1, 2].map(() => randomBytes(32).toString('base64'));
   const store = new MemoryStore();
   const open = (...keys: unknown[]): Archive =>
-    new Archive(store, 'memory/', keys.length > 0 ? Keyring.parse(keys.join('\n')) : undefined);
+    new Archive(store, 'memory/', keys.length > 0 ? new ArchiveKeys(Keyring.parse(keys.join('\n'))) : undefined);
   beforeAll(() => open(first).write('a', [Buffer.from('a secret payment')]));
 
   test('hides its content, and is read after a new key was added', async () => {

@@ -141,7 +141,7 @@ test(
     const url = join(folder, 'damaged');
     cpSync(original, url, { recursive: true });
     const head = join(url, clusterId, '65536', 'head');
-    rmSync(head);
+    for (const path of [head, `${head}s`]) rmSync(path, { recursive: true });
     const named = expect.stringContaining(head) as string;
     const restore = ['restore', '--from', url, '--data-dir', join(folder, 'partly')];
     expect(await runCommand(['verify', '--from', url])).toMatchObject({ code: 1, stdout: named });

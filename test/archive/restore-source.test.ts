@@ -67,7 +67,7 @@ beforeAll(async () => {
     for (const group of [0, 1]) {
       await eventually(
         'the archive',
-        async () => (await new ArchivedLog(archive, clusterId, group).head())!.completeUntil > now,
+        async () => (await new ArchivedLog(archive, clusterId, group).extent())!.completeUntil > now,
       );
     }
   };
@@ -79,7 +79,7 @@ beforeAll(async () => {
       await client.stream(name).produce(name);
     }
     await untilArchived();
-    streamCreatedAt = (await new ArchivedLog(archive, clusterId, 0).head())!.streams[0]!.createdAt;
+    streamCreatedAt = (await new ArchivedLog(archive, clusterId, 0).extent())!.streams[0]!.createdAt;
     await client.takeSnapshot();
     await eventually('a snapshot', async () => (await planRestore(archive, clusterId, undefined))[0].snapshot);
     await pay(client, 1);
@@ -93,7 +93,7 @@ beforeAll(async () => {
     await client.deleteStream('deleted');
     await untilArchived();
     const lagsBehind = join(clusterId, '0');
-    cpSync(join(live, lagsBehind, 'head'), join(folder, 'head'));
+    const earlyNames = new Set(readdirSync(join(live, lagsBehind), { recursive: true, encoding: 'utf8' }));
     expect((await client.transfer(CLAIMED)).result).toBe('ok');
     for (const round of [2, 3]) {
       await pay(client, round);
@@ -104,7 +104,9 @@ beforeAll(async () => {
     stoppedAt = Date.now() * 1_000;
     await nodes.stop('a');
     cpSync(live, lagging, { recursive: true });
-    cpSync(join(folder, 'head'), join(lagging, lagsBehind, 'head'));
+    for (const name of readdirSync(join(lagging, lagsBehind), { recursive: true, encoding: 'utf8' })) {
+      if (name === 'head' || !earlyNames.has(name)) rmSync(join(lagging, lagsBehind, name));
+    }
   } finally {
     await client.close();
     await nodes.close();
@@ -229,9 +231,9 @@ describe('damage to each kind of object', () => {
 
   /** The last column lists the damage with which a restore still succeeds, because it does not need the object. */
   describe.each([
-    ['the head of partition 0', () => '0/head', []],
-    ['the head of another partition', () => '1/head', []],
-    ['the head of a stream', () => `${STREAM}/head`, []],
+    ['the only head of partition 0', () => '0/head', []],
+    ['the only head of another partition', () => '1/head', []],
+    ['the only head of a stream', () => `${STREAM}/head`, []],
     ['the last log object', object('0/log', -1), []],
     ['a log object in the middle', object('0/log', -2), []],
     ['a log object of another partition', object('1/log', -1), []],
@@ -247,7 +249,11 @@ describe('damage to each kind of object', () => {
       '%s',
       async (kind) => {
         const key = choose();
-        const found = await afterDamage((cluster) => DAMAGE[kind]!(join(cluster, key)));
+        const found = await afterDamage((cluster) => {
+          // An older release's archive has no other head.
+          if (key.endsWith('/head')) rmSync(join(cluster, `${key}s`), { recursive: true });
+          DAMAGE[kind]!(join(cluster, key));
+        });
         // Of a missing log object, only the beginning of the name is known.
         const named: unknown = expect.stringContaining(join(clusterId, key.replace(/(log\/\d+)-.*/, '$1')));
         expect(found).toEqual({
@@ -261,6 +267,15 @@ describe('damage to each kind of object', () => {
     );
   });
 
+  test('a restore needs neither the copy of a head nor the newest head', async () => {
+    const newest = object('0/heads', 0)();
+    const found = await afterDamage((cluster) => {
+      for (const key of ['0/head', newest]) DAMAGE['altered']!(join(cluster, key));
+      for (const group of ['1', STREAM]) rmSync(join(cluster, group, 'head'));
+    });
+    expect(found).toEqual({ isClean: false, verify: expect.stringContaining(newest), restored: intact, restore: '' });
+  });
+
   test.each(['0', '1', STREAM])('the whole folder of group %s', async (group) => {
     const named: unknown = expect.stringContaining(`${clusterId}/${group}/head is missing`);
     const found = await afterDamage((cluster) => rmSync(join(cluster, group), { recursive: true }));
@@ -268,7 +283,9 @@ describe('damage to each kind of object', () => {
   });
 
   test('a lost stream is left out only if the operator names its group', async () => {
-    const lose = (group: string) => (cluster: string) => rmSync(join(cluster, group, 'head'));
+    const lose = (group: string) => (cluster: string) => {
+      for (const name of ['head', 'heads']) rmSync(join(cluster, group, name), { recursive: true });
+    };
     expect((await afterDamage(lose(STREAM))).restore).toContain(`add --accept-loss ${STREAM}`);
     const { restored } = await afterDamage(lose(STREAM), { acceptLoss: STREAM });
     expect(restored?.map(([group]) => group)).toEqual([0, 1, 65537]);

@@ -1,6 +1,7 @@
 /** The archives in format-1/ were written by a real node, and must stay readable. Never regenerate them. */
 import { join } from 'node:path';
 import { Archive } from '../../src/archive/archive';
+import { ArchiveKeys } from '../../src/archive/archive-keys';
 import { chooseCluster, planRestore, RestoreSource } from '../../src/archive/restore-source';
 import { FolderStore } from '../../src/archive/store/folder-store';
 import { verifyArchive } from '../../src/archive/verify-archive';
@@ -11,7 +12,7 @@ const KEY = Buffer.from(Array.from({ length: 32 }, (_, i) => i)).toString('base6
 
 test.each([
   ['plain', undefined],
-  ['encrypted', Keyring.parse(KEY)],
+  ['encrypted', new ArchiveKeys(Keyring.parse(KEY))],
 ])('the %s archive of format 1 is intact, and has its transfer of 1.50', async (name, keyring) => {
   const archive = new Archive(new FolderStore(join(__dirname, 'format-1', name)), `${name}/`, keyring);
   const clusterId = await chooseCluster(archive, undefined);

@@ -39,7 +39,7 @@ export function parseArchiveUrl(text: string): ArchiveLocation | string {
   if (url.protocol === 's3:') return parseBucketUrl(url);
   if (url.protocol !== 'file:') return `the scheme ${url.protocol} is not supported: ${USAGE_HINT}`;
   if (url.host !== '' || url.search !== '' || url.hash !== '') return 'a folder is written file:///path/to/folder';
-  return { kind: 'folder', path: fileURLToPath(url) };
+  return { kind: 'folder', path: resolve(fileURLToPath(url)) };
 }
 
 function parseBucketUrl(url: URL): BucketLocation | string {

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { constants, type Dirent } from 'node:fs';
-import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, open, opendir, readFile, rename, rm, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { reasonOf } from '../../platform/error-text';
 import { FileSystemError } from '../../platform/files';
 import { dropBytes, NodeFiles, takeBytes } from '../../platform/node-files';
 import { DirectWrites } from '../../platform/tuning/direct-writes';
-import { ArchiveError } from '../archive-error';
+import { ArchiveUnavailableError } from '../archive-error';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
 
 const TEMPORARY_SUFFIX = '.tmp';
@@ -43,16 +43,18 @@ export class FolderStore implements ObjectStore {
     return this.run(key, 'read', () => this.unlessMissing(readFile(join(this.root, key))));
   }
 
-  async list(folder: string, after: string): Promise<readonly string[]> {
-    const names = (await this.readFolder(folder)).filter((entry) => entry.isFile()).map(({ name }) => name);
-    return names
-      .filter((name) => name > after && !name.endsWith(TEMPORARY_SUFFIX))
-      .sort()
-      .slice(0, LIST_PAGE_SIZE);
+  list(folder: string, after: string): Promise<readonly string[]> {
+    const isListed = (entry: Dirent): boolean =>
+      entry.isFile() && entry.name > after && !entry.name.endsWith(TEMPORARY_SUFFIX);
+    return this.firstNames(folder, isListed, LIST_PAGE_SIZE);
   }
 
-  async folders(folder: string): Promise<readonly string[]> {
-    return (await this.readFolder(folder)).filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  folders(folder: string): Promise<readonly string[]> {
+    return this.firstNames(folder, (entry) => entry.isDirectory(), Infinity);
+  }
+
+  delete(key: string): Promise<void> {
+    return this.run(key, 'deleted', () => this.unlessMissing(unlink(join(this.root, key))));
   }
 
   /** Does nothing, because file operations cannot be aborted and no file stays open. */
@@ -99,9 +101,16 @@ export class FolderStore implements ObjectStore {
     return this.directWrites.writeBlocks(takeBytes(parts, blocks.to), 0, write).finally(() => file.close());
   }
 
-  private async readFolder(folder: string): Promise<Dirent[]> {
-    const read = () => this.unlessMissing(readdir(join(this.root, folder), { withFileTypes: true }));
-    return (await this.run(folder, 'listed', read)) ?? [];
+  /** Reads the folder in pieces, because sorting a year's names at once would block the node for seconds. */
+  private firstNames(folder: string, isListed: (entry: Dirent) => boolean, limit: number): Promise<readonly string[]> {
+    return this.run(folder, 'listed', async () => {
+      const entries = await this.unlessMissing(opendir(join(this.root, folder), { bufferSize: LIST_PAGE_SIZE }));
+      const names: string[] = [];
+      for await (const entry of entries ?? []) {
+        if (isListed(entry) && names.push(entry.name) >= 2 * limit) names.sort().splice(limit);
+      }
+      return names.sort().slice(0, limit);
+    });
   }
 
   private async makeFolder(folder: string): Promise<void> {
@@ -121,14 +130,14 @@ export class FolderStore implements ObjectStore {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       if (await this.files.exists(this.root)) return undefined;
-      throw new ArchiveError(`There is no folder ${this.root}. Create it, or mount it.`);
+      throw new ArchiveUnavailableError(`There is no folder ${this.root}. Create it, or mount it.`);
     }
   }
 
   private run<T>(key: string, verb: string, operation: () => Promise<T>): Promise<T> {
     const result = this.queue.then(operation).catch((cause: unknown) => {
-      if (cause instanceof ArchiveError) throw cause;
-      throw new ArchiveError(`${join(this.root, key)} cannot be ${verb}: ${reasonOf(cause)}.`, { cause });
+      if (cause instanceof ArchiveUnavailableError) throw cause;
+      throw new ArchiveUnavailableError(`${join(this.root, key)} cannot be ${verb}: ${reasonOf(cause)}.`, { cause });
     });
     this.queue = Promise.allSettled([result]).then(() => undefined);
     return result;

@@ -1,4 +1,4 @@
-/** A flat store of small objects whose keys are paths. All methods reject with ArchiveError. */
+/** A flat store of small objects whose keys are paths. All methods reject with ArchiveUnavailableError. */
 export interface ObjectStore {
   /**
    * Stores an object atomically and durably, replacing any object with the same key. The caller may reuse `parts`
@@ -16,6 +16,8 @@ export interface ObjectStore {
   list(folder: string, after: string): Promise<readonly string[]>;
   /** Lists the names of all subfolders. The root folder is the empty string. */
   folders(folder: string): Promise<readonly string[]>;
+  /** Deletes an object, if it exists. Nodes never do this. */
+  delete(key: string): Promise<void>;
   /** Aborts the requests in flight. */
   close(): void;
 }

@@ -1,8 +1,17 @@
 /** This module is loaded on demand, because loading the AWS SDK takes time and memory, and most nodes do not use S3. */
-import { GetObjectCommand, ListObjectsV2Command, NoSuchKey, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { createHash } from 'node:crypto';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  NoSuchKey,
+  PutObjectCommand,
+  S3Client,
+} from '@aws-sdk/client-s3';
 import { errorText } from '../../platform/error-text';
 import { copyInto } from '../../platform/tuning/rarely-counted-memory';
-import { ArchiveError } from '../archive-error';
+import { yieldToEventLoop } from '../../platform/waiting';
+import { ArchiveUnavailableError } from '../archive-error';
 import { type BucketLocation, describeLocation } from './archive-url';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
 
@@ -21,6 +30,8 @@ const CONNECT_TIMEOUT_MS = 5_000;
  * causes garbage collections.
  */
 const POOLED_BODY_SIZE_RANGE = { min: 256 << 10, max: 6 << 20 };
+/** Hashing this many bytes blocks the event loop for about a millisecond. */
+const HASH_STEP_BYTES = 512 << 10;
 
 /** Stores objects in an S3-compatible bucket. */
 export class S3Store implements ObjectStore {
@@ -43,7 +54,7 @@ export class S3Store implements ObjectStore {
       defaultsMode: 'standard',
       ignoreConfiguredEndpointUrls: true,
       ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
-      // Objects carry their own checksum, and not every compatible server knows the SDK's newer checksum headers.
+      // Uploads have a Content-MD5 header, because not every compatible server knows the SDK's newer checksum headers.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS },
@@ -57,7 +68,9 @@ export class S3Store implements ObjectStore {
       const usesPooledBuffer = bytes >= min && bytes <= max;
       const buffer = usesPooledBuffer ? (this.freeBuffers.pop() ?? Buffer.allocUnsafe(max)) : Buffer.allocUnsafe(bytes);
       parts.reduce((at, part) => at + copyInto(buffer, at, part), 0);
-      const command = new PutObjectCommand({ ...this.objectLocation(key), Body: buffer.subarray(0, bytes) });
+      const Body = buffer.subarray(0, bytes);
+      // A bucket with Object Lock refuses an upload without a checksum (S3 API reference, PutObject).
+      const command = new PutObjectCommand({ ...this.objectLocation(key), Body, ContentMD5: await md5Of(Body) });
       await this.client.send(command, { abortSignal });
       // The buffer is reused only after a success, because after a failure a socket may still be sending from it.
       if (usesPooledBuffer) this.freeBuffers.push(buffer);
@@ -67,8 +80,11 @@ export class S3Store implements ObjectStore {
   get(key: string): Promise<Buffer | undefined> {
     return this.request(key, 'read', async (abortSignal) => {
       try {
-        const { Body } = await this.client.send(new GetObjectCommand(this.objectLocation(key)), { abortSignal });
+        const { Body, ContentLength = 0 } = await this.client.send(new GetObjectCommand(this.objectLocation(key)), {
+          abortSignal,
+        });
         const bytes = (await Body?.transformToByteArray()) ?? new Uint8Array();
+        if (bytes.length < ContentLength) throw new Error('the connection ended within the object');
         return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
       } catch (error) {
         if (error instanceof NoSuchKey) return undefined;
@@ -92,6 +108,11 @@ export class S3Store implements ObjectStore {
     return names;
   }
 
+  async delete(key: string): Promise<void> {
+    const command = new DeleteObjectCommand(this.objectLocation(key));
+    await this.request(key, 'deleted', (abortSignal) => this.client.send(command, { abortSignal }));
+  }
+
   close(): void {
     for (const request of this.requests) request.abort();
     this.client.destroy();
@@ -103,7 +124,13 @@ export class S3Store implements ObjectStore {
     let ContinuationToken: string | undefined;
     do {
       const command = new ListObjectsV2Command({ ...query, ContinuationToken });
-      const page = await this.request(folder, 'listed', (abortSignal) => this.client.send(command, { abortSignal }));
+      const page = await this.request(folder, 'listed', async (abortSignal) => {
+        const answer = await this.client.send(command, { abortSignal });
+        // The SDK reads a proxy's page or an empty body as a listing without objects.
+        if ((answer.IsTruncated ?? answer.Name ?? answer.Contents ?? answer.CommonPrefixes) === undefined)
+          throw new Error('the answer is not a listing');
+        return answer;
+      });
       yield {
         objects: (page.Contents ?? []).map(({ Key = '' }) => Key.slice(Prefix.length)).filter((name) => name !== ''),
         folders: (page.CommonPrefixes ?? []).map((found) => (found.Prefix ?? '').slice(Prefix.length, -1)),
@@ -124,10 +151,21 @@ export class S3Store implements ObjectStore {
       return await send(request.signal);
     } catch (cause) {
       const reason = request.signal.aborted ? 'there was no answer in time' : errorText(cause).replace(/\.$/, '');
-      throw new ArchiveError(`${describeLocation(this.location)}${key} cannot be ${verb}: ${reason}.`, { cause });
+      throw new ArchiveUnavailableError(`${describeLocation(this.location)}${key} cannot be ${verb}: ${reason}.`, {
+        cause,
+      });
     } finally {
       clearTimeout(timer);
       this.requests.delete(request);
     }
   }
+}
+
+async function md5Of(body: Buffer): Promise<string> {
+  const hash = createHash('md5');
+  for (let at = 0; at < body.length; at += HASH_STEP_BYTES) {
+    if (at > 0) await yieldToEventLoop();
+    hash.update(body.subarray(at, at + HASH_STEP_BYTES));
+  }
+  return hash.digest('base64');
 }

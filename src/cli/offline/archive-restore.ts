@@ -1,3 +1,4 @@
+import { KnownArchives } from '../../archive/known-archives';
 import { timeText, type RestoreLimit } from '../../archive/restore-point';
 import {
   assertNoStreamIsLost,
@@ -63,6 +64,10 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       nodeName: options.nodeName ?? source.header.nodeName,
       onProgress: printer.progress,
       check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, acceptedLoss),
+    });
+    await new KnownArchives(new NodeFiles(), options.dataDir).save({
+      address: archive.address,
+      restoredFrom: oldClusterId,
     });
     const groups = plan.map(restoredGroup);
     const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];

@@ -1,3 +1,4 @@
+import { ArchiveUnavailableError } from '../../archive/archive-error';
 import { timeText } from '../../archive/restore-point';
 import { chooseCluster } from '../../archive/restore-source';
 import { type ArchivedGroupReport, verifyArchive } from '../../archive/verify-archive';
@@ -10,23 +11,29 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
   return withArchive('--from', from, options, async (archive) => {
     const clusterId = await chooseCluster(archive, options.cluster);
     const damage = new Set<string>();
+    const notes: string[] = [];
     const groups = await verifyArchive(archive, clusterId, {
       onDamage: (description) => {
         if (!damage.has(description)) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
         damage.add(description);
       },
+      onNote: (description) => notes.push(description),
       onProgress: printer.progress,
+    }).catch((cause: unknown) => {
+      if (!(cause instanceof ArchiveUnavailableError)) throw cause;
+      throw new ArchiveUnavailableError(`${cause.message} The check is incomplete; run it again.`, { cause });
     });
     const isClean = damage.size === 0;
     const range = isClean ? restorableRange(groups) : undefined;
     const lines = [
       `cluster ${clusterId} in ${archive.url}`,
       ...groups.map(groupLine),
+      ...notes.map((note) => `note: ${note}`),
       ...(range ? [`it can be restored to any time from ${range.from} until ${range.until}`] : []),
       isClean ? 'clean' : `DAMAGED: ${damage.size} faults`,
     ];
     printer.print(
-      { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups },
+      { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups, notes },
       lines.join('\n'),
     );
     return isClean;

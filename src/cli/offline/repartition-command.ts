@@ -1,12 +1,19 @@
 import { type Command } from 'commander';
+import { assertNoStreamIsLost, chooseCluster, planRestore, RestoreSource } from '../../archive/restore-source';
+import { withWholeLog } from '../../archive/whole-log-source';
 import { MAX_TOKEN_POSITIONS } from '../../placement/consistency-token';
+import { OptionError } from '../../node/config/units';
+import { type RestoreOptions } from '../../offline/restore';
+import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { repartition, type RepartitionResult } from '../../offline/repartition/repartition';
-import { withBackup } from './backup-file';
+import { addArchiveOptions, type ArchiveOptions, isArchive, withArchive } from './archive-options';
+import { STDIO_PATH, withBackup } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { newClusterLines } from './restore-command';
 
-interface RepartitionOptions extends OutputOptions {
+interface RepartitionOptions extends OutputOptions, ArchiveOptions {
+  readonly archiveUrl?: string;
   readonly from: string;
   readonly partitions: string;
   readonly dataDir: string;
@@ -17,8 +24,9 @@ interface RepartitionOptions extends OutputOptions {
 export function addRepartitionCommand(program: Command): void {
   const command = program
     .command('repartition')
-    .description('create a new cluster from a backup, with a different number of ledger partitions')
-    .requiredOption('--from <FILE>', 'backup file, or - for stdin')
+    .description('create a new cluster from a backup or an archive, with a different number of ledger partitions')
+    .requiredOption('--from <FILE>', 'backup file, - for stdin, or the folder or URL of an archive')
+    .option('--archive-url <DIR|URL>', 'the archive, if the backup lacks the beginning of the log')
     .requiredOption('--partitions <N>', `number of partitions of the new ledger: 1 to ${MAX_TOKEN_POSITIONS}`)
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option(
@@ -27,7 +35,7 @@ export function addRepartitionCommand(program: Command): void {
       false,
     )
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
-  addOutputOptions(command).action((options: RepartitionOptions) => run(options));
+  addOutputOptions(addArchiveOptions(command)).action((options: RepartitionOptions) => run(options));
 }
 
 async function run(options: RepartitionOptions): Promise<void> {
@@ -37,13 +45,45 @@ async function run(options: RepartitionOptions): Promise<void> {
     throw new StartupError(`--partitions ${text}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
   }
   const printer = new Printer(options);
-  await withBackup(options, printer, async (backup) => {
+  await withSource(options, printer, async (backup) => {
     const result = await repartition({ ...backup, partitions, placementKeys });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: backup.source.header.clusterId, partitions, ...result },
       [...reportLines(result, partitions), ...newClusterLines(result, dataDir)].join('\n'),
     );
   });
+}
+
+/** Opens the backup, the archive or both, for the duration of `work`. */
+async function withSource(
+  options: RepartitionOptions,
+  printer: Printer,
+  work: (backup: RestoreOptions) => Promise<void>,
+): Promise<void> {
+  const { from, archiveUrl, dataDir } = options;
+  if (from === STDIO_PATH || !(await isArchive(from))) {
+    if (options.cluster !== undefined) throw new OptionError('--cluster needs an archive in --from');
+    if (archiveUrl !== undefined) {
+      return withArchive('--archive-url', archiveUrl, options, (archive) =>
+        withBackup(options, printer, (backup) => work({ ...backup, source: withWholeLog(backup.source, archive) })),
+      );
+    }
+    if (options.archiveKeyFile !== undefined) throw new OptionError('--archive-key-file needs --archive-url');
+    return withBackup(options, printer, work);
+  }
+  if (archiveUrl !== undefined) throw new OptionError('--from is an archive already, so leave out --archive-url');
+  return withArchive('--from', from, options, async (archive) => {
+    const plan = await planRestore(archive, await chooseCluster(archive, options.cluster), undefined);
+    await work({
+      source: withWholeLog(new RestoreSource(plan), archive),
+      dataDir,
+      expectedBytes: 0,
+      files: new NodeFiles(),
+      nodeName: options.nodeName ?? plan[0].head.nodeName,
+      onProgress: printer.progress,
+      check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, []),
+    });
+  }).finally(() => printer.end());
 }
 
 function reportLines({ ledgers, changedRefusals }: RepartitionResult, partitions: number): string[] {

@@ -73,6 +73,8 @@ export const PEER_CALLS = {
   replica: 50,
   /** Forwards an API call that names the node which must answer; see api/grpc/forwarded-calls.ts. */
   apiCall: 65,
+  /** Asks a member which archive it expects at an address; see node/archiving.ts. */
+  archiveId: 83,
   /** Gets a node's problems and the leaders that it knows, see ClusterHealth. */
   health: 61,
 } as const;

@@ -155,6 +155,7 @@ const OPTIONS_SCHEMA = z.object({
   archiveUrl: schemaFromParser(parseArchive).optional(),
   archiveInterval: boundedSchema(parseDuration, 1_000, 3_600_000, 'milliseconds'),
   archiveKeyFile: optionalText,
+  archiveRenamedTo: z.string().refine(isClusterName, CLUSTER_NAME_RULE).optional(),
   catchUpBytes: sizeSchema,
   dedupAge: boundedSchema(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
   /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */

@@ -69,6 +69,7 @@ export const OPTIONS: readonly OptionSpec[] = [
     'FILE',
     'encrypts the archive: base64 keys of 32 bytes, one per line; the first encrypts',
   ),
+  valueOption('archive-renamed-to', 'NAME', 'lets the cluster keep its archive while it gets this --cluster-name'),
   valueOption('catch-up-bytes', 'SIZE', 'bytes per second sent to a member that is catching up', { default: '32MiB' }),
   valueOption('dedup-age', 'DURATION', 'how long ids are remembered, fixed at bootstrap (default: for ever)'),
   valueOption('refusal-quota', 'N|off', 'refusals that use up an id, per caller and hour', { default: '1000000' }),

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { decodeBody, PeerBodyError } from '../../group/peers/peer-calls';
 import type { FileSystem } from '../../platform/files';
-import { readFileStart, withFile } from '../../platform/files';
+import { readFileStart, replaceFile } from '../../platform/files';
 import { VOTE_RECORD_SCHEMA, type VoteRecord } from '../membership/bootstrap-vote';
 
 /**
@@ -24,13 +24,5 @@ return decodeBody(VOTE_RECORD_SCHEMA, await readFileStart(files, path, Infinity)
 
 /** Resolves when the record is durable. */
 export async function saveVote(files: FileSystem, dataDir: string, record: VoteRecord): Promise<void> {
-  const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
-  const temporaryPath = `${path}.new`;
-  if (await files.exists(temporaryPath)) await files.unlink(temporaryPath);
-  await withFile(files, temporaryPath, 'create', async (file) => {
-await file.write([Buffer.from(JSON.stringify(record))], 0);
-await file.sync();
-});
-  await files.rename(temporaryPath, path);
-  await files.syncDirectory(dataDir);
+  await replaceFile(files, join(dataDir, BOOTSTRAP_VOTE_FILE), Buffer.from(JSON.stringify(record)));
 }

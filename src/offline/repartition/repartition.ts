@@ -57,7 +57,7 @@ export async function repartition(options: RepartitionOptions): Promise<Repartit
 function assertReplayable({ header: { group, before } }: BackupSource): void {
   if (before.index === 0) return;
   const description = `the log of partition ${group} in the backup begins with entry ${before.index + 1}, but the new partitions need it from the first one on`;
-  throw new StartupError(`${description}. Make the backup on a node that still has all of it`, 1);
+  throw new StartupError(`${description}. Make the backup on a node that still has all of it, or add --archive-url`, 1);
 }
 
 /**

@@ -107,8 +107,12 @@ export function addProofCommands(program: Command, session: () => Session): void
     .command('verify-proof')
     .description('verify a proof offline against published keys')
     .argument('<file>', 'file with the output of `ledger proof transfer`, `balance` or `consistency`')
-    .requiredOption('--keys <file>', 'file with the output of `ledger keys`')
-    .action((file: string, options: { keys: string }) => verify(session(), file, options.keys));
+    .requiredOption(
+      '--keys <file>',
+      'file with the output of `ledger keys`; repeat it for a proof that spans a restore',
+      (file: string, earlier: string[] = []) => [...earlier, file],
+    )
+    .action((file: string, options: { keys: string[] }) => verify(session(), file, options.keys));
 }
 
 async function prove(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
@@ -181,15 +185,15 @@ async function keys(session: Session, partition: number): Promise<void> {
     session.output.note(`${address} did not respond, so its key is missing`);
 }
 
-function verify(session: Session, file: string, keysFile: string): void {
+function verify(session: Session, file: string, keyFiles: readonly string[]): void {
   const proof = readText(file);
-  const keys = refuseOnProofError(() => parseKeys(readText(keysFile)));
+  const keys = refuseOnProofError(() => keyFiles.map((keyFile) => parseKeys(readText(keyFile))));
   if (refuseOnProofError(() => isConsistencyProof(proof))) verifyHeads(session, proof, keys);
   else if (isBalanceProof(proof)) verifyBalance(session, proof, keys);
   else verifyTransfer(session, proof, keys);
 }
 
-function verifyBalance(session: Session, text: string, keys: PublishedKeys): void {
+function verifyBalance(session: Session, text: string, keys: readonly PublishedKeys[]): void {
   const { nodeId, ...proven } = refuseOnProofError(() => verifyBalanceProof(parseBalanceProof(text), keys));
   session.output.record({ valid: true, ...proven, node: nodeId }, [
     ['proven', proven.account],
@@ -199,7 +203,7 @@ function verifyBalance(session: Session, text: string, keys: PublishedKeys): voi
   ]);
 }
 
-function verifyHeads(session: Session, text: string, keys: PublishedKeys): void {
+function verifyHeads(session: Session, text: string, keys: readonly PublishedKeys[]): void {
   const { older, newer } = refuseOnProofError(() => {
     const proof = parseConsistency(text);
     verifyConsistency(proof, keys);
@@ -213,7 +217,7 @@ function verifyHeads(session: Session, text: string, keys: PublishedKeys): void 
   ]);
 }
 
-function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): void {
+function verifyTransfer(session: Session, proof: string, keys: readonly PublishedKeys[]): void {
   const proven = refuseOnProofError(() => verifyProof(parseProof(proof), keys));
   const { command: _command, kind, nodeId, signedAt, ...fields } = proven;
   const { id, offset, result, amount, timestamp, debitHandle, creditHandle, entry, size } = fields;

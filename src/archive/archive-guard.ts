@@ -1,0 +1,106 @@
+import { describeNameFlag } from '../platform/cluster-identity';
+import { type Archive } from './archive';
+import { ArchiveError } from './archive-error';
+import { ArchiveIdentity } from './archive-identity';
+import { ArchivedLog } from './archived-log';
+import { type KnownArchive, type KnownArchives } from './known-archives';
+
+/** What the other members remember about the archive at an address. */
+export interface PeerAnswers {
+  readonly ids: readonly string[];
+  /** Whether a majority of the voters has answered, including this node. */
+  readonly isMajority: boolean;
+}
+
+export interface ArchiveGuardOptions {
+  readonly archive: Archive;
+  readonly clusterId: string;
+  readonly clusterName: string;
+  /** The value of `--archive-renamed-to`. */
+  readonly renamedTo: string | undefined;
+  /** Returns a value that differs on a cloned machine, and in a copy of the data directory. */
+  readonly machine: () => Promise<string>;
+  readonly knownArchives: KnownArchives;
+  readonly askPeers: () => Promise<PeerAnswers>;
+  readonly leadsFirstGroup: () => boolean;
+}
+
+/**
+ * Keeps a node from using anything but its cluster's archive, and keeps a renamed clone from writing to the original's.
+ * The archive's id is stored on every node rather than in the log, so it also protects a half-upgraded cluster, and a
+ * restored cluster does not inherit it. All methods reject with ArchiveError.
+ */
+export class ArchiveGuard {
+  private readonly identity: ArchiveIdentity;
+  private admittedId: string | undefined;
+
+  constructor(private readonly options: ArchiveGuardOptions) {
+    this.identity = new ArchiveIdentity(options.archive, options.clusterId);
+  }
+
+  /** Whether `check` has found the archive, and has allowed this node to write to it. */
+  get isAdmitted(): boolean {
+    return this.admittedId !== undefined;
+  }
+
+  /** Finds or begins the archive, and later checks that it is still there. Calls must not overlap. */
+  async check(): Promise<void> {
+    this.admittedId ??= await this.admit();
+    if (this.admittedId === undefined) return;
+    await this.assertPresent();
+    // This is the oldest object, so it cannot be read if a rotation has dropped the first key.
+    await this.identity.read(this.admittedId);
+  }
+
+  /** Rejects if this node expects an archive that is not there. */
+  async assertPresent(): Promise<void> {
+    const { archive, knownArchives } = this.options;
+    const { id, restoredFrom }: Partial<KnownArchive> = this.isAdmitted
+      ? { id: this.admittedId }
+      : await knownArchives.at(archive.address);
+    if (id !== undefined) {
+      if (!(await this.identity.has(id))) throw this.wrongArchiveError(this.identity.folder + id);
+    } else if (restoredFrom !== undefined && !(await archive.clusters()).includes(restoredFrom)) {
+      throw this.wrongArchiveError(`${restoredFrom}/, from which this cluster was restored,`);
+    }
+  }
+
+  /** Returns the archive's id, or undefined while this node waits for the leader to begin the archive. */
+  private async admit(): Promise<string | undefined> {
+    const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup } = this.options;
+    let known = await knownArchives.at(archive.address);
+    const peers = known.id === undefined ? await askPeers() : undefined;
+    if (peers?.ids[0] !== undefined) await knownArchives.save((known = { ...known, id: peers.ids[0] }));
+    await this.assertPresent();
+    const head = await new ArchivedLog(archive, clusterId, 0).heads.newest();
+    const writer = { clusterName, machine: await this.options.machine() };
+    this.assertNotClone(known, head?.clusterName, writer.machine);
+    let id = known.id ?? (await this.identity.ids())[0];
+    // An archive with a head but no id was written by an older release. A new archive is begun by only one node, so
+    // that the others notice if they don't share its folder.
+    if (head || (leadsFirstGroup() && peers?.isMajority === true)) id ??= await this.identity.create();
+    if (id !== undefined) await knownArchives.save({ ...known, id, writer });
+    return id;
+  }
+
+  private assertNotClone({ writer }: KnownArchive, archivedName: string | undefined, machine: string): void {
+    const { archive, clusterName, renamedTo } = this.options;
+    const ownerName = archivedName ?? writer?.clusterName ?? clusterName;
+    if ([ownerName, writer?.clusterName, renamedTo].includes(clusterName)) return;
+    // A cluster is renamed by removing its name in one rolling restart, and adding the new name in another.
+    if (renamedTo !== undefined && clusterName === '') return;
+    if (writer?.machine === machine && (clusterName === '' || writer.clusterName === '')) return;
+    throw new ArchiveError(
+      `${archive.url} belongs to a cluster with ${describeNameFlag(ownerName)}, but this node has ` +
+        `${describeNameFlag(clusterName)}. If this is a clone, give it another --archive-url. If you are renaming ` +
+        `the original, add --archive-renamed-to ${clusterName || 'NAME'}.`,
+    );
+  }
+
+  private wrongArchiveError(missing: string): ArchiveError {
+    return new ArchiveError(
+      `${this.options.archive.url} is not this cluster's archive: ${missing} is missing. Mount the archive on every ` +
+        'node. If it is lost, begin a new one with another --archive-url.',
+    );
+  }
+}
