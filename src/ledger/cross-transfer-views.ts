@@ -15,7 +15,7 @@ import {
 } from './tables/cross-transfer-table';
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
-import { type ProposalFields, unpackProposal } from './tables/proposal-table';
+import { type ProposalFields, unpackProposal } from './legacy/proposal-table';
 
 /**
  * A cross-partition transfer as seen by the payer's partition. The transfer is either undecided or waiting for the

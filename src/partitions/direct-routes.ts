@@ -11,7 +11,7 @@ import { WireReader, WireWriter } from '../ledger/commands/wire';
 import { word } from '../ledger/commands/words';
 import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
 import { HOME_PARTITION_BYTE_AT } from './id-placement';
-import { type LedgerRoutes, type Parties } from './ledger-routes';
+import { type LedgerRoutes, type Parties } from './legacy/ledger-routes';
 
 const LENGTH_BYTES = 4;
 const UUID_BYTES = 16;

@@ -6,7 +6,7 @@ import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { legCommand } from '../ledger/splits/split';
 import { globalHandle } from '../placement/account-placement';
 import { type DirectPart } from './direct-routes';
-import { type Parties, type Route } from './ledger-routes';
+import { type Parties, type Route } from './legacy/ledger-routes';
 
 /** Result codes that apply to a whole transaction. An outcome with such a code names no accounts and no ledger. */
 const TRANSACTION_LEVEL_RESULTS: ReadonlySet<ResultCode> = new Set([

@@ -20,7 +20,7 @@ import {
   type WriteOptions,
 } from './ledger';
 import { checkRemoteDryRun } from './reads/remote-dry-run';
-import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
+import { dryRunCommands, type DryRunPartition } from './legacy/ledger-dry-run';
 import { LedgerWrite } from './ledger-write';
 import { IdClaims } from './id-claims';
 import { PartitionSet, type PartitionSource } from './partition-set';

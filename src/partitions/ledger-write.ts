@@ -9,13 +9,13 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
 import { encodeRecords, encodeRows, RecordType } from '../log/chunk';
-import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
+import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './legacy/call-rounds';
 import { pause } from './cross/cross-transfer-clock';
-import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
+import { findReplayedTransactions, refusalsOf } from './legacy/transaction-replays';
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
-import { isComputed, isRoute, LedgerRoutes, type Route } from './ledger-routes';
+import { isComputed, isRoute, LedgerRoutes, type Route } from './legacy/ledger-routes';
 import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
 import { asRow, copyRowsForPartition, placeOutcomes, rowId, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { touchRoutingData } from './reads/routed-data';

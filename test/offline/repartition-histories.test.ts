@@ -18,7 +18,7 @@ import { OldPartition } from '../../src/offline/repartition/old-partition';
 import { NewPartition } from '../../src/offline/repartition/new-partition';
 import { scratchMachine } from '../../src/offline/scratch-machine';
 import { type PartitionedReader } from '../../src/partitions/ledger-reader';
-import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
+import { isRoute, LedgerRoutes } from '../../src/partitions/legacy/ledger-routes';
 import { NodeFiles } from '../../src/platform/node-files';
 import { type BackupHeader } from '../../src/raft/backup';
 import { createLedger, linked, post, transfer, uuid } from '../ledger/ledger-under-test';

@@ -25,7 +25,7 @@ import {
   voids,
 } from '../ledger/ledger-under-test';
 import { MILLISECOND, SECOND, VirtualTime } from '../simulator/virtual-time';
-import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
+import { isRoute, LedgerRoutes } from '../../src/partitions/legacy/ledger-routes';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { type BalanceView, type LedgerReader } from '../../src/ledger/reader';
 import { SeededRandom } from '../support/seeded-random';

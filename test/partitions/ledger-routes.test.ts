@@ -5,7 +5,7 @@ import { encodeValues, RecordType } from '../../src/log/chunk';
 import { partitionOfKey } from '../../src/placement/key-partition';
 import { globalHandle } from '../../src/placement/account-placement';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
-import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
+import { isRoute, LedgerRoutes } from '../../src/partitions/legacy/ledger-routes';
 import {
   createLedger,
   LedgerUnderTest,

@@ -21,7 +21,7 @@ export interface Condition {
   readonly number: number;
   /**
    * Set if the condition is deferred: the partition of the account, which checks the condition once all amounts are on
-   * hold. The transfer's start then ignores the condition; see partitions/cross/condition-checks.ts.
+   * hold. The transfer's start then ignores the condition; see partitions/legacy/condition-checks.ts.
    */
   readonly partition?: number | undefined;
 }

@@ -13,7 +13,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
-import { ProvisionalAccounts } from './provisional-accounts';
+import { ProvisionalAccounts } from '../legacy/provisional-accounts';
 import { encodeLabels } from '../labels/labels';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
 import { NoteKind, noteKey } from '../tables/note-table';

@@ -1,13 +1,13 @@
 import { AccountingRules } from '../accounting/accounting-rules';
 import { type Tables } from '../tables/tables';
 import { AccountRules } from './account-rules';
-import { CrossTransferRules } from './cross-transfer-rules';
+import { CrossTransferRules } from '../legacy/cross-transfer-rules';
 import { TransactionRules } from './transaction-rules';
 import { PackedRules } from './packed-rules';
 import { Posting } from './posting';
 import { TransferRules } from './transfer-rules';
 import { SplitRules } from '../splits/split-rules';
-import { ClaimRules } from './claim-rules';
+import { ClaimRules } from '../participant/claim-rules';
 
 /** The rules for accounts and everything that moves money. */
 export class MoneyRules {

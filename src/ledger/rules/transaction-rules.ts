@@ -11,7 +11,7 @@ import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 import { TransactionContent } from './transaction-content';
-import { transactionIdOf } from './waiting-rules';
+import { transactionIdOf } from '../legacy/waiting-rules';
 import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;

@@ -22,7 +22,7 @@ import { HOLD_DECREASE_DETAIL, type RemoteSide, storeExtras, TransferExtras } fr
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag, SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
-import { CrossTransferRepeats } from './cross-transfer-repeats';
+import { CrossTransferRepeats } from '../legacy/cross-transfer-repeats';
 import { HoldRules } from './hold-rules';
 import { type Posting } from './posting';
 import { RepeatRules } from './repeat-rules';
@@ -32,8 +32,8 @@ import { TransferValidator } from './transfer-validator';
 import { ConditionRules } from './condition-rules';
 import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedLabelsOf } from '../labels/labels';
 import { labelsOfTransfer } from '../labels/stored-labels';
-import { ProvisionalAccounts } from './provisional-accounts';
-import { WaitingRules } from './waiting-rules';
+import { ProvisionalAccounts } from '../legacy/provisional-accounts';
+import { WaitingRules } from '../legacy/waiting-rules';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {

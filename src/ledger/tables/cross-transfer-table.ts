@@ -2,7 +2,7 @@ import { type TransactionPosition, type ReferringCommand, type TransferCommand }
 import { type ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
 import { IntegerMap } from './integer-map';
-import { ProposalTable } from './proposal-table';
+import { ProposalTable } from '../legacy/proposal-table';
 import { TemporaryHolds } from './temporary-holds';
 
 /** An id as four words. A plain array takes a third of the memory of a typed array, and is much faster to create. */

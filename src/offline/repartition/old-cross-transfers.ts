@@ -16,7 +16,7 @@ import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
 import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { encodeValues, RecordType } from '../../log/chunk';
-import { settlementOf } from '../../partitions/cross/cross-transfer-steps';
+import { settlementOf } from '../../partitions/legacy/cross-transfer-steps';
 import { type OldPartition, type OldRecord } from './old-partition';
 import { type DecidedTransfer } from './transfer-placer';
 

@@ -10,7 +10,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../placement/account-placement';
 import { type Outcome } from '../../partitions/ledger';
-import { routeSplit } from '../../partitions/split-routes';
+import { routeSplit } from '../../partitions/legacy/split-routes';
 import { StartupError } from '../../platform/startup-error';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';

@@ -29,12 +29,12 @@ import {
   settlesAtOnce,
   type TransferReference,
   withPostedAmount,
-} from './cross-transfer-steps';
+} from '../legacy/cross-transfer-steps';
 import { type CrossTransferClock, pause, withTimeout } from './cross-transfer-clock';
-import { type Proposal } from './multi-payer-preparation';
-import { type FinalResult, MultiPayerTransaction } from './multi-payer-transaction';
-import { type Decision, decisionsOn } from './reservations';
-import { runSequence, type StepSequence } from './step-sequence';
+import { type Proposal } from '../legacy/multi-payer-preparation';
+import { type FinalResult, MultiPayerTransaction } from '../legacy/multi-payer-transaction';
+import { type Decision, decisionsOn } from '../legacy/reservations';
+import { runSequence, type StepSequence } from '../legacy/step-sequence';
 
 interface CrossTransferDriverOptions {
   /** Number of the payer's partition. */

@@ -1,7 +1,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { partitionOfHandle } from '../../placement/account-placement';
-import { unitsOf } from '../call-rounds';
+import { unitsOf } from '../legacy/call-rounds';
 import { type PartitionedReader } from '../ledger-reader';
 
 /**

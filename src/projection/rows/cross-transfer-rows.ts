@@ -3,7 +3,7 @@ import { type AccountRef, type CrossTransferCommand, type CrossTransferRequest }
 import { formatAccountRef, formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { inTransitAccountName } from '../../ledger/rules/in-transit-accounts';
+import { inTransitAccountName } from '../../ledger/participant/in-transit-accounts';
 import { temporaryHoldVersionSteps } from '../../ledger/rules/posting';
 import { type AccountRows } from './account-rows';
 import { type ChangedCrossTransfers } from './changed-cross-transfers';

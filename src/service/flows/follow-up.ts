@@ -11,7 +11,7 @@ import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { knownState } from '../ledger/submit-items';
 import { retained } from '../limits/call-memory';
-import { runAcrossPartitions, runInAnyPartitions } from './cross-partition-split';
+import { runAcrossPartitions, runInAnyPartitions } from './legacy/cross-partition-split';
 import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';

@@ -15,7 +15,7 @@ import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';
-import { runInAnyPartitions } from './cross-partition-split';
+import { runInAnyPartitions } from './legacy/cross-partition-split';
 import { type FlowResult, type FlowServices } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 

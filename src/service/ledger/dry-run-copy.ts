@@ -13,7 +13,7 @@ import { type DryRunState } from '../../group/dry-run/dry-run-state';
 import { type Limits } from '../../group/limits';
 import { type Command } from '../../ledger/commands/commands';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
-import { dryRunCommands } from '../../partitions/ledger-dry-run';
+import { dryRunCommands } from '../../partitions/legacy/ledger-dry-run';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { ItemError } from './item-error';
 import { type ReadPosition } from './reads';

@@ -1,12 +1,12 @@
 import type { Mutation } from './mutation';
 
-const RULES = 'src/ledger/rules/cross-transfer-rules.ts';
-const PAYER = 'src/ledger/rules/cross-transfer-payer-rules.ts';
-const PAYEE = 'src/ledger/rules/cross-transfer-payee-rules.ts';
+const RULES = 'src/ledger/legacy/cross-transfer-rules.ts';
+const PAYER = 'src/ledger/legacy/cross-transfer-payer-rules.ts';
+const PAYEE = 'src/ledger/legacy/cross-transfer-payee-rules.ts';
 const DRIVER = 'src/partitions/cross/cross-transfer-driver.ts';
-const SPREAD = 'src/partitions/cross/multi-payer-transaction.ts';
-const RESERVATIONS = 'src/partitions/cross/reservations.ts';
-const ROUTES = 'src/partitions/ledger-routes.ts';
+const SPREAD = 'src/partitions/legacy/multi-payer-transaction.ts';
+const RESERVATIONS = 'src/partitions/legacy/reservations.ts';
+const ROUTES = 'src/partitions/legacy/ledger-routes.ts';
 const STEPS = 'the steps of src/partitions/cross/cross-transfer.ts';
 const ACKNOWLEDGE = `context.write(0, 0, 0, 0, undefined);
         return true;`;
@@ -24,7 +24,7 @@ const BUGS: readonly Mutation[] = [
     breaks: 'A partition gives an id to another one although its own transfer with that id is in flight or done.',
     edits: [
       {
-        file: 'src/ledger/rules/claim-rules.ts',
+        file: 'src/ledger/participant/claim-rules.ts',
         original: `const { reader, tables } = this;`,
         replacement: `const { tables } = this;
     const reader = { isUsed: (..._: unknown[]) => false, isInFlight: (..._: unknown[]) => false };`,
@@ -94,7 +94,7 @@ const BUGS: readonly Mutation[] = [
     breaks: 'The payee gets a cent more than the payer pays.',
     edits: [
       {
-        file: 'src/partitions/cross/cross-transfer-steps.ts',
+        file: 'src/partitions/legacy/cross-transfer-steps.ts',
         original: `scale, amount, subject, settles };`,
         replacement: `scale, amount: amount + 1n, subject, settles };`,
       },
@@ -268,7 +268,7 @@ const BUGS: readonly Mutation[] = [
     breaks: 'A retry of a refund across partitions is divided by what is left after the first attempt.',
     edits: [
       {
-        file: 'src/service/flows/cross-partition-split.ts',
+        file: 'src/service/flows/legacy/cross-partition-split.ts',
         original: `if (earlier.result !== ResultCode.OK)
     return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };`,
         replacement: `if (earlier.result === ResultCode.OK) return { legs: currentLegs(request, reader), isIdUsed: true };

@@ -2,11 +2,11 @@
  * Decides which conditions a payer's partition can check when it starts a transfer. The other conditions are deferred;
  * see cross/condition-checks.ts.
  */
-import { type Command, type StartCrossTransferCommand } from '../ledger/commands/commands';
-import { type Condition } from '../ledger/commands/conditions';
-import { nameOf } from './cross/reservations';
-import { changesHold } from './cross/transaction-progress';
-import { type PartitionedReader } from './ledger-reader';
+import { type Command, type StartCrossTransferCommand } from '../../ledger/commands/commands';
+import { type Condition } from '../../ledger/commands/conditions';
+import { nameOf } from './reservations';
+import { changesHold } from './transaction-progress';
+import { type PartitionedReader } from '../ledger-reader';
 
 type Placement = Pick<PartitionedReader, 'partitionOf'>;
 

@@ -1,23 +1,23 @@
 /**
  * Chooses the protocol of a transaction that spans partitions (see cross/cross-transfer.ts), and builds its records.
  */
-import { encodeTransfer } from '../ledger/commands/command-codec';
+import { encodeTransfer } from '../../ledger/commands/command-codec';
 import {
   type CrossTransferRequest,
   type ReferringCommand,
   type StartCrossTransferCommand,
   type TransferCommand,
-} from '../ledger/commands/commands';
-import { DecimalBytes } from '../ledger/commands/decimal-bytes';
-import { mapKeyOf } from '../ledger/commands/identifiers';
-import { transactionDigest } from '../ledger/commands/transaction-digest';
-import { decodeTransfer } from '../ledger/commands/transfer-codec';
-import { TransferFields } from '../ledger/commands/transfer-fields';
-import { WireReader } from '../ledger/commands/wire';
-import { TransactionContent } from '../ledger/rules/transaction-content';
-import { kindOf } from '../ledger/tables/cross-transfer-table';
-import { nameOf } from './cross/reservations';
-import { changesHold } from './cross/transaction-progress';
+} from '../../ledger/commands/commands';
+import { DecimalBytes } from '../../ledger/commands/decimal-bytes';
+import { mapKeyOf } from '../../ledger/commands/identifiers';
+import { transactionDigest } from '../../ledger/commands/transaction-digest';
+import { decodeTransfer } from '../../ledger/commands/transfer-codec';
+import { TransferFields } from '../../ledger/commands/transfer-fields';
+import { WireReader } from '../../ledger/commands/wire';
+import { TransactionContent } from '../../ledger/rules/transaction-content';
+import { kindOf } from '../../ledger/tables/cross-transfer-table';
+import { nameOf } from './reservations';
+import { changesHold } from './transaction-progress';
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
 type Start = StartCrossTransferCommand;

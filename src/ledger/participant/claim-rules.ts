@@ -3,8 +3,8 @@ import { ResultCode } from '../commands/result-codes';
 import { InFlightReader } from '../in-flight-reader';
 import { type Claim, findClaim, storeClaim } from '../tables/claim-rows';
 import { type Tables } from '../tables/tables';
-import { type ApplyContext } from './apply-context';
-import { type TransferRules } from './transfer-rules';
+import { type ApplyContext } from '../rules/apply-context';
+import { type TransferRules } from '../rules/transfer-rules';
 import { idFieldsOf } from '../commands/transfer-fields';
 
 /**

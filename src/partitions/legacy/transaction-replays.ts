@@ -9,7 +9,7 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { commandOfRecordValue } from '../../ledger/commands/record-value';
 import { ResultCode, type ResultInfo } from '../../ledger/commands/result-codes';
 import { type TransferView } from '../../ledger/reader';
-import { isRoute, type Route } from '../ledger-routes';
+import { isRoute, type Route } from './ledger-routes';
 
 /** A transaction whose transfers were all executed before. */
 export interface ReplayedTransaction {

@@ -5,11 +5,11 @@
  * and this node starts again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Condition, conditionsOfMember } from '../../ledger/commands/conditions';
-import { derivedId } from '../../ledger/commands/derived-id';
-import { formatId, type TransferId } from '../../ledger/commands/identifiers';
-import { ResultCode } from '../../ledger/commands/result-codes';
-import { type LedgerReader, type TransferView } from '../../ledger/reader';
+import { type Condition, conditionsOfMember } from '../../../ledger/commands/conditions';
+import { derivedId } from '../../../ledger/commands/derived-id';
+import { formatId, type TransferId } from '../../../ledger/commands/identifiers';
+import { ResultCode } from '../../../ledger/commands/result-codes';
+import { type LedgerReader, type TransferView } from '../../../ledger/reader';
 import {
   conditionsWithoutLegs,
   type Leg,
@@ -17,20 +17,20 @@ import {
   payeesOf,
   payersOf,
   type SplitRequest,
-} from '../../ledger/splits/split';
-import { requestDigest } from '../../ledger/splits/split-codec';
-import { canCheckAtStart } from '../../partitions/condition-routes';
-import { type Ledger } from '../../partitions/ledger';
-import { authorizeDryRun, authorizeWrites, touchWrites } from '../../security/permissions/write-authorization';
-import { type CallContext } from '../call-context';
-import { infoOf } from '../ledger/item-error';
-import { readAt } from '../ledger/reads';
-import { requireMoneyFlows } from '../ledger/require-rules';
-import { knownState } from '../ledger/submit-items';
-import { type TransferItem } from '../ledger/transfer-item';
+} from '../../../ledger/splits/split';
+import { requestDigest } from '../../../ledger/splits/split-codec';
+import { canCheckAtStart } from '../../../partitions/legacy/condition-routes';
+import { type Ledger } from '../../../partitions/ledger';
+import { authorizeDryRun, authorizeWrites, touchWrites } from '../../../security/permissions/write-authorization';
+import { type CallContext } from '../../call-context';
+import { infoOf } from '../../ledger/item-error';
+import { readAt } from '../../ledger/reads';
+import { requireMoneyFlows } from '../../ledger/require-rules';
+import { knownState } from '../../ledger/submit-items';
+import { type TransferItem } from '../../ledger/transfer-item';
 import { currentLegs, firstUnmetCondition, legOfStoredTransfer } from './legs-from-reads';
-import { type FlowResult, type FlowServices, refusedFlow, runSplit, runTransaction, splitRecords } from './run-flow';
-import { NO_PARTS } from '../../ledger/transfer-parts';
+import { type FlowResult, type FlowServices, refusedFlow, runSplit, runTransaction, splitRecords } from '../run-flow';
+import { NO_PARTS } from '../../../ledger/transfer-parts';
 
 /** Limits of the random delay before another attempt. The delay keeps concurrent requests from colliding again. */
 const MIN_PAUSE_LIMIT_MS = 10;

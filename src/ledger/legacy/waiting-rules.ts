@@ -5,7 +5,7 @@ import { toBigInt128 } from '../commands/words';
 import { findClaim } from '../tables/claim-rows';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
-import { type TransferPlan } from './transfer-plan';
+import { type TransferPlan } from '../rules/transfer-plan';
 
 /**
  * Finds the transfers that a partition cannot decide yet. A transfer has to wait if the partition has given the

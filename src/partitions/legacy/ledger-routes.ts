@@ -8,21 +8,21 @@ import {
   type StartCrossTransferCommand,
   type TransferCommand,
   type UpdateAccountCommand,
-} from '../ledger/commands/commands';
-import { withParties } from '../ledger/commands/command-codec';
-import { areWithinLimits, hasLabels, inheritedLabelsOf } from '../ledger/labels/labels';
-import { kindOf } from '../ledger/tables/cross-transfer-table';
-import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
-import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
+} from '../../ledger/commands/commands';
+import { withParties } from '../../ledger/commands/command-codec';
+import { areWithinLimits, hasLabels, inheritedLabelsOf } from '../../ledger/labels/labels';
+import { kindOf } from '../../ledger/tables/cross-transfer-table';
+import { mapKeyOf, type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 
-import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-validity';
+import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../../ledger/legacy/cross-transfer-validity';
 
-import { localHandle, isReservedName, globalHandle, partitionOfHandle } from '../placement/account-placement';
-import { type TransferView, type AccountView } from '../ledger/reader';
-import { type PartitionedReader } from './ledger-reader';
-import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
-import { PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
-import { nameOf } from './cross/reservations';
+import { localHandle, isReservedName, globalHandle, partitionOfHandle } from '../../placement/account-placement';
+import { type TransferView, type AccountView } from '../../ledger/reader';
+import { type PartitionedReader } from '../ledger-reader';
+import { type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
+import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
+import { nameOf } from './reservations';
 import { needsDeferredConditions, withDeferredConditions } from './condition-routes';
 import { routeSplit } from './split-routes';
 import {
@@ -33,7 +33,7 @@ import {
   withDigest,
   withoutInheritedLabels,
 } from './transaction-routes';
-import { NO_PARTS } from '../ledger/transfer-parts';
+import { NO_PARTS } from '../../ledger/transfer-parts';
 
 export interface Route {
   readonly partition: number;

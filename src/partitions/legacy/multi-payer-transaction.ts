@@ -2,7 +2,7 @@ import { type GroupPosition } from '../../group/node-port';
 import { CONDITION_SHIFT, decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
-import { type AppliedRecord } from './cross-transfer-batcher';
+import { type AppliedRecord } from '../cross/cross-transfer-batcher';
 import { finalOutcomeOf, assertSettled, settlementOf } from './cross-transfer-steps';
 import { type Coordinator, MultiPayerPreparation, type Proposal, referenceTo } from './multi-payer-preparation';
 import { failedEarlierAttempt, hasResult, isOpen, isRefusedBefore, isReplay, resultsOf } from './multi-payer-results';

@@ -1,6 +1,6 @@
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { type ApplyContext } from './apply-context';
+import { type ApplyContext } from '../rules/apply-context';
 
 /**
  * Manages the in-transit accounts. A cross-partition transfer credits an in-transit account in the payer's partition

@@ -1,7 +1,7 @@
 /** Interprets the responses of the payers' partitions to a multi-payer transaction. */
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type ProposalFields } from '../../ledger/tables/proposal-table';
+import { type ProposalFields } from '../../ledger/legacy/proposal-table';
 import { resultsAfter } from './reservations';
 import { type Failure } from './step-sequence';
 

@@ -17,11 +17,11 @@ import { fromBigInt128, toBigInt128 } from '../commands/words';
 import { type IncomingCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { type AccountRules, isAccountName } from './account-rules';
-import { type ApplyContext } from './apply-context';
-import { InTransitAccounts } from './in-transit-accounts';
-import { type Posting } from './posting';
-import { type TransferRules } from './transfer-rules';
+import { type AccountRules, isAccountName } from '../rules/account-rules';
+import { type ApplyContext } from '../rules/apply-context';
+import { InTransitAccounts } from '../participant/in-transit-accounts';
+import { type Posting } from '../rules/posting';
+import { type TransferRules } from '../rules/transfer-rules';
 import { isValidStep } from './cross-transfer-validity';
 import { hiddenStepFlag } from './provisional-accounts';
 

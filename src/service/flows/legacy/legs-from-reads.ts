@@ -1,11 +1,11 @@
 /** Computes the legs of a split from a read of the ledger, with the same results as the state machine. */
-import { withChartDefaults } from '../../ledger/accounting/chart';
-import { compareWithDecimal, type Condition } from '../../ledger/commands/conditions';
-import { formatId } from '../../ledger/commands/identifiers';
-import { ResultCode } from '../../ledger/commands/result-codes';
-import { type LedgerReader, type LedgerView, type TransferView } from '../../ledger/reader';
-import { followUpLegs, type Remainder } from '../../ledger/splits/follow-up-legs';
-import { divideSend, toMinorUnits } from '../../ledger/splits/send-legs';
+import { withChartDefaults } from '../../../ledger/accounting/chart';
+import { compareWithDecimal, type Condition } from '../../../ledger/commands/conditions';
+import { formatId } from '../../../ledger/commands/identifiers';
+import { ResultCode } from '../../../ledger/commands/result-codes';
+import { type LedgerReader, type LedgerView, type TransferView } from '../../../ledger/reader';
+import { followUpLegs, type Remainder } from '../../../ledger/splits/follow-up-legs';
+import { divideSend, toMinorUnits } from '../../../ledger/splits/send-legs';
 import {
   type FollowUp,
   type Leg,
@@ -13,9 +13,9 @@ import {
   sendLegSelector,
   type SplitRequest,
   targetLegSelector,
-} from '../../ledger/splits/split';
-import { reversedAmountOf } from './transaction-state';
-import { NO_PARTS } from '../../ledger/transfer-parts';
+} from '../../../ledger/splits/split';
+import { reversedAmountOf } from '../transaction-state';
+import { NO_PARTS } from '../../../ledger/transfer-parts';
 
 const REFUSAL_BY_HOLD_STATUS = {
   pending: ResultCode.OK,

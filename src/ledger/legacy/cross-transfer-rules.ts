@@ -1,13 +1,13 @@
 import { type CrossTransferStep } from '../commands/commands';
 import { type Tables } from '../tables/tables';
-import { type AccountRules } from './account-rules';
-import { type ApplyContext } from './apply-context';
+import { type AccountRules } from '../rules/account-rules';
+import { type ApplyContext } from '../rules/apply-context';
 import { CrossTransferPayeeRules } from './cross-transfer-payee-rules';
 import { CrossTransferPayerRules } from './cross-transfer-payer-rules';
 import { isValidOrigin } from './cross-transfer-validity';
 import { checkDeferredCondition } from './deferred-conditions';
-import { type Posting } from './posting';
-import { type TransferRules } from './transfer-rules';
+import { type Posting } from '../rules/posting';
+import { type TransferRules } from '../rules/transfer-rules';
 
 /**
  * Rules for cross-partition transfers (src/partitions/cross/cross-transfer.ts describes the protocol). Every step is

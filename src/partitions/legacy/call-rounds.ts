@@ -3,9 +3,9 @@
  * whole transaction, and the units of one round go to their partitions concurrently. A unit starts a new round if it
  * depends on an earlier unit, and that earlier unit either is decided by another partition or takes several steps.
  */
-import { type Command } from '../ledger/commands/commands';
-import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
-import { type WantedId } from './id-claims';
+import { type Command } from '../../ledger/commands/commands';
+import { mapKeyOf, type TransferId } from '../../ledger/commands/identifiers';
+import { type WantedId } from '../id-claims';
 import { isRoute, type LedgerRoutes, type Routed, unitSize } from './ledger-routes';
 
 /** A command, or all commands of a transaction. */

@@ -1,12 +1,12 @@
-import { NodeError } from '../errors/node-error';
-import { type Command, type CrossTransferCommand, type EncodedStep } from '../ledger/commands/commands';
-import { encodeCommand } from '../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
-import { ResultCode } from '../ledger/commands/result-codes';
-import { type CrossTransferView } from '../ledger/cross-transfer-views';
-import { type LedgerReader } from '../ledger/reader';
-import { encodeValues, RecordType } from '../log/chunk';
-import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
+import { NodeError } from '../../errors/node-error';
+import { type Command, type CrossTransferCommand, type EncodedStep } from '../../ledger/commands/commands';
+import { encodeCommand } from '../../ledger/commands/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { type LedgerReader } from '../../ledger/reader';
+import { encodeValues, RecordType } from '../../log/chunk';
+import { linkOutcomes, writeFinalOutcome } from '../cross/cross-transfer-driver';
 import {
   changesLocalHold,
   finalOutcomeOf,
@@ -14,16 +14,16 @@ import {
   settlementOf,
   settlesAtOnce,
   type TransferReference,
-} from './cross/cross-transfer-steps';
-import { type Outcome } from './ledger';
-import { type PartitionedReader } from './ledger-reader';
+} from './cross-transfer-steps';
+import { type Outcome } from '../ledger';
+import { type PartitionedReader } from '../ledger-reader';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
-import { type Proposal } from './cross/multi-payer-preparation';
-import { type FinalResult, MultiPayerTransaction } from './cross/multi-payer-transaction';
-import { type Decision, decisionsOn } from './cross/reservations';
-import { dryRunSequence, type StepSequence } from './cross/step-sequence';
+import { type Proposal } from './multi-payer-preparation';
+import { type FinalResult, MultiPayerTransaction } from './multi-payer-transaction';
+import { type Decision, decisionsOn } from './reservations';
+import { dryRunSequence, type StepSequence } from './step-sequence';
 import { nextRound, unitsOf } from './call-rounds';
-import { withGlobalHandles } from './global-outcomes';
+import { withGlobalHandles } from '../global-outcomes';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type ApplyChunk = (chunk: Buffer) => Buffer;

@@ -4,8 +4,8 @@ import { type TransferFields } from '../commands/transfer-fields';
 import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
-import { type ApplyContext } from './apply-context';
-import { type TransferRules } from './transfer-rules';
+import { type ApplyContext } from '../rules/apply-context';
+import { type TransferRules } from '../rules/transfer-rules';
 
 /**
  * The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. Only a refusal that a

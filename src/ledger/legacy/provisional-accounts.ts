@@ -2,7 +2,7 @@ import { OutcomeFlag } from '../commands/outcome-row';
 import { type AccountFields, type TransferFields } from '../commands/transfer-fields';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
-import { type ApplyContext } from './apply-context';
+import { type ApplyContext } from '../rules/apply-context';
 
 /**
  * Keeps a refused cross-partition transfer from opening an account. A step has to put its amount on hold before the

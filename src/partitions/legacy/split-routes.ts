@@ -1,9 +1,9 @@
 /** Routes splits; see src/ledger/splits/split.ts. */
-import { type ResultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
-import { payeesOf, payersOf, type SplitRequest } from '../ledger/splits/split';
-import { isReservedName } from '../placement/account-placement';
+import { type ResultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
+import { payeesOf, payersOf, type SplitRequest } from '../../ledger/splits/split';
+import { isReservedName } from '../../placement/account-placement';
 import { canCheckAtStart } from './condition-routes';
-import { type PartitionedReader } from './ledger-reader';
+import { type PartitionedReader } from '../ledger-reader';
 
 /** Clients do not get this result, because the service computes the legs of such a split itself. */
 const NEEDS_SEVERAL_PARTITIONS: ResultInfo = {

@@ -6,7 +6,7 @@
 import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import { type ResultCode } from '../../ledger/commands/result-codes';
-import { type AppliedRecord } from './cross-transfer-batcher';
+import { type AppliedRecord } from '../cross/cross-transfer-batcher';
 
 /** Records that one partition applies atomically and in order. The records are rebuilt for every attempt. */
 export interface Submission {
