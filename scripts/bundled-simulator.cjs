@@ -15,7 +15,7 @@ const ROOT = resolve(SCRIPT, '..', '..');
 /** @typedef {(path: string, text: string) => string} Editor */
 
 /**
- * @param {string} entry a source in test/simulator
+ * @param {string} entry the path of a source, relative to test/simulator
  * @param {{ edit?: Editor, hasSourceMap?: boolean }} options
  * @returns {Promise<unknown>} its exports
  */
@@ -72,7 +72,7 @@ async function main(argv, print) {
   return worker ? simulator.serveSeeds() : simulator.main(argv, print, SCRIPT);
 }
 
-module.exports = { main };
+module.exports = { load, main };
 
 // The simulator's worker processes and its tests start this file directly.
 if (require.main === module) {

@@ -24,6 +24,7 @@ const PROGRAMS = {
   'cross-transfer-simulation': { entry: 'test/partitions/cross-transfer-main.ts' },
   damage: { entry: 'test/damage/main.ts' },
   'ledger-history': { entry: 'test/ledger/long-history/main.ts', needsBuild: true },
+  races: { entry: 'scripts/bundled-races.cjs' },
   simulate: { entry: 'scripts/bundled-simulator.cjs' },
   soak: { entry: 'test/soak/main.ts', needsBuild: true },
 };

@@ -44,15 +44,22 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('Send', new SendGroup(api));
   api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
   return {
+    ...unaryLedgerMethods(api),
+    DryRunStream: dryRunStream(api),
+    WatchBalances: watchBalancesStream(api),
+    SubmitBatches: submitBatches(api),
+    BatchCalls: batchCalls(api),
+  };
+}
+
+/** Registers the unary methods with `api`, and returns their implementations. */
+export function unaryLedgerMethods(api: GrpcApi): UntypedServiceImplementation {
+  return {
     ...api.unaryMethods(writeHandlers(api)),
     ...api.unaryMethods(accountReadHandlers(api)),
     ...api.unaryMethods(transferReadHandlers(api)),
     ...api.unaryMethods(proofCalls(api)),
     ...api.unaryMethods(flowCalls(api)),
-    DryRunStream: dryRunStream(api),
-    WatchBalances: watchBalancesStream(api),
-    SubmitBatches: submitBatches(api),
-    BatchCalls: batchCalls(api),
   };
 }
 

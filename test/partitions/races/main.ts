@@ -1,0 +1,113 @@
+import { parseArgs } from 'node:util';
+import { BUSY_COMBINATIONS, runBusyAccounts } from './busy-account';
+import { KINDS } from './kinds';
+import { type RaceResult, runRaces } from './race';
+import { FAULTS } from './world';
+
+const USAGE = `usage: ./scripts/races [OPTIONS]
+
+Overlaps two or three calls on several partitions, and compares the result with every serial order on one partition.
+  --seed N          the first seed (default 0)
+  --seeds COUNT     the number of races (default 1; without --seed 1000)
+  --kinds A,B       draw only these kinds of calls
+  --faults A,B      ${FAULTS.join(', ')} or all (default none)
+  --busy            check instead that no call starves on a busy account
+  --verbose         print every call, commit and fault
+  --show COUNT      describe this many failures of each check (default 0; for one seed 1)
+  --ignore A,B      leave out these checks or fields of answers, to look past a known fault
+  --partitions N    default 4
+  --rules VERSION   default the newest
+Kinds: ${Object.keys(KINDS).join(' ')}
+`;
+
+const LISTED_GROUPS = 8;
+const [TEXT, FLAG] = [{ type: 'string' }, { type: 'boolean' }] as const;
+const OPTIONS = {
+  seed: TEXT,
+  seeds: TEXT,
+  kinds: TEXT,
+  faults: TEXT,
+  busy: FLAG,
+  verbose: FLAG,
+  show: TEXT,
+  ignore: TEXT,
+  partitions: TEXT,
+  rules: TEXT,
+};
+
+function numberOf(text: string | undefined): number | undefined {
+  if (text !== undefined && !/^\d{1,10}$/.test(text)) throw new RangeError(`"${text}" is not a whole number.`);
+  return text === undefined ? undefined : Number(text);
+}
+
+function listOf<T extends string>(text: string | undefined, known: readonly T[]): readonly T[] | undefined {
+  const names = text === 'all' ? known : (text?.split(',') as T[] | undefined);
+  const unknown = names?.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new RangeError(`"${unknown}" is not one of ${known.join(', ')}.`);
+  return names;
+}
+
+function parse(argv: readonly string[], print: (text: string) => void) {
+  const { values } = parseArgs({ args: [...argv], options: OPTIONS });
+  const { seed, seeds, show, verbose, ...repeated } = values;
+  const count = numberOf(seeds) ?? (seed !== undefined ? 1 : values.busy ? BUSY_COMBINATIONS : 1_000);
+  const results = (values.busy ? runBusyAccounts : runRaces)(numberOf(seed) ?? 0, count, {
+    kinds: listOf(values.kinds, Object.keys(KINDS)),
+    faults: listOf(values.faults, FAULTS),
+    ignored: values.ignore?.split(','),
+    partitions: numberOf(values.partitions),
+    rulesVersion: numberOf(values.rules),
+    trace: verbose ? (line) => print(`${line}\n`) : undefined,
+  });
+  const flags = Object.entries(repeated).map(([name, value]) => ` --${name}${value === true ? '' : ` ${value}`}`);
+  return {
+    results,
+    count,
+    shown: numberOf(show) ?? (count === 1 ? 1 : 0),
+    command: `./scripts/races${flags.join('')}`,
+  };
+}
+
+type Failure = Pick<RaceResult, 'seed' | 'kinds'>;
+
+/** Lists races of two calls first, because they are the easiest to understand. */
+function summaryOf(check: string, failures: readonly Failure[]): string {
+  const groups = new Map<string, Failure[]>();
+  for (const failure of failures) {
+    const key = failure.kinds.join(' + ');
+    groups.set(key, [...(groups.get(key) ?? []), failure]);
+  }
+  const lines = [...groups]
+    .sort(([, a], [, b]) => a[0]!.kinds.length - b[0]!.kinds.length || b.length - a.length)
+    .slice(0, LISTED_GROUPS)
+    .map(([kinds, group]) => `  ${group.length} × ${kinds}, first with seed ${group[0]!.seed}\n`);
+  return `${check}: ${failures.length} races with ${groups.size} combinations of kinds\n${lines.join('')}`;
+}
+
+/** @returns the exit status: 0 if every race passed, 1 if one failed, 2 for wrong usage */
+export async function main(argv: readonly string[], print: (text: string) => void): Promise<number> {
+  let run: ReturnType<typeof parse>;
+  try {
+    run = parse(argv, print);
+  } catch (error) {
+    print(`${(error as Error).message}\n${USAGE}`);
+    return 2;
+  }
+  const usageAtStart = process.cpuUsage();
+  const failuresByCheck = new Map<string, Failure[]>();
+  let [done, failed] = [0, 0];
+  for await (const { seed, kinds, problems, describe } of run.results) {
+    if (problems.length > 0) failed++;
+    for (const [check, text] of new Map(problems.map((problem) => [problem.check, problem.text]))) {
+      const failures = failuresByCheck.get(check) ?? [];
+      failuresByCheck.set(check, failures);
+      if (failures.push({ seed, kinds }) <= run.shown) print(`== seed ${seed}: ${check}\n${describe()}\n${text}\n\n`);
+    }
+    if (++done % 10_000 === 0 && done < run.count) print(`${done} races, ${failed} failed\n`);
+  }
+  for (const [check, failures] of failuresByCheck) print(summaryOf(check, failures));
+  if (failed > 0) print(`To repeat one: ${run.command} --verbose --seed SEED\n`);
+  const { user, system } = process.cpuUsage(usageAtStart);
+  print(`${done} races, ${failed} failed, ${((user + system) / 1_000 / done).toFixed(1)} ms of processor time each\n`);
+  return failed > 0 ? 1 : 0;
+}

@@ -1,0 +1,68 @@
+import { type SubmitRequest } from '../../../src/group/node-port';
+import { type LedgerBatch, LedgerState } from '../../../src/ledger/state';
+
+export const CLUSTER_ID = '1'.padStart(32, '0');
+
+export interface Entry {
+  readonly batch: LedgerBatch;
+  readonly payload: Buffer;
+  readonly outcomes: Buffer;
+}
+
+/** A state machine that has applied a prefix of a log. */
+export class Replica {
+  state = new LedgerState();
+  index = 0;
+  private waiting: { isReady: () => boolean; resolve: () => void }[] = [];
+
+  constructor(rulesVersion: number) {
+    this.state.switchRules(rulesVersion);
+  }
+
+  apply(batch: LedgerBatch, payload: Buffer): Buffer {
+    const outcomes = this.state.apply(batch, payload);
+    this.index++;
+    this.waiting = this.waiting.filter(({ isReady, resolve }) => !isReady() || resolve());
+    return outcomes;
+  }
+
+  async until(isReady: () => boolean): Promise<void> {
+    if (!isReady()) await new Promise<void>((resolve) => this.waiting.push({ isReady, resolve }));
+  }
+
+  /** Loses everything that a snapshot does not contain. */
+  restart(): void {
+    const hash = this.state.hash();
+    this.state = LedgerState.restore(this.state.snapshot());
+    if (this.state.hash() !== hash) throw new Error('A state has another hash after it was restored from a snapshot.');
+  }
+}
+
+/** The log of a partition, with the leader's state and that of a follower. */
+export class Partition {
+  readonly log: Entry[] = [];
+  readonly leader: Replica;
+  readonly follower: Replica;
+
+  constructor(rulesVersion: number) {
+    this.leader = new Replica(rulesVersion);
+    this.follower = new Replica(rulesVersion);
+  }
+
+  /** @param now the leader's clock in microseconds since the Unix epoch */
+  commit({ kind, chunk }: SubmitRequest, now: number): Entry {
+    const time = Math.max(now, (this.log.at(-1)?.batch.time ?? 0) + 1);
+    const batch = { time, baseOffset: this.leader.state.nextOffset, kind };
+    const payload = Buffer.from(chunk);
+    const entry = { batch, payload, outcomes: this.leader.apply(batch, payload) };
+    this.log.push(entry);
+    return entry;
+  }
+
+  replicate(index = this.log.length): void {
+    for (const { batch, payload, outcomes } of this.log.slice(this.follower.index, index)) {
+      if (!this.follower.apply(batch, payload).equals(outcomes))
+        throw new Error(`The follower and the leader have different outcomes at offset ${batch.baseOffset}.`);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/** Overlaps two or three calls on several partitions, and compares the result with serial runs on one partition. */
+import { inspect } from 'node:util';
+import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
+import { MILLISECOND } from '../../simulator/virtual-time';
+import { Partition } from './partition';
+import { PHASE, planRace, type RacePlan, RACES_PER_BLOCK } from './race-plan';
+import { findMismatch, type History } from './serial-orders';
+import { type Problem, storedProblems } from './stored-state';
+import { show } from './trace';
+import { type Fault, World } from './world';
+
+export interface RaceOptions {
+  readonly partitions?: number;
+  readonly rulesVersion?: number;
+  readonly kinds?: readonly string[];
+  readonly faults?: readonly Fault[];
+  /** Names of checks and of fields to leave out, to look past a known fault while debugging. */
+  readonly ignored?: readonly string[];
+  readonly trace?: (line: string) => void;
+}
+
+export interface RaceResult {
+  readonly seed: number;
+  readonly kinds: readonly string[];
+  readonly problems: readonly Problem[];
+  /** Describes the calls. */
+  readonly describe: () => string;
+}
+
+/** Each order that is tried needs its own reference. Few races need more than this many. */
+const KEPT_REFERENCES = 12;
+
+export function newPartitions({ partitions = 4, rulesVersion = RULES_VERSIONS.length }: RaceOptions): Partition[] {
+  return Array.from({ length: partitions }, () => new Partition(rulesVersion));
+}
+
+export function traceTo(world: World, { trace }: RaceOptions): void {
+  world.trace = trace && ((line) => trace(`${(world.time.now / MILLISECOND).toFixed(3)} ms ${line}`));
+}
+
+/** Runs the setup, the race and the calls that follow it. */
+export async function play(world: World, plan: RacePlan, faults: readonly Fault[]): Promise<History> {
+  const setup = await world.run(world.answers(plan.scene.setup));
+  world.trace?.('THE RACE BEGINS');
+  world.beginRace(plan.startTime, faults);
+  const racing = plan.racers.map(({ call, delay, node }) =>
+    world.time.sleep(delay).then(() => world.attempts(call, node)),
+  );
+  const attempts = (await world.run(Promise.all(racing))).flat();
+  await world.settle();
+  world.trace?.('THE RACE IS OVER');
+  const afterwards = await world.run(world.answers(plan.afterwards));
+  await world.settle();
+  if (world.errors.length > 0) throw world.errors[0];
+  return { setup, attempts, afterwards, hasLag: faults.includes('lag') };
+}
+
+/** Runs the races of `count` seeds. The earlier races of the first seed's block run too, but are not reported. */
+export async function* runRaces(first: number, count: number, options: RaceOptions = {}): AsyncGenerator<RaceResult> {
+  const { faults = [], ignored = [] } = options;
+  let partitions: Partition[] = [];
+  let references: Partition[][] = [];
+  for (let seed = first - (first % RACES_PER_BLOCK); seed < first + count; seed++) {
+    if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [newPartitions(options), []];
+    const plan = planRace(seed, options.kinds);
+    const world = new World(partitions, plan.startTime - PHASE, seed);
+    if (seed >= first) traceTo(world, options);
+    let tried = 0;
+    const newReference = (): World => {
+      const single = references[tried] ?? newPartitions({ ...options, partitions: 1 });
+      if (tried < KEPT_REFERENCES) references[tried++] = single;
+      return new World(single, plan.startTime + PHASE);
+    };
+    const problems: Problem[] = [];
+    try {
+      const history = await play(world, plan, faults);
+      const mismatch = await findMismatch(plan, history, newReference, ignored);
+      if (mismatch) problems.push({ check: `serial (${mismatch.field})`, text: mismatch.text });
+      problems.push(...storedProblems(world, plan, history));
+      // This check reads the whole state, so once per block is enough.
+      if ((seed + 1) % RACES_PER_BLOCK === 0 || seed + 1 === first + count)
+        for (const { leader } of partitions) leader.state.assertInvariants();
+    } catch (error) {
+      problems.push({ check: `error (${String(error).replace(/\d+/g, 'N').slice(0, 80)})`, text: inspect(error) });
+      [partitions, references] = [newPartitions(options), []];
+    }
+    if (seed < first) continue;
+    const kinds = plan.racers.map(({ kind }) => kind).sort();
+    const reported = problems.filter(({ check }) => !ignored.includes(check));
+    yield { seed, kinds, problems: reported, describe: () => describe(world, plan) };
+  }
+}
+
+function describe({ ledger }: World, { scene, racers }: RacePlan): string {
+  const names = [...scene.accounts, scene.bank, scene.unopened];
+  return [
+    `partitions: ${names.map((name) => `${name} in ${ledger.partitionOf(name)}`).join(', ')}`,
+    ...scene.setup.map(({ method, request }) => `setup: ${method} ${show(request)}`),
+    ...racers.map(({ call, delay }, i) => `${i + 1} after ${delay} µs: ${call.method} ${show(call.request)}`),
+  ].join('\n');
+}

@@ -1,0 +1,291 @@
+/** Runs calls on virtual time. Every message to or from a partition, and every commit, takes a random time. */
+import { NodeError } from '../../../src/errors/node-error';
+import { decodeToken, encodeToken } from '../../../src/placement/consistency-token';
+import { type LeaderWrite } from '../../../src/group/leader-write';
+import {
+  type Committed,
+  type Consistency,
+  type GroupPort,
+  type GroupPosition,
+  type SubmitRequest,
+} from '../../../src/group/node-port';
+import { type Ledger } from '../../../src/partitions/ledger';
+import { MILLISECOND, SECOND, VirtualTime } from '../../simulator/virtual-time';
+import { SeededRandom } from '../../support/seeded-random';
+import { type Answer, type Call, finalityOf, type Service, serviceOf } from '../../support/service-calls';
+import { CLUSTER_ID, type Partition } from './partition';
+import { show, showEntry } from './trace';
+import { countInFlight, type Driver, newDriver, newLedger, type Timers } from './wiring';
+
+/**
+ * - lose: a write or its answer is lost, or the write arrives after its sender has given up.
+ * - restart: the drivers crash and a state is restored from a snapshot, or a partition gets another leader.
+ * - lag: the nodes that serve calls read from followers.
+ * - skew: the clocks of the partitions differ.
+ */
+export const FAULTS = ['lose', 'restart', 'lag', 'skew'] as const;
+export type Fault = (typeof FAULTS)[number];
+
+const WORK_MS = 8_000;
+const PATIENCE = 120 * SECOND;
+const MAX_STEPS = 500_000;
+const MAX_FAULTS = 2;
+const MAX_SKEW = 20 * MILLISECOND;
+
+/** One attempt at a call. Times are virtual. */
+export interface Attempt {
+  readonly call: Call;
+  readonly startedAt: number;
+  readonly endedAt: number;
+  /** Undefined if the caller has not learned whether the attempt had an effect. */
+  readonly answer: Answer;
+}
+
+interface DriverNode {
+  readonly driver: Driver;
+  readonly writes: readonly LeaderWrite[];
+  /** Fail the writes that this node has not answered yet. */
+  readonly unanswered: Set<(error: Error) => void>;
+  hasCrashed: boolean;
+}
+
+function lostError(): NodeError {
+  return new NodeError('OUTCOME_UNKNOWN', 'The connection to the leader was lost.');
+}
+
+export class World {
+  readonly time = new VirtualTime();
+  /** What the drivers have logged as errors. They retry after an error, so the answers alone would hide it. */
+  readonly errors: unknown[] = [];
+  readonly ledger: Ledger;
+  trace: ((line: string) => void) | undefined;
+  private readonly random: SeededRandom;
+  private readonly services: Service[] = [];
+  private readonly leaders: DriverNode[] = [];
+  private readonly nextCommitAt: number[];
+  private skews: readonly number[] = [];
+  private faults: readonly Fault[] = [];
+  private faultsLeft = MAX_FAULTS;
+  private isRacing = false;
+  private messages = 0;
+
+  /** @param epoch the wall clock at the start, in microseconds */
+  constructor(
+    readonly partitions: readonly Partition[],
+    private epoch: number,
+    seed = 0,
+  ) {
+    this.random = new SeededRandom(seed ^ 0x5bd1e995);
+    this.nextCommitAt = partitions.map(() => 0);
+    this.ledger = newLedger(this.ports(), this.timers());
+    if (partitions.length > 1) this.startDriver([...partitions.keys()]);
+  }
+
+  /** Sets the wall clock, and turns on delays and faults until `settle` has finished. */
+  beginRace(wallClock: number, faults: readonly Fault[]): void {
+    this.epoch = wallClock - this.time.now;
+    this.isRacing = true;
+    this.faults = faults;
+    if (faults.includes('skew')) this.skews = this.partitions.map(() => this.random.below(MAX_SKEW));
+    if (faults.includes('lag')) for (const partition of this.partitions) partition.replicate();
+  }
+
+  /** Retries a call as the client does. Returns the attempts that may have had an effect; the last has the answer. */
+  async attempts(call: Call, node = 0): Promise<Attempt[]> {
+    const { time } = this;
+    const service = (this.services[node] ??= serviceOf(
+      node === 0 ? this.ledger : newLedger(this.ports(), this.timers()),
+      (task) => (this.isRacing ? time.after(0, task) : queueMicrotask(task)),
+    ));
+    const attempts: Attempt[] = [];
+    for (let pause = 10 * MILLISECOND; ; pause = Math.min(2 * pause, SECOND)) {
+      const startedAt = time.now;
+      this.trace?.(`call ${call.method} ${show(call.request)}`);
+      const answer = await service(call, WORK_MS);
+      this.trace?.(`answer to ${call.method} of ${startedAt / MILLISECOND} ms: ${show(answer)}`);
+      const [finality, times] = [finalityOf(answer), { startedAt, endedAt: time.now }];
+      if (finality === 'final') return [...attempts, { call, answer, ...times }];
+      if (finality === 'unknown') attempts.push({ call, answer: undefined, ...times });
+      await time.sleep(this.random.below(pause));
+    }
+  }
+
+  /** Makes the calls one after another. */
+  async answers(calls: readonly Call[]): Promise<Answer[]> {
+    const answers: Answer[] = [];
+    for (const call of calls) answers.push((await this.attempts(call)).at(-1)!.answer);
+    return answers;
+  }
+
+  /** Lets time pass until the work is done. */
+  async run<T>(work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const finish = (): boolean => (isDone = true);
+    work.then(finish, finish);
+    await this.runUntil(() => isDone, 'A call got no final answer');
+    return work;
+  }
+
+  /** Lets time pass until nothing is in flight. */
+  async settle(): Promise<void> {
+    const isIdle = ({ leader }: Partition): boolean => countInFlight(leader.state.reader) === 0;
+    await this.runUntil(() => this.messages === 0 && this.partitions.every(isIdle), 'A request is still in flight');
+    this.isRacing = false;
+    this.faults = [];
+    this.epoch += MAX_SKEW;
+    this.skews = [];
+  }
+
+  private async runUntil(isDone: () => boolean, complaint: string): Promise<void> {
+    const { time } = this;
+    const [deadline, lastStep] = [time.now + PATIENCE, time.events + MAX_STEPS];
+    time.after(0, () => undefined);
+    while (!isDone()) {
+      if (this.errors.length > 0) throw this.errors[0];
+      if (time.now > deadline || time.events > lastStep || !(await time.step()))
+        throw new Error(`${complaint} after ${Math.round(time.now / SECOND)} s.`);
+    }
+  }
+
+  /** Delays differ by orders of magnitude, so that a whole request often fits between two steps of another. */
+  private delay(): number {
+    return 20 * 2 ** (this.random.next() * 7) * (this.random.chance(0.08) ? 20 : 1);
+  }
+
+  private async travel(micros?: number): Promise<void> {
+    if (!this.isRacing) return;
+    this.messages++;
+    await this.time.sleep(micros ?? this.delay());
+    this.messages--;
+  }
+
+  private strikes(fault: Fault, what: string): boolean {
+    if (this.faultsLeft === 0 || !this.faults.includes(fault) || !this.random.chance(0.03)) return false;
+    this.faultsLeft--;
+    this.trace?.(`FAULT: ${what}`);
+    return true;
+  }
+
+  private timers(isAlive = () => true): Timers {
+    const after: Timers['after'] = (ms, task) => this.time.after(ms * MILLISECOND, () => isAlive() && task());
+    const every: Timers['every'] = (ms, task) => {
+      const tick = (): void => {
+        cancel = after(ms, tick);
+        task();
+      };
+      let cancel = after(ms, tick);
+      return () => cancel();
+    };
+    return { now: () => this.time.now / MILLISECOND, after, every };
+  }
+
+  private startDriver(led: readonly number[]): void {
+    const isAlive = (): boolean => !node.hasCrashed;
+    const leads = (number: number): boolean => this.leaders[number] === node;
+    const driver = newDriver(this.ports(isAlive, true), leads, this.timers(isAlive), (error) =>
+      this.errors.push(error),
+    );
+    const writes = this.partitions.map((_, number) =>
+      driver.wrapWrite(number, (request) => this.commit(number, request, () => leads(number))),
+    );
+    const node: DriverNode = { driver, writes, unanswered: new Set(), hasCrashed: false };
+    for (const number of led) this.leaders[number] = node;
+    driver.start();
+  }
+
+  private crashLeaderOf(number: number): void {
+    const node = this.leaders[number]!;
+    node.hasCrashed = true;
+    node.driver.stop();
+    for (const fail of node.unanswered) fail(lostError());
+    this.partitions[number]!.leader.restart();
+    this.startDriver([...this.leaders.keys()].filter((other) => this.leaders[other] === node));
+  }
+
+  private wallClock(number: number): number {
+    return this.epoch + this.time.now + (this.skews[number] ?? 0);
+  }
+
+  /** A leader commits chunks in the order in which it got them. */
+  private async commit(number: number, request: SubmitRequest, isLeader: () => boolean): Promise<Committed> {
+    const { time, nextCommitAt } = this;
+    const partition = this.partitions[number]!;
+    if (this.isRacing) {
+      nextCommitAt[number] = Math.max(nextCommitAt[number]!, time.now + Math.round(this.delay() / 4));
+      await this.travel(nextCommitAt[number] - time.now);
+    } else this.epoch += 10;
+    if (!isLeader()) throw lostError();
+    const entry = partition.commit(request, this.wallClock(number));
+    const index = partition.log.length;
+    this.trace?.(`partition ${number} commits at ${entry.batch.time}${showEntry(entry)}`);
+    if (this.faults.includes('lag'))
+      this.travel(2 * this.delay())
+        .then(() => partition.replicate(index))
+        .catch((error: unknown) => this.errors.push(error));
+    if (this.leaders.length > 0) {
+      const victim = this.random.below(this.leaders.length);
+      if (this.strikes('restart', `the leader of partition ${victim} crashes`)) this.crashLeaderOf(victim);
+      else if (this.strikes('restart', `partition ${victim} gets another leader`)) this.startDriver([victim]);
+    }
+    const { baseOffset, time: committedAt } = entry.batch;
+    return { index, term: 1, baseOffset, time: committedAt, outcomes: Buffer.from(entry.outcomes), leader: 'leader' };
+  }
+
+  private async deliver(number: number, request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    await this.travel();
+    const node = this.leaders[number];
+    if (!node) return this.commit(number, request, () => true);
+    return new Promise((resolve, reject) => {
+      node.unanswered.add(reject);
+      node.writes[number]!(request, deadlineMs)
+        .finally(() => node.unanswered.delete(reject))
+        .then(resolve, reject);
+    });
+  }
+
+  private async submit(number: number, request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    if (this.strikes('lose', `a write to partition ${number} is lost`)) throw lostError();
+    if (this.strikes('lose', `a write to partition ${number} fails, but arrives later`)) {
+      this.travel(50 * this.delay())
+        .then(() => this.deliver(number, request, deadlineMs))
+        .catch((error: unknown) => error instanceof NodeError || this.errors.push(error));
+      throw lostError();
+    }
+    const committed = await this.deliver(number, request, deadlineMs);
+    await this.travel();
+    if (this.strikes('lose', `an answer of partition ${number} is lost`)) throw lostError();
+    return committed;
+  }
+
+  private ports(isAlive = () => true, readsLeaders = false): GroupPort[] {
+    return this.partitions.map((partition, group): GroupPort => {
+      const replica = () => (!readsLeaders && this.faults.includes('lag') ? partition.follower : partition.leader);
+      const tokenFor = (index: number): string => encodeToken(CLUSTER_ID, { group, index });
+      const barrier = async (consistency: Consistency): Promise<void> => {
+        await this.travel();
+        const { index } =
+          consistency.level === 'AT_LEAST'
+            ? (decodeToken(CLUSTER_ID, consistency.token) as GroupPosition)
+            : partition.leader;
+        await replica().until(() => replica().index >= index);
+      };
+      return {
+        get reader() {
+          return replica().state.reader;
+        },
+        submit: (...write) => (isAlive() ? this.submit(group, ...write) : new Promise(() => undefined)),
+        runDryRun: (work) => replica().state.dryRunSteps(this.wallClock(group), work),
+        barrier,
+        position: () => {
+          const { index, state } = replica();
+          return { appliedIndex: index, offset: state.nextOffset - 1, token: tokenFor(index) };
+        },
+        tokenFor,
+        readRecords: () => Promise.reject(new Error('A race has no consumers.')),
+        waitForOffset: (offset) => replica().until(() => replica().state.nextOffset > offset),
+        leaderOffset: () => barrier({ level: 'LINEARIZABLE' }).then(() => replica().state.nextOffset),
+        leaderId: () => 'leader',
+      };
+    });
+  }
+}

@@ -1,0 +1,67 @@
+/** Calls the handlers of the gRPC API directly, without a socket or a real timer. */
+import { GrpcApi } from '../../src/api/grpc/grpc-api';
+import { unaryLedgerMethods } from '../../src/api/grpc/ledger-service';
+import { NodeError } from '../../src/errors/node-error';
+import { DEFAULT_LIMITS } from '../../src/group/limits';
+import { type Ledger } from '../../src/partitions/ledger';
+import { clientDefinition, serverDefinition } from '../../src/proto/load';
+import { fullAccess } from '../../src/security/access';
+import { ANONYMOUS } from '../../src/security/caller';
+import { writeAccounting } from '../../src/service/accounting/accounting-writes';
+import { type Backend } from '../../src/service/backend';
+import { ApiError } from '../../src/service/errors';
+import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
+
+/** A unary method of `ledger.v1.Ledger`, or `ClosePeriod`, with a request in which fields may be omitted. */
+export interface Call {
+  readonly method: string;
+  readonly request: any;
+}
+
+/** A response message, or `{ error, code }` with the reason and the status of a failed call. */
+export type Answer = any;
+
+export type Service = (call: Call, workMs: number) => Promise<Answer>;
+
+const [CLIENT, SERVER] = [clientDefinition('ledger.v1.Ledger'), serverDefinition('ledger.v1.Ledger')];
+
+/** @param defer runs a task in the next turn of the simulated event loop */
+export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Service {
+  const node = { ledger, streams: { group: (number: number) => ledger.partition(number) } } as Backend;
+  const rethrow = (error: unknown): never => {
+    throw error;
+  };
+  const api = new GrpcApi(node, DEFAULT_LIMITS, rethrow, {} as GrpcApi['admission'], new RefusalQuota());
+  api['defer'] = defer;
+  unaryLedgerMethods(api);
+  return async ({ method, request }, workMs) => {
+    // The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead.
+    const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];
+    const context = { caller: ANONYMOUS, access: fullAccess(), quotaOwner: '', budget, receivedAt };
+    try {
+      if (method === 'ClosePeriod') {
+        const close = { kind: 'close_period', salt: Buffer.alloc(32), ...request };
+        return { replayed: (await writeAccounting(node, close, context)).replayed };
+      }
+      const message = SERVER[method]!.requestDeserialize(CLIENT[method]!.requestSerialize(request));
+      return await api.handlerOf(method)(message, context);
+    } catch (error) {
+      if (error instanceof NodeError || error instanceof ApiError) return { error: error.reason, code: error.code };
+      throw error;
+    }
+  };
+}
+
+/** Returns the `ItemResult` messages in the response to a write. */
+export function resultsOf(answer: Answer): { result: string; timestamp: number; replayed: boolean }[] {
+  if (answer.results) return answer.results.map((item) => (typeof item.result === 'string' ? item : item.result));
+  return typeof answer.result === 'object' ? [answer.result, ...answer.transfers.map((leg) => leg.result.result)] : [];
+}
+
+/** Tells whether a client would retry the call, and if so, whether this attempt may have an effect. */
+export function finalityOf(answer: Answer): 'final' | 'not done' | 'unknown' {
+  const names = answer.error ? [answer.error.toLowerCase()] : resultsOf(answer).map(({ result }) => result);
+  if (names.includes('transfer_under_way')) return 'unknown';
+  if (names.includes('partition_unavailable')) return 'not done';
+  return answer.code === 'UNAVAILABLE' ? 'unknown' : 'final';
+}
