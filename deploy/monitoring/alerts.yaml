@@ -33,6 +33,22 @@ groups:
           summary: The disk of {{ $labels.instance }} is full.
           runbook: 'docs/operations.md#disk-full'
 
+      - alert: LedgerDiskIsStalled
+        expr: ledger_disk_stalled == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: Syncs on the disk of {{ $labels.instance }} do not finish. Writes may stop if another node fails.
+          runbook: 'docs/operations.md#when-something-fails'
+
+      - alert: LedgerDiskIsSlow
+        expr: histogram_quantile(0.99, rate(ledger_disk_sync_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: One in a hundred syncs on {{ $labels.instance }} takes {{ $value | humanizeDuration }} or longer.
+          runbook: 'docs/operations.md#monitoring'
+
       - alert: LedgerDiskFullWithinADay
         expr: predict_linear(ledger_disk_free_bytes[6h], 86400) < 0 and ledger_disk_full == 0
         for: 30m

@@ -40,6 +40,7 @@ export function metricsSource(parts: MetricsInputs): MetricsSource {
       });
     },
     accounts: () => group()?.machine.reader.counts().accounts ?? 0,
+    syncs: () => group()?.syncs,
     disk: () => {
       const runtime = group();
       return runtime && { full: runtime.space.full, freeBytes: runtime.space.freeBytes };

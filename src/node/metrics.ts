@@ -2,6 +2,7 @@ import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 import { addEventLoopLag, NEVER_MS } from './event-loop-lag';
 import type { ArchiveStatus } from '../archive/node-archiver';
 import type { ConsumerLag } from './consumer-lag';
+import type { SyncMonitor } from '../group/storage/sync-monitor';
 import type { WriteTimes } from '../group/write-times';
 import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
@@ -16,6 +17,7 @@ export interface MetricsSource {
   writeTimes(): Pick<WriteTimes, 'bounds' | 'counts' | 'sum'>;
   /** Returns the disk's status, or undefined until the node has opened its storage. */
   disk(): { readonly full: boolean; readonly freeBytes: number } | undefined;
+  syncs?(): Pick<SyncMonitor, 'stalled' | 'times'> | undefined;
   /** Returns the archive's status, or undefined if there is no archive. */
   archive?(): ArchiveStatus | undefined;
   /** Returns the cluster's id and name, or undefined until the node belongs to a cluster. */
@@ -137,10 +139,20 @@ export class NodeMetrics {
 
   async text(): Promise<string> {
     this.groups = this.source.groups();
-    return (await this.registry.metrics()) + histogramText(this.source.writeTimes());
+    const syncTimes = this.source.syncs?.()?.times;
+    return (
+      (await this.registry.metrics()) +
+      histogramText(WRITE_DURATION, this.source.writeTimes()) +
+      (syncTimes ? histogramText(SYNC_DURATION, syncTimes) : '')
+    );
   }
 
   private addStorageMetrics(source: MetricsSource): void {
+    this.addValue(
+      'ledger_disk_stalled',
+      '1 while a sync has been pending for more than 3 seconds.',
+      () => source.syncs?.()?.stalled,
+    );
     this.addValue('ledger_disk_full', '1 while the disk is full and writes are rejected.', () => source.disk()?.full);
     this.addValue(
       'ledger_disk_free_bytes',
@@ -230,19 +242,29 @@ export class NodeMetrics {
   }
 }
 
-const WRITE_DURATION_METRIC = 'ledger_write_duration_seconds';
+type Histogram = readonly [name: string, help: string];
+
+const WRITE_DURATION: Histogram = [
+  'ledger_write_duration_seconds',
+  'How long this node took to answer requests with transfers.',
+];
+const SYNC_DURATION: Histogram = [
+  'ledger_disk_sync_duration_seconds',
+  'How long log entries and votes took to become durable on this node.',
+];
 
 /**
  * Formats the histogram by hand, because prom-client's histograms can only be filled through `observe`, which is
  * slower.
  */
-function histogramText({ bounds, counts, sum }: ReturnType<MetricsSource['writeTimes']>): string {
+function histogramText(
+  [name, help]: Histogram,
+  { bounds, counts, sum }: ReturnType<MetricsSource['writeTimes']>,
+): string {
   let total = 0;
-  const buckets = [...counts].map(
-    (count, i) => `${WRITE_DURATION_METRIC}_bucket{le="${bounds[i] ?? '+Inf'}"} ${(total += count)}\n`,
-  );
+  const buckets = [...counts].map((count, i) => `${name}_bucket{le="${bounds[i] ?? '+Inf'}"} ${(total += count)}\n`);
   return (
-    `\n# HELP ${WRITE_DURATION_METRIC} How long this node took to answer requests with transfers.\n# TYPE ${WRITE_DURATION_METRIC} histogram\n` +
-    `${buckets.join('')}${WRITE_DURATION_METRIC}_sum ${sum}\n${WRITE_DURATION_METRIC}_count ${total}\n`
+    `\n# HELP ${name} ${help}\n# TYPE ${name} histogram\n` +
+    `${buckets.join('')}${name}_sum ${sum}\n${name}_count ${total}\n`
   );
 }

@@ -47,6 +47,7 @@ describe('docs/operations.md', () => {
       projectionLagRecords: () => 0,
       consumerLags: () => [],
       disk: () => ({ full: false, freeBytes: 0 }),
+      syncs: () => ({ stalled: false, times: new WriteTimes() }),
       cluster: () => undefined,
       certificateExpiries: () => [],
       callsRefused: () => new Map(),

@@ -3,6 +3,7 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { ArchiveStatus } from '../../archive/node-archiver';
 import type { GroupRuntime } from '../../group/group-runtime';
+import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import { reserveBytesFor } from '../../platform/disk-space';
 import { STANDBY_REASON } from '../../projection/source';
 import type { CertificateExpiry } from '../../security/live-certificates';
@@ -25,6 +26,13 @@ export function* checkDisk(groups: readonly GroupRuntime[], segmentBytes: number
       cause: full ? 'disk_full' : 'disk_low',
       message: `The disk is ${full ? 'full' : 'almost full'}: ${mebibytes(freeBytes)} are free.`,
       advice: 'Enlarge the disk or set --retention-bytes. Never delete files from the data directory.',
+    };
+  }
+  if (groups[0]!.syncs.stalled) {
+    yield {
+      cause: 'disk_stalled',
+      message: `The node cannot store writes, because ${STALLED_DISK_TEXT}.`,
+      advice: 'Check the disk. If it does not recover, kill the node and replace its disk.',
     };
   }
   if (groups.some(({ log }) => log.damage.count > 0)) {
