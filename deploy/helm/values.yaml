@@ -69,6 +69,9 @@ nodeSelector: {}
 tolerations: []
 # Default: nodes prefer different machines.
 affinity: {}
+# Spreads the pods evenly over zones, and takes each node's --zone from the pod label topology.kubernetes.io/zone.
+# Kubernetes 1.35 and later set that label. Without it, a node has no zone, and only the pods are spread.
+spreadOverZones: false
 
 # For the Prometheus operator.
 serviceMonitor:

@@ -31,6 +31,8 @@ export interface ClusterOptions {
   readonly database?: string;
   /** One database per node, instead of `database`. */
   readonly databases?: readonly string[];
+  /** The zone of each node. */
+  readonly zones?: readonly string[];
   /** Uses TLS everywhere, and creates a certificate for the client `root`. */
   readonly tls?: boolean;
   /** Milliseconds until the cluster must be complete; 120 s by default. */
@@ -205,6 +207,7 @@ async function createNodes(
   return addresses.map((nodeAddresses, i) => {
     const url = options.databases?.[i] ?? database;
     const flags = [...(url === 'embedded' ? [] : ['--database-url', url]), ...(options.flags ?? [])];
+    if (options.zones?.[i] !== undefined) flags.push('--zone', options.zones[i]);
     if (i >= options.nodes - (options.nonVoters ?? 0)) flags.push('--non-voter');
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
     const otherGossipAddresses = addresses

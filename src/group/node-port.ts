@@ -131,6 +131,7 @@ export interface MemberView {
   readonly rpcAddr: string;
   readonly gossipAddr: string;
   readonly suffrage: 'voter' | 'learner' | 'none';
+  readonly zone?: string | undefined;
   readonly liveness: 'alive' | 'suspect' | 'failed' | 'left' | 'unknown';
   readonly isLeader: boolean;
   /** URL of the node's web console, such as `http://10.0.0.1:8000`; undefined if unknown. */
@@ -206,6 +207,8 @@ export interface StatusView {
 interface DiskView {
   /** Whether the disk is full. If so, this node refuses writes while it is the leader. */
   readonly full: boolean;
+  /** See SyncMonitor. */
+  readonly stalled?: boolean;
   readonly freeBytes: number;
 }
 

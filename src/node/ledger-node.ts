@@ -8,7 +8,7 @@ import { Rules } from '../ledger/rules-versions';
 import { LedgerState } from '../ledger/state';
 import { systemClock, systemRandom, systemScheduler, type EventLog } from '../platform/environment';
 import { messageOf } from '../platform/error-text';
-import type { Configuration, NodeId } from '../raft/core';
+import type { Configuration } from '../raft/core';
 import type { Identity } from '../raft/transport';
 import { createFirstLedger, needsFirstLedger } from '../group/first-ledger';
 import { ClusterView } from './membership/cluster-view';
@@ -24,6 +24,8 @@ import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
 import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
 import { ClusterEntry } from './membership/cluster-entry';
+import { DuplicateGuard } from './membership/duplicate-guard';
+import { TopologyWatch } from './membership/topology';
 import { memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
@@ -36,7 +38,7 @@ import { NodeMetrics } from './metrics';
 import { metricsSource } from './metrics-source';
 import { NodeBackend } from './backend/node-backend';
 import type { MemberParts } from './backend/serving-state';
-import { ownPageUrl, PageUrls } from './peers/page-urls';
+import { ownPageUrl, PeerDetails } from './peers/peer-details';
 import { openCallForwarding } from './peers/call-forwarding';
 import { PeerAddresses } from './peers/peer-addresses';
 import { expectProjection, type NodeProjection, startProjection } from './projection';
@@ -72,7 +74,7 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
 /** Maximum number of clusters that are remembered in `callers`. */
 const MAX_CALLERS = 64;
 const ADDRESS_REFRESH_INTERVAL_MS = 200;
-const PAGE_URL_INTERVAL_MS = 500;
+const PEER_DETAILS_INTERVAL_MS = 500;
 const SERVER_CLOSE_GRACE_MS = 3_000;
 const LEAVE_TIMEOUT_MS = 30_000;
 const HANDOVER_TIMEOUT_MS = 2_000;
@@ -97,6 +99,7 @@ export class LedgerNode {
   private memberParts: MemberParts | undefined;
   private group: GroupRuntime | undefined;
   private groups: NodeGroups | undefined;
+  private topology: TopologyWatch | undefined;
   private projection: NodeProjection | undefined;
   private archiver: NodeArchiver | undefined;
   private health: ClusterHealth | undefined;
@@ -198,6 +201,7 @@ export class LedgerNode {
     const http = await this.unlessStopping(this.openHttp(certificates));
     const joinService = this.openJoinService(data, rpc);
     const gossip = await this.unlessStopping(this.startGossip(data));
+    await this.unlessStopping(this.guardAgainstDuplicates(data, rpc, gossip));
     await this.unlessStopping(this.enterCluster(data, joinService, rpc, gossip));
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
@@ -351,6 +355,7 @@ export class LedgerNode {
         rpcAddr: this.rpcAddr,
         rulesVersion: this.rules.newest,
         pageUrl: this.pageUrl,
+        zone: this.config.zone,
       }),
       save: (adoption) => data.joinCluster(adoption),
       onRemoved: () => this.notifyRemoved(),
@@ -388,6 +393,13 @@ export class LedgerNode {
     return gossip;
   }
 
+  private async guardAgainstDuplicates(data: DataDirectory, rpc: RpcPort, gossip: Gossip): Promise<void> {
+    const guard = new DuplicateGuard({ data, rpc, gossip, rpcAddr: this.rpcAddr });
+    await guard.checkAtStart(this.stopRequest.signal);
+    const stop = guard.watch(() => this.group?.replica.status().configuration.servers ?? [], this.fatal);
+    this.lifecycle.started('check for duplicates', stop);
+  }
+
   /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to a cluster. */
   private async enterCluster(
     data: DataDirectory,
@@ -420,12 +432,12 @@ export class LedgerNode {
     gossip: Gossip,
     addresses: PeerAddresses,
   ): Promise<GroupRuntime> {
-    const pageUrls = this.watchPageUrls(data, rpc, gossip);
+    const details = this.watchPeerDetails(data, rpc, gossip);
     const cluster = new ClusterView({
       configuration: () => group.replica.status().configuration,
       gossip: () => gossip.members(),
       leaderId: () => group.replica.leaderId,
-      pageUrl: (id) => pageUrls.of(id),
+      details,
     });
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const scheduler = new IntervalTimers();
@@ -453,12 +465,13 @@ export class LedgerNode {
     expectProjection(this.config, group);
     keepLogForConsumers(group, group);
     this.lifecycle.started('Raft group 0', () => group.stop());
-    const livePeers = (): NodeId[] => cluster.livePeers(data.nodeId);
+    this.topology = this.watchTopology(group, cluster, details);
     this.groups = new NodeGroups({
       first: group,
       data,
       optionsOf,
-      livePeers,
+      livePeers: () => cluster.livePeers(data.nodeId),
+      topology: () => this.topology?.observe(),
       retentionBytes: this.config.retentionBytes,
       alive: () => cluster.alive().add(data.nodeId),
       canHostStreams: ({ name }) => !cluster.isNonVoter(name),
@@ -483,22 +496,33 @@ export class LedgerNode {
     return group;
   }
 
-  /** Collects the console URLs of the other nodes, so that this node's console can fail over to them. */
-  private watchPageUrls(data: DataDirectory, rpc: RpcPort, gossip: Gossip): PageUrls {
-    const pageUrls = new PageUrls({
+  private watchTopology({ replica }: GroupRuntime, cluster: ClusterView, details: PeerDetails): TopologyWatch {
+    return new TopologyWatch({
+      replica,
+      details,
+      alive: () => cluster.alive(),
+      replaceFailedAfterMs: this.config.replaceFailedAfter,
+      now: () => systemClock.monotonicMs(),
+    });
+  }
+
+  /** Collects the zones of the other nodes, and the URLs to which this node's console can fail over. */
+  private watchPeerDetails(data: DataDirectory, rpc: RpcPort, gossip: Gossip): PeerDetails {
+    const details = new PeerDetails({
       self: data.nodeId,
+      ownZone: this.config.zone,
       ownUrl: this.pageUrl,
       clusterId: data.clusterId,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PAGE_URL_INTERVAL_MS })).body,
+        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PEER_DETAILS_INTERVAL_MS })).body,
       events: this.events,
     });
     this.lifecycle.started(
-      'addresses of pages',
-      maintenanceTimers.every(PAGE_URL_INTERVAL_MS, () => pageUrls.step()),
+      'details of peers',
+      maintenanceTimers.every(PEER_DETAILS_INTERVAL_MS, () => details.step()),
     );
-    return pageUrls;
+    return details;
   }
 
   private peersForRepair(
@@ -568,6 +592,7 @@ export class LedgerNode {
       transport: rpc.transport,
       events: this.events,
       partitions: data.partitions,
+      topology: () => this.topology?.observe(),
       otherServers: () => this.groups?.servers ?? [],
     });
     loop.start();

@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net';
+import { encodeJson, PEER_CALLS } from '../group/peers/peer-calls';
 import { descriptorBudget } from '../platform/descriptor-budget';
 import { systemClock, systemRandom, type EventLog } from '../platform/environment';
 import {
+  CallError,
   PeerTransport,
   PortMultiplexer,
   dialTcp,
@@ -35,12 +37,17 @@ export interface RpcPort {
   readonly transport: PeerTransport;
   /** Resolves to the address that was actually bound. */
   listen(address: string): Promise<string>;
+  /** Resolves to true if another process answers at the address with this node's id. */
+  isDuplicateAt(address: string): Promise<boolean>;
   close(): Promise<void>;
 }
+
+const PROBE_TIMEOUT_MS = 1_000;
 
 /** Serves peers and clients on one port. */
 export function openRpcPort(options: RpcPortOptions): RpcPort {
   const { peer, server } = options.certificates ?? {};
+  let callsWithOwnId = 0;
   const transport = new PeerTransport({
     environment: {
       clock: systemClock,
@@ -56,6 +63,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
         const admission = peer ? admitPeer(hello.nodeName, connection) : ADMITTED;
         if (!admission.ok) return admission;
         if (role === 'acceptor') options.onPeer(hello);
+        if (hello.nodeId === options.identity().nodeId) callsWithOwnId += 1;
         return admit(hello, options.identity());
       },
       identity: options.identity,
@@ -76,6 +84,12 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
   return {
     transport,
     listen: (address) => multiplexer.listen(address),
+    isDuplicateAt: async (address) => {
+      const callsBefore = callsWithOwnId;
+      const hasOwnId = await refusesAsSameNode(transport, address, options.identity());
+      // If the call has arrived here, the address is just another name for this process.
+      return hasOwnId && callsWithOwnId === callsBefore;
+    },
     close: async () => {
       transport.close();
       await multiplexer.close();
@@ -96,11 +110,26 @@ function withTls(
   return (socket) => acceptor.accept(socket);
 }
 
+async function refusesAsSameNode(transport: PeerTransport, address: string, identity: Identity): Promise<boolean> {
+  try {
+    await transport.callAddress(address, PEER_CALLS.identify, encodeJson({}), { deadlineMs: PROBE_TIMEOUT_MS });
+    return false;
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error;
+    return error.reason === 'PEER_REFUSED' && error.message.includes(sameNodeText(identity));
+  }
+}
+
+/** A refused handshake carries no code, so nodes of all versions must use these words. */
+function sameNodeText({ nodeId }: Identity): string {
+  return `both ends say that they are node ${nodeId}`;
+}
+
 /** Refuses a peer that has this node's own id. The transport has already compared the cluster ids. */
 function admit(peer: Hello, identity: Identity): Admission {
   if (peer.nodeId !== identity.nodeId) return ADMITTED;
   return {
     ok: false,
-    reason: `both ends say that they are node ${identity.nodeId}: a data directory was copied, or a node was told its own address`,
+    reason: `${sameNodeText(identity)}: a data directory was copied, or a node was told its own address`,
   };
 }

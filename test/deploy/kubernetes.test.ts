@@ -44,6 +44,15 @@ describeWith('helm', 'the Helm chart', () => {
     succeed('helm', 'lint', '--strict', CHART, '--set', 'insecure=true');
   });
 
+  test('spreads the pods over zones and tells each node its zone', () => {
+    const resources = render('insecure=true', 'spreadOverZones=true');
+    const { metadata, spec } = resources.find(({ kind }) => kind === 'StatefulSet').spec.template;
+    const [{ topologyKey, labelSelector }] = spec.topologySpreadConstraints;
+    expect(metadata.labels).toEqual(labelSelector.matchLabels);
+    const fieldRef = { fieldPath: `metadata.labels['${topologyKey}']` };
+    expect(spec.containers[0].env).toContainEqual({ name: 'LEDGER_NODE_ZONE', valueFrom: { fieldRef } });
+  });
+
   test('renders the resources that Kubernetes needs to keep a majority running', () => {
     const resources = render('tls.secret=certificates', 'serviceMonitor.enabled=true');
     expect(kinds(resources)).toEqual(['PodDisruptionBudget', 'Service', 'Service', 'ServiceMonitor', 'StatefulSet']);

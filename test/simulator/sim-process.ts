@@ -10,6 +10,7 @@ import { NodeGroups } from '../../src/node/groups/node-groups';
 import { ClusterView } from '../../src/node/membership/cluster-view';
 import { JoinService } from '../../src/node/membership/join-service';
 import { MembershipLoop } from '../../src/node/membership/membership-loop';
+import { TopologyWatch } from '../../src/node/membership/topology';
 import { NodeBackend } from '../../src/node/backend/node-backend';
 import { PeerAddresses } from '../../src/node/peers/peer-addresses';
 import { repairPeers } from '../../src/node/peers/repair-peers';
@@ -40,6 +41,8 @@ const DATA_DIR = '/node';
 const SMALL_RUNS = { runRows: 128, keptRows: 0, runExtras: 3_000, keptExtras: 0 };
 /** Much shorter than the real 30 seconds, so that short runs also cancel transactions. */
 const SILENCE_MS = 700;
+/** Short enough for the replicas of a machine that stays down to move, and to move back later. */
+const REPLACE_FAILED_AFTER_MS = 2_000;
 const EMPTY_READER = new LedgerState().reader;
 
 /** One process of the real server on a simulated machine, wired in the same way as in `ledger-node.ts`. */
@@ -208,7 +211,15 @@ export class SimProcess {
     optionsOf: (group: number) => GroupOptions,
   ): NodeGroups {
     const { world, machine, cluster, service } = this;
+    const topology = new TopologyWatch({
+      replica: first.replica,
+      alive: () => cluster.alive(),
+      details: { zoneOf: () => undefined, isKnown: () => true },
+      replaceFailedAfterMs: REPLACE_FAILED_AFTER_MS,
+      now: () => this.life.clock.monotonicMs(),
+    });
     return new NodeGroups({
+      topology: () => topology.observe(),
       first,
       data,
       optionsOf,

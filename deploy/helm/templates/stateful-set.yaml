@@ -42,6 +42,14 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- if .Values.spreadOverZones }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- include "ledger.selector" . | nindent 14 }}
+      {{- end }}
       affinity:
         {{- if .Values.affinity }}
         {{- toYaml .Values.affinity | nindent 8 }}
@@ -90,6 +98,10 @@ spec:
           env:
             - name: NODE_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            {{- if .Values.spreadOverZones }}
+            - name: LEDGER_NODE_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            {{- end }}
             {{- with .Values.database.secret }}
             # Kubernetes does not expand variables in the value of a Secret. The node replaces $(NODE_NAME) itself.
             - name: LEDGER_NODE_DATABASE_URL

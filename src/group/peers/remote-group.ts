@@ -179,6 +179,11 @@ export class RemoteGroup implements GroupPort {
     return this.queryMembers({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs);
   }
 
+  /** Resolves to the position of any other member, even if the group has no leader. */
+  anyPosition(deadlineMs: number): Promise<MemberPosition> {
+    return this.queryMembers({}, deadlineMs);
+  }
+
   /** Wakes all waiters. Called when this node stops. */
   notify(): void {
     this.positionChanged.notify();

@@ -93,7 +93,7 @@ export class NodeCluster implements Cluster {
       projectionLagRecords: projection.lagRecords,
       projection: projection.state,
       archive: this.options.archiveStatus?.(),
-      disk: { full: first.space.full, freeBytes: first.space.freeBytes },
+      disk: { full: first.space.full, stalled: first.syncs.stalled, freeBytes: first.space.freeBytes },
     };
   }
 
@@ -126,31 +126,17 @@ export class NodeCluster implements Cluster {
   async removeMember(name: string, deadlineMs: number): Promise<void> {
     const { first } = this.state.running();
     const deadline = performance.now() + deadlineMs;
-    for (let obstacle: string | undefined; (obstacle = await this.obstacleToRemoving(name)) !== undefined;) {
-      if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline)
+    for (;;) {
+      const startedAt = performance.now();
+      const obstacle = await this.state.running().others?.obstacleToRemoving(name);
+      if (obstacle === undefined) break;
+      // A check waits for nodes that are down. If it ended after the deadline, the caller would not learn the reason.
+      const now = performance.now();
+      if (now + 2 * (now - startedAt + REMOVAL_POLL_INTERVAL_MS) >= deadline)
         throw new NodeError('MEMBERSHIP_BUSY', obstacle, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
       await first.leaderSignal.next(REMOVAL_POLL_INTERVAL_MS);
     }
     await first.memberChanges.make('remove', name, deadline - performance.now());
-  }
-
-  /** Explains which partition still needs the member. Returns undefined if none does. */
-  private async obstacleToRemoving(name: string): Promise<string | undefined> {
-    const { first, others } = this.state.running();
-    const { servers } = first.replica.status().configuration;
-    const id = servers.find((server) => server.name === name || server.id === name)?.id ?? '';
-    const partition = await others?.findPartitionDependingOn(id);
-    if (partition !== undefined) {
-      return (
-        `Partition ${partition} of the ledger would have no majority without "${name}", because another of its nodes is ` +
-        'down or is still being replaced. Start the nodes that `ledger partition list` shows for it, and try again.'
-      );
-    }
-    const group = await others?.findGroupWithOnlyVoter(id);
-    if (group === undefined) return undefined;
-    const stream = first.machine.reader.catalog.group(group);
-    const what = stream?.stream ? `${stream.partition} of the stream "${stream.stream}"` : `${group} of the ledger`;
-    return `"${name}" is still the only voter of partition ${what}. Try again when another node has copied the partition.`;
   }
 
   async takeSnapshot(): Promise<number> {

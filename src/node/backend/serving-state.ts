@@ -20,15 +20,7 @@ export interface MemberParts {
   readonly others?:
     | Pick<
         NodeGroups,
-        | 'all'
-        | 'get'
-        | 'remotePort'
-        | 'backupElsewhere'
-        | 'wake'
-        | 'partitions'
-        | 'findPartitionDependingOn'
-        | 'findGroupWithOnlyVoter'
-        | 'isSpread'
+        'all' | 'get' | 'remotePort' | 'backupElsewhere' | 'wake' | 'partitions' | 'obstacleToRemoving' | 'isSpread'
       >
     | undefined;
   readonly partitionCount: number;

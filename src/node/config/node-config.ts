@@ -67,6 +67,12 @@ function parseQuota(text: string): number {
   return number;
 }
 
+function parseReplacementDelay(text: string): number {
+  const ms = text === 'off' ? Infinity : parseDuration(text);
+  if (ms < 1_000) throw new OptionError(`"${text}" is too short: write at least 1s, or off`);
+  return ms;
+}
+
 /** Parses `--database-url`. */
 export function parseDatabase(text: string): DatabaseConfig {
   if (text === 'off') return { kind: 'off' };
@@ -145,6 +151,15 @@ const OPTIONS_SCHEMA = z.object({
   httpAllowedHosts: hostNamesSchema.default([]),
   startJoinAddrs: addressListSchema.default([]),
   nonVoter: switchSchema,
+  zone: z
+    .string()
+    .regex(
+      NODE_NAME_PATTERN,
+      'a zone has 1 to 63 letters, digits, ".", "_" or "-", and starts with a letter or a digit',
+    )
+    .optional(),
+  /** Infinity if failed nodes keep their replicas. */
+  replaceFailedAfter: schemaFromParser(parseReplacementDelay),
   databaseUrl: schemaFromParser(parseDatabase).default({ kind: 'embedded' }),
   partitions: boundedSchema(parseInteger, 1, MAX_TOKEN_POSITIONS, 'partitions'),
   partitionReplicas: z.enum(['3', 'all']).optional(),

@@ -50,6 +50,13 @@ export const OPTIONS: readonly OptionSpec[] = [
   ),
   valueOption('start-join-addrs', 'ADDR,...', 'gossip addresses of the cluster to join; retried until one answers'),
   switchOption('non-voter', 'stay a learner: serve reads, never vote'),
+  valueOption('zone', 'NAME', 'availability zone or rack; replicas and voters are spread over zones (default: none)'),
+  valueOption(
+    'replace-failed-after',
+    'DURATION|off',
+    'give the replicas of a node that is down this long to other nodes',
+    { default: '30m' },
+  ),
   valueOption('database-url', 'URL|off', 'postgres://... for the projection (default: embedded in the data directory)'),
   valueOption('partitions', 'N', 'partitions of the ledger, fixed at bootstrap', { default: '1' }),
   valueOption('partition-replicas', '3|all', 'nodes that hold each partition, set at bootstrap (default: all)'),

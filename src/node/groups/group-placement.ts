@@ -1,5 +1,6 @@
 import { REPLICAS } from '../../ledger/metadata/replication';
 import type { NodeId } from '../../raft/core';
+import { othersInZone, PLAIN_TOPOLOGY, type Topology, zoneGain } from '../membership/topology';
 
 /** A group and the nodes that it is placed on. */
 export interface PlacedGroup {
@@ -21,8 +22,39 @@ export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly No
   return groupCounts;
 }
 
+/** What is known about the nodes when members are chosen. */
+interface NodeFacts {
+  readonly groupCounts: ReadonlyMap<NodeId, number>;
+  readonly alive: ReadonlySet<NodeId>;
+  readonly topology: Topology;
+}
+
 /**
- * Chooses the initial members of each unplaced group: the nodes with the fewest groups.
+ * Adds candidates to `members` until there are `count` or no candidates are left. Prefers live nodes, then the zones
+ * with the fewest members, and then the nodes with the fewest groups.
+ */
+function filledUp(
+  members: readonly NodeId[],
+  count: number,
+  candidates: readonly NodeId[],
+  { groupCounts, alive, topology }: NodeFacts,
+): NodeId[] {
+  const chosen = [...members];
+  const compare = (a: NodeId, b: NodeId): number =>
+    Number(alive.has(b)) - Number(alive.has(a)) ||
+    othersInZone(topology, a, chosen) - othersInZone(topology, b, chosen) ||
+    loadOf(groupCounts, a) - loadOf(groupCounts, b) ||
+    (a < b ? -1 : 1);
+  while (chosen.length < count) {
+    const [best] = candidates.filter((id) => !chosen.includes(id)).sort(compare);
+    if (best === undefined) break;
+    chosen.push(best);
+  }
+  return chosen;
+}
+
+/**
+ * Chooses the initial members of each unplaced group.
  * @param nodes all members of the cluster
  * @param alive the nodes that are reachable now. Unreachable nodes are used only if too few nodes are reachable
  */
@@ -30,19 +62,15 @@ export function firstPlacements(
   groups: readonly PlacedGroup[],
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
+  topology: Topology = PLAIN_TOPOLOGY,
 ): Placement[] {
   const groupCounts = groupsPerNode(groups, nodes);
-  const count = (id: NodeId): number => groupCounts.get(id) ?? 0;
-  const downRank = (id: NodeId): number => (alive.has(id) ? 0 : 1);
   const placements: Placement[] = [];
   for (const { group, members } of groups) {
     if (members.length > 0) continue;
-    const nodesByPreference = [...nodes].sort(
-      (a, b) => downRank(a) - downRank(b) || count(a) - count(b) || (a < b ? -1 : 1),
-    );
-    const [first, ...others] = nodesByPreference.slice(0, REPLICAS);
+    const [first, ...others] = filledUp([], REPLICAS, nodes, { groupCounts, alive, topology });
     if (first === undefined) return placements;
-    for (const id of [first, ...others]) groupCounts.set(id, count(id) + 1);
+    for (const id of [first, ...others]) groupCounts.set(id, loadOf(groupCounts, id) + 1);
     placements.push({ group, members: [first, ...others] });
   }
   return placements;
@@ -90,40 +118,63 @@ export function spreadPlacements(
   groups: readonly PlacedGroup[],
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
+  topology: Topology = PLAIN_TOPOLOGY,
 ): readonly Placement[] {
-  const first = firstPlacements(groups, nodes, alive);
+  const first = firstPlacements(groups, nodes, alive, topology);
   if (first.length > 0) return first;
   // A partition that has lost a member comes first, because other moves may be waiting for the lost node.
   const hasLostMember = groups.some(({ members }) => members.some((id) => !nodes.includes(id)));
-  const move = (hasLostMember ? undefined : shrinkingMove(groups, nodes, alive)) ?? nextMove(groups, nodes, alive);
+  const urgentMove = hasLostMember
+    ? undefined
+    : (replacingMove(groups, nodes, alive, topology) ?? shrinkingMove(groups, nodes, alive, topology));
+  const move = urgentMove ?? nextMove(groups, nodes, alive, topology);
   return move ? [move] : [];
 }
 
 /**
- * Returns a move that shrinks a group with too many members to REPLICAS members. The move prefers to keep live members,
- * and among the live members it prefers the least loaded. A node's load counts only the groups that have at most
- * REPLICAS members.
+ * Returns a move that shrinks a group with too many members to REPLICAS members. A node's load counts only the groups
+ * that have at most REPLICAS members.
  */
 function shrinkingMove(
   groups: readonly PlacedGroup[],
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
+  topology: Topology,
 ): Placement | undefined {
   const overReplicatedGroup = groups.find(({ members }) => members.length > REPLICAS);
   if (!overReplicatedGroup) return undefined;
-  const counts = groupsPerNode(
+  const groupCounts = groupsPerNode(
     groups.filter(({ members }) => members.length <= REPLICAS),
     nodes,
   );
-  const nodesByPreference = [...overReplicatedGroup.members].sort(
-    (a, b) => Number(alive.has(b)) - Number(alive.has(a)) || loadOf(counts, a) - loadOf(counts, b) || (a < b ? -1 : 1),
-  );
-  return placementOf(overReplicatedGroup.group, nodesByPreference.slice(0, REPLICAS));
+  const { group, members } = overReplicatedGroup;
+  return placementOf(group, filledUp([], REPLICAS, members, { groupCounts, alive, topology }));
+}
+
+/** Returns a move that gives the replica of a failed node to a live node. Without such a node, the replica stays. */
+function replacingMove(
+  groups: readonly PlacedGroup[],
+  nodes: readonly NodeId[],
+  alive: ReadonlySet<NodeId>,
+  topology: Topology,
+): Placement | undefined {
+  if (topology.failed.size === 0) return undefined;
+  const facts = { groupCounts: groupsPerNode(groups, nodes), alive, topology };
+  const liveNodes = nodes.filter((id) => alive.has(id) && !topology.failed.has(id));
+  for (const { group, members } of groups) {
+    const staying = members.filter((id) => liveNodes.includes(id));
+    // With fewer live members, the group has no majority that could commit the change.
+    if (staying.length !== REPLICAS - 1 || members.length !== REPLICAS) continue;
+    if (!members.some((id) => topology.failed.has(id))) continue;
+    const nextMembers = filledUp(staying, REPLICAS, liveNodes, facts);
+    if (nextMembers.length === REPLICAS) return placementOf(group, nextMembers);
+  }
+  return undefined;
 }
 
 /**
- * Returns the next group that should change its members, so that each group has REPLICAS members in the cluster and the
- * groups are spread evenly across the nodes. One member changes at a time.
+ * Returns the next group that should change its members, so that each group has REPLICAS members in the cluster, in as
+ * many zones as possible, and the groups are spread evenly across the nodes. One member changes at a time.
  * @param nodes members of the cluster that may hold groups
  * @param alive the nodes that are reachable now. Only these nodes are given new groups
  */
@@ -131,8 +182,12 @@ export function nextMove(
   groups: readonly PlacedGroup[],
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
+  topology: Topology = PLAIN_TOPOLOGY,
 ): Placement | undefined {
+  const replacement = replacingMove(groups, nodes, alive, topology);
+  if (replacement) return replacement;
   const groupCounts = groupsPerNode(groups, nodes);
+  const facts = { groupCounts, alive, topology };
   const nodesByLoad = nodes
     .filter((id) => alive.has(id))
     .sort((a, b) => loadOf(groupCounts, a) - loadOf(groupCounts, b) || (a < b ? -1 : 1));
@@ -141,31 +196,52 @@ export function nextMove(
     const remainingMembers = members.filter((id) => groupCounts.has(id));
     // All members have left the cluster, so the group can't commit a change.
     if (remainingMembers.length === 0) continue;
-    const addedNode = remainingMembers.length < REPLICAS ? nodesByLoad.find((id) => !members.includes(id)) : undefined;
-    const nextMembers = addedNode === undefined ? remainingMembers : [...remainingMembers, addedNode];
-    if (nextMembers.length !== members.length || addedNode !== undefined) return placementOf(group, nextMembers);
+    const nextMembers = filledUp(remainingMembers, Math.min(REPLICAS, remainingMembers.length + 1), nodesByLoad, facts);
+    if (remainingMembers.length < members.length || nextMembers.length > members.length)
+      return placementOf(group, nextMembers);
   }
-  return rebalancingMove(groups, nodesByLoad, groupCounts);
+  if (topology.zones.size === 0) return rebalancingMove(groups, nodesByLoad, facts);
+  // The zone of a node that is down may be unknown, so a move could put a second replica there.
+  const wholeGroups = groups.filter(({ members }) => members.every((id) => alive.has(id)));
+  return zoneMove(wholeGroups, nodesByLoad, topology) ?? rebalancingMove(wholeGroups, nodesByLoad, facts);
 }
 
-/** Moves a group from the most loaded node to the least loaded one, if that improves the balance. */
+/** Moves a replica that shares its zone with another one to a zone that has fewer of the group's replicas. */
+function zoneMove(
+  groups: readonly PlacedGroup[],
+  nodesByLoad: readonly NodeId[],
+  topology: Topology,
+): Placement | undefined {
+  for (const group of groups) {
+    const { members } = group;
+    const from = nodesByLoad.findLast((id) => members.includes(id) && othersInZone(topology, id, members) > 0);
+    if (from === undefined) continue;
+    const to = nodesByLoad.find((id) => !members.includes(id) && zoneGain(topology, members, from, id) > 0);
+    if (to !== undefined) return moved(group, from, to);
+  }
+  return undefined;
+}
+
+/** Moves a group to a less loaded node, if that improves the balance and leaves the group in as many zones. */
 function rebalancingMove(
   groups: readonly PlacedGroup[],
   nodesByLoad: readonly NodeId[],
-  groupCounts: ReadonlyMap<NodeId, number>,
+  { groupCounts, topology }: NodeFacts,
 ): Placement | undefined {
-  const [leastLoaded, mostLoaded] = [nodesByLoad[0], nodesByLoad.at(-1)];
-  if (
-    leastLoaded === undefined ||
-    mostLoaded === undefined ||
-    loadOf(groupCounts, mostLoaded) - loadOf(groupCounts, leastLoaded) < 2
-  )
-    return undefined;
-  const groupToMove = groups.find(({ members }) => members.includes(mostLoaded) && !members.includes(leastLoaded));
-  return (
-    groupToMove &&
-    placementOf(groupToMove.group, [...groupToMove.members.filter((id) => id !== mostLoaded), leastLoaded])
-  );
+  for (const from of [...nodesByLoad].reverse()) {
+    for (const to of nodesByLoad) {
+      if (loadOf(groupCounts, from) - loadOf(groupCounts, to) < 2) break;
+      const group = groups.find(
+        ({ members }) => members.includes(from) && !members.includes(to) && zoneGain(topology, members, from, to) >= 0,
+      );
+      if (group) return moved(group, from, to);
+    }
+  }
+  return undefined;
+}
+
+function moved({ group, members }: PlacedGroup, from: NodeId, to: NodeId): Placement | undefined {
+  return placementOf(group, [...members.filter((id) => id !== from), to]);
 }
 
 function loadOf(groupCounts: ReadonlyMap<NodeId, number>, id: NodeId): number {

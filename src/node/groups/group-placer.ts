@@ -14,6 +14,7 @@ import type { EventLog } from '../../platform/environment';
 import { EntryKind, type NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';
 import type { Replica } from '../../raft/replica/replica';
+import { PLAIN_TOPOLOGY, type Topology } from '../membership/topology';
 
 interface GroupPlacerOptions {
   /** The replica of group 0. */
@@ -29,6 +30,8 @@ interface GroupPlacerOptions {
   readonly nodes: () => readonly NodeId[];
   /** Returns the members that are alive according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
+  /** See TopologyWatch.observe. */
+  readonly topology: () => Topology | undefined;
   /** Returns the number of ledger partitions, each of which has a group. */
   readonly partitions: () => number;
   /** True if each ledger partition is on REPLICAS nodes. False if each is on all nodes. */
@@ -45,11 +48,12 @@ const MAX_PLACEMENTS_PER_ENTRY = 1_024;
 /**
  * Decides which nodes host which groups. The placer is active only on the leader of group 0. It assigns the initial
  * members of new groups. When nodes join, it moves groups to them, one member of one group at a time. A group that has
- * permanently lost a member gets a replacement without waiting for other moves. Each group's own leader then carries
- * out the change; see LedGroups.
+ * lost a member, by removal or by a long failure, gets a replacement without waiting for other moves. Each group's own
+ * leader then carries out the change; see LedGroups.
  */
 export class GroupPlacer {
   private busy = false;
+  private topology = PLAIN_TOPOLOGY;
   /** The outcome of an earlier placement is unknown until the log has been applied up to this index. */
   private pendingPlacementIndex = 0;
   /** The group that was moved most recently. */
@@ -62,6 +66,9 @@ export class GroupPlacer {
   /** Places or moves groups if necessary. Called when the catalog has changed, and every second. Never rejects. */
   async step(): Promise<void> {
     const { replica, events } = this.options;
+    const topology = this.options.topology();
+    if (!topology) return;
+    this.topology = topology;
     if (this.busy || !replica.isLeader || this.nextPlacements().length === 0) return;
     this.busy = true;
     try {
@@ -89,12 +96,13 @@ export class GroupPlacer {
       .groups()
       .filter(({ group }) => group >= FIRST_STREAM_GROUP);
     if (streams.length === 0) return ledgerChanges;
-    const first = firstPlacements(streams, nodes(), alive());
+    const first = firstPlacements(streams, nodes(), alive(), this.topology);
     if (first.length > 0) return first.slice(0, MAX_PLACEMENTS_PER_ENTRY);
-    const moves = [ledgerMove, nextMove(this.prioritizeGroups(streams), nodes(), alive())].filter(
+    const moves = [ledgerMove, nextMove(this.prioritizeGroups(streams), nodes(), alive(), this.topology)].filter(
       (move) => move !== undefined,
     );
-    const move = moves.find((candidate) => this.hasLostMember(candidate)) ?? moves[0];
+    const urgentMoves = moves.filter((candidate) => this.hasLostMember(candidate));
+    const move = urgentMoves.find(({ group }) => !this.unresponsiveGroups.has(group)) ?? urgentMoves[0] ?? moves[0];
     return move ? [move] : [];
   }
 
@@ -109,7 +117,7 @@ export class GroupPlacer {
       { length: partitions() - 1 },
       (_, i) => catalog().group(i + 1) ?? { group: i + 1, members: [] },
     );
-    return spreadPlacements(this.prioritizeGroups(groups), nodes(), alive());
+    return spreadPlacements(this.prioritizeGroups(groups), nodes(), alive(), this.topology);
   }
 
   private prioritizeGroups(groups: readonly PlacedGroup[]): readonly PlacedGroup[] {
@@ -125,15 +133,16 @@ export class GroupPlacer {
   private hasLostMember(move: Placement): boolean {
     const { members, nodes } = this.options;
     const currentNodes = new Set(move.group < FIRST_STREAM_GROUP ? members() : nodes());
-    return this.membersBefore(move).some((id) => !currentNodes.has(id));
+    const isReplaced = (id: NodeId): boolean => this.topology.failed.has(id) && !move.members.includes(id);
+    return this.membersBefore(move).some((id) => !currentNodes.has(id) || isReplaced(id));
   }
 
   private async mayPlace(placements: readonly Placement[]): Promise<boolean> {
     const [next] = placements;
     if (!next) return false;
     if (this.membersBefore(next).length === 0) return true;
-    // A member has left permanently. Don't wait for an earlier move. If the earlier move targeted the node that has
-    // left, that move will never finish.
+    // A member is lost. Don't wait for an earlier move. If the earlier move targeted the node that was
+    // lost, that move will never finish.
     if (this.hasLostMember(next)) return this.isResponsive(next.group);
     return (await this.isSettled(this.lastMovedGroup ?? next.group)) && this.isSettled(next.group);
   }

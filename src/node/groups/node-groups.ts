@@ -8,10 +8,12 @@ import { localPosition, type MemberPosition } from '../../group/peers/member-pos
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort, type RunningBackup } from '../../group/node-port';
 import { backupFromMember } from '../../group/peers/peer-backup';
-import type { CallMember } from '../../group/peers/peer-calls';
+import { type CallMember, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import { IntervalTimers } from '../../platform/interval-timers';
 import type { Message, NodeId, Server } from '../../raft/core';
+import { CallError } from '../../raft/transport';
+import type { Topology } from '../membership/topology';
 import type { DataDirectory } from '../data/data-directory';
 import { CatalogWatch } from './catalog-watch';
 import { GroupBudgets, IDLE_CACHE_BYTES } from './group-budgets';
@@ -20,6 +22,7 @@ import { GroupNotifier } from './group-notifier';
 import { GroupSet } from './group-set';
 import { HeldPartitions } from './held-partitions';
 import { LedGroups } from './led-groups';
+import { obstacleToRemoving } from './removal-check';
 
 interface NodeGroupsOptions {
   /** Group 0, which contains the catalog. */
@@ -30,6 +33,8 @@ interface NodeGroupsOptions {
   readonly livePeers: () => readonly NodeId[];
   /** The members that are alive, according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
+  /** See TopologyWatch.observe. */
+  readonly topology: () => Topology | undefined;
   /** Returns true if a member of the cluster may host streams. */
   readonly canHostStreams: (server: Server) => boolean;
   /** Size limit for the logs of all groups other than group 0 together, or undefined for no limit. */
@@ -48,8 +53,6 @@ interface NodeGroupsOptions {
 const CATCH_UP_TIMEOUT_MS = 30_000;
 const QUERY_TIMEOUT_MS = 2_000;
 const LEAVE_POLL_INTERVAL_MS = 50;
-/** In a group with at most this many voters, every voter is needed for a majority. */
-const MAX_UNANIMOUS_VOTERS = 2;
 
 /** Runs all groups other than group 0, according to the catalog in group 0. */
 export class NodeGroups {
@@ -92,6 +95,7 @@ export class NodeGroups {
       members: () => servers().map(({ id }) => id),
       nodes: () => servers().flatMap((server) => (canHostStreams(server) ? [server.id] : [])),
       alive,
+      topology: options.topology,
       isSpread: () => this.isSpread,
       membersOf: async (group) => (await this.committedPosition(group))?.members,
       // Place the other partitions only after ACCESS_CONTROL_VERSION is active, because older programs would answer
@@ -213,16 +217,13 @@ export class NodeGroups {
 
   /**
    * Keeps this node running after it was removed from the cluster, until no group needs the node any more or the
-   * deadline passes. A group with two voters needs both voters to commit the removal of either one. A partition that is
-   * not on all nodes may need this node too, because the partition's other members may be removed at the same time.
+   * deadline passes. A group with two voters needs both voters to commit the removal of either one. A larger group may need
+   * this node too, because its other members may be removed at the same time.
    */
   async leave(deadlineMs: number): Promise<void> {
     const { clock } = this.environment;
     const deadline = clock.monotonicMs() + deadlineMs;
-    const isNeeded = ({ id, replica }: GroupRuntime): boolean =>
-      replica.status().configuration.voters.length <= MAX_UNANIMOUS_VOTERS ||
-      (this.isSpread && id < this.options.data.partitions);
-    for (const group of [...this.groupSet.all()].filter(isNeeded)) {
+    for (const group of [...this.groupSet.all()]) {
       while (clock.monotonicMs() < deadline && !(await this.hasLeft(group.id))) {
         // Hand over leadership. This node's catalog is no longer updated, so this node cannot know which members the
         // group should have.
@@ -232,43 +233,43 @@ export class NodeGroups {
     }
   }
 
-  /**
-   * Returns a partition that would lose its majority without the node `id`. That happens if another member of the
-   * partition is down, or was removed and has not been replaced yet. Only partitions that are not on all nodes are
-   * considered.
-   */
-  async findPartitionDependingOn(id: NodeId): Promise<number | undefined> {
-    const { first, data, alive } = this.options;
-    if (!this.isSpread) return undefined;
-    const { servers } = first.replica.status().configuration;
-    const isHealthy = (other: NodeId): boolean => alive().has(other) && servers.some((server) => server.id === other);
-    for (let partition = 1; partition < data.partitions; partition++) {
-      const members = (await this.committedPosition(partition))?.members;
-      const memberIds = members ?? first.machine.reader.catalog.group(partition)?.members ?? [];
-      if (!memberIds.includes(id)) continue;
-      // A removed node never serves again, so a dead node must stay while only its return can restore the majority.
-      const isNeeded = alive().has(id) ? !members?.every(isHealthy) : members === undefined;
-      if (isNeeded) return partition;
-    }
-    return undefined;
+  /** Explains which partition still needs the member with this name or id. Resolves to undefined if none does. */
+  async obstacleToRemoving(name: string): Promise<string | undefined> {
+    const { first } = this.options;
+    const { configuration } = first.replica.status();
+    const node = configuration.servers.find((server) => server.name === name || server.id === name);
+    if (!node) return undefined;
+    return obstacleToRemoving(node, {
+      configuration,
+      partitions: first.machine.reader.catalog.groups(),
+      isSpread: this.isSpread,
+      responds: (id) => this.responds(id),
+      membersOf: (group) => this.knownPosition(group),
+    });
   }
 
-  /**
-   * Returns a group whose only voter is the node `id`, although the cluster has other voters. A removed node no longer
-   * receives the catalog, so it could never hand such a group to another node.
-   */
-  async findGroupWithOnlyVoter(id: NodeId): Promise<number | undefined> {
-    const { first, alive } = this.options;
-    const hasOtherVoter = (group: GroupRuntime | undefined): boolean =>
-      group?.replica.status().configuration.voters.some((voter) => voter !== id) === true;
-    if (!alive().has(id) || !hasOtherVoter(first)) return undefined;
-    for (const { group, members } of first.machine.reader.catalog.groups()) {
-      if (!members.includes(id) || hasOtherVoter(this.get(group))) continue;
-      if (members.length === 1) return group;
-      const position = await this.committedPosition(group);
-      if (position?.members.every((member) => member === id || position.learners?.includes(member))) return group;
+  private async responds(id: NodeId): Promise<boolean> {
+    const { first, data, optionsOf } = this.options;
+    if (id === data.nodeId) return true;
+    try {
+      await optionsOf(first.id).transport.call(id, first.id, PEER_CALLS.identify, encodeJson({}), {
+        deadlineMs: QUERY_TIMEOUT_MS,
+      });
+      return true;
+    } catch (error) {
+      if (error instanceof CallError) return false;
+      throw error;
     }
-    return undefined;
+  }
+
+  /** Like `committedPosition`, but if the group has no leader, returns what any of its replicas has applied. */
+  private async knownPosition(group: number): Promise<MemberPosition | undefined> {
+    const committed = await this.committedPosition(group);
+    if (committed) return committed;
+    const local = this.get(group);
+    return local
+      ? localPosition(local, {}, QUERY_TIMEOUT_MS)
+      : this.portToGroup(group).anyPosition(QUERY_TIMEOUT_MS).catch(ignoreNodeError);
   }
 
   /** Returns the group's committed position and members, or undefined if no member responds or there is no leader. */
@@ -393,7 +394,7 @@ export class NodeGroups {
 }
 
 /** Ignores a NodeError. Meant for callers that retry anyway. */
-function ignoreNodeError(error: unknown): void {
+function ignoreNodeError(error: unknown): undefined {
   if (!(error instanceof NodeError)) throw error;
 }
 

@@ -2,14 +2,14 @@ import type { MemberView, ServerView } from '../../group/node-port';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { compareText } from '../../platform/values';
 import type { Configuration, NodeId } from '../../raft/core';
-import { newestMembers } from './newest-members';
+import type { PeerDetails } from '../peers/peer-details';
+import { currentMembers } from './current-members';
 
 export interface ClusterViewOptions {
   readonly configuration: () => Configuration;
   readonly gossip: () => readonly GossipMember[];
   readonly leaderId: () => NodeId;
-  /** Returns the URL of a node's console, or undefined if it is not known. */
-  readonly pageUrl?: (id: NodeId) => string | undefined;
+  readonly details?: Pick<PeerDetails, 'pageUrlOf' | 'zoneOf'>;
 }
 
 /** Combines the members from the Raft configuration with their state from gossip. */
@@ -27,7 +27,7 @@ export class ClusterView {
   members(): MemberView[] {
     const configuration = this.options.configuration();
     const leader = this.options.leaderId();
-    const gossipById = new Map(newestMembers(this.options.gossip()).map((member) => [member.tags.nodeId, member]));
+    const gossipById = new Map(currentMembers(this.options.gossip()).map((member) => [member.tags.nodeId, member]));
     const voters = new Set([...configuration.voters, ...configuration.votersOutgoing]);
     const views: MemberView[] = configuration.servers.map((server) => {
       const member = gossipById.get(server.id);
@@ -39,7 +39,8 @@ export class ClusterView {
         suffrage: voters.has(server.id) ? 'voter' : 'learner',
         liveness: member?.state ?? 'unknown',
         isLeader: server.id === leader,
-        pageUrl: this.options.pageUrl?.(server.id),
+        pageUrl: this.options.details?.pageUrlOf(server.id),
+        zone: this.options.details?.zoneOf(server.id),
       };
     });
     const memberIds = new Set(configuration.servers.map((server) => server.id));
@@ -60,7 +61,7 @@ export class ClusterView {
 
   /** Whether the node with this name was started with `--non-voter`. */
   isNonVoter(name: string): boolean {
-    return newestMembers(this.options.gossip()).some(({ tags }) => tags.name === name && tags.nonVoter);
+    return currentMembers(this.options.gossip()).some(({ tags }) => tags.name === name && tags.nonVoter);
   }
 
   /** Returns the other members, with the live ones first. */

@@ -19,8 +19,9 @@ export interface NodeIdentity {
   readonly rpcAddr: string;
   /** The newest rules version that this program supports. */
   readonly rulesVersion: number;
-  /** The URL of this node's console. See PageUrls. */
+  /** The URL of this node's console. See PeerDetails. */
   readonly pageUrl?: string | undefined;
+  readonly zone?: string | undefined;
 }
 
 /**

@@ -6,9 +6,9 @@ import type { PeerTransport } from '../../raft/transport';
 import type { DataDirectory } from '../data/data-directory';
 import type { GroupRuntime } from '../../group/group-runtime';
 import type { PeerAddresses } from '../peers/peer-addresses';
-import { MembershipManager } from './membership-manager';
+import { MembershipManager, type MembershipManagerOptions } from './membership-manager';
 
-export interface MembershipLoopOptions {
+export interface MembershipLoopOptions extends Pick<MembershipManagerOptions, 'topology'> {
   readonly data: Pick<DataDirectory, 'clusterId' | 'nodeId' | 'saveKnownPeers'>;
   readonly group: Pick<GroupRuntime, 'replica' | 'rulesUpgrade'>;
   readonly addresses: PeerAddresses;
@@ -46,6 +46,7 @@ export class MembershipLoop {
       replica: group.replica,
       clusterId: data.clusterId,
       partitions,
+      topology: options.topology,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
         (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,

@@ -4,7 +4,8 @@ import type { EventLog } from '../../platform/environment';
 import type { Replica } from '../../raft/replica/replica';
 import { type Introduction, INTRODUCTION_SCHEMA } from './introduction';
 import { nextMembershipAction, type Candidate, type MembershipAction } from './membership-policy';
-import { newestMembers } from './newest-members';
+import { currentMembers } from './current-members';
+import type { Topology } from './topology';
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import { messageOf } from '../../platform/error-text';
 
@@ -13,6 +14,8 @@ export interface MembershipManagerOptions {
   readonly clusterId: string;
   readonly partitions: number;
   readonly members: () => readonly GossipMember[];
+  /** See TopologyWatch.observe. */
+  readonly topology?: (() => Topology | undefined) | undefined;
   /** Calls the node at an RPC address. */
   readonly callAddress: (address: string, method: number, body: Buffer) => Promise<Buffer>;
   readonly setAddress: (id: string, address: string) => void;
@@ -70,7 +73,8 @@ export class MembershipManager {
       self: replica.id,
       clusterId,
       configuration: status.configuration,
-      candidates: newestMembers(members())
+      topology: this.options.topology?.(),
+      candidates: currentMembers(members())
         .map(candidateOf)
         .filter((candidate) => !this.retryAt.has(candidate.nodeId)),
       respondedRecently: (id) => peer(id)?.recentActive === true,
@@ -103,7 +107,7 @@ export class MembershipManager {
       case 'tell_removed':
         return this.notifyRemovedNode(action.candidate);
       case 'promote':
-        return this.promote(action.id);
+        return this.promote(action.id, action.replaces);
       case 'update_address': {
         const server = this.options.replica.status().configuration.servers.find((known) => known.id === action.id);
         if (!server) return;
@@ -158,7 +162,7 @@ export class MembershipManager {
    * Checks the node's version again before promoting the node, because the node may have been downgraded since it was
    * added.
    */
-  private async promote(id: string): Promise<void> {
+  private async promote(id: string, replaces: string | undefined): Promise<void> {
     const server = this.options.replica.status().configuration.servers.find((known) => known.id === id);
     if (!server) return;
     const { nodeId, rulesVersion } = await this.identify(server.rpcAddr);
@@ -166,7 +170,14 @@ export class MembershipManager {
     const requiredRulesVersion = this.options.requiredRules();
     if (rulesVersion < requiredRulesVersion)
       throw new Error(`"${server.name}" does not vote: ${unsupportedRulesMessage(requiredRulesVersion, rulesVersion)}`);
-    this.change({ type: 'promote', id }, { node: id });
+    if (replaces === undefined) return this.change({ type: 'promote', id }, { node: id });
+    // An operator may have changed the members during the call.
+    const { voters, learners } = this.options.replica.status().configuration;
+    if (!voters.includes(replaces) || !learners.includes(id)) return;
+    this.change(
+      { type: 'setVoters', voters: [...voters.filter((voter) => voter !== replaces), id] },
+      { node: id, replaces },
+    );
   }
 
   private async identify(rpcAddr: string): Promise<Introduction> {

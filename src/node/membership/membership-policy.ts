@@ -1,5 +1,6 @@
 import { MAX_VOTERS } from '../../group/limits';
 import type { Configuration, NodeId, Server } from '../../raft/core/types';
+import { othersInZone, PLAIN_TOPOLOGY, type Topology, zoneGain } from './topology';
 
 /** A node as reported by gossip. */
 export interface Candidate {
@@ -19,6 +20,7 @@ export interface MembershipView {
   readonly clusterId: string;
   readonly configuration: Configuration;
   readonly candidates: readonly Candidate[];
+  readonly topology?: Topology | undefined;
   /** Returns true if a learner has responded recently and has nearly all committed entries. */
   readonly caughtUp: (id: NodeId) => boolean;
   /** Returns true if a member has recently responded to this leader, regardless of what gossip reports. */
@@ -28,7 +30,8 @@ export interface MembershipView {
 export type MembershipAction =
   /** Add the node as a learner. `replaces` is the old id of a member that has the same name and has lost its disk. */
   | { readonly kind: 'add'; readonly candidate: Candidate; readonly replaces: NodeId | undefined }
-  | { readonly kind: 'promote'; readonly id: NodeId }
+  /** Make a learner a voter. `replaces` is a voter that becomes a learner in the same change. */
+  | { readonly kind: 'promote'; readonly id: NodeId; readonly replaces?: NodeId }
   | { readonly kind: 'update_address'; readonly id: NodeId; readonly rpcAddr: string }
   /** Tell a node that it was removed, because the node may not know yet. */
   | { readonly kind: 'tell_removed'; readonly candidate: Candidate }
@@ -45,7 +48,7 @@ export type MembershipAction =
 
 /**
  * Returns the leader's next membership change. Only one change is made at a time. Members that fail or leave remain
- * voters until an operator removes them.
+ * members until an operator removes them, and voters unless a learner can take over their vote.
  */
 export function nextMembershipAction(view: MembershipView): MembershipAction | undefined {
   const { configuration } = view;
@@ -85,12 +88,26 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
 }
 
 function nextPromotion(view: MembershipView): MembershipAction | undefined {
-  if (view.configuration.voters.length >= MAX_VOTERS) return undefined;
-  for (const id of view.configuration.learners) {
-    const candidate = view.candidates.find((member) => member.nodeId === id);
-    if (candidate?.alive && !candidate.nonVoter && candidate.clusterId === view.clusterId && view.caughtUp(id)) {
-      return { kind: 'promote', id };
-    }
-  }
-  return undefined;
+  const { configuration, topology = PLAIN_TOPOLOGY } = view;
+  const { voters } = configuration;
+  const learners = configuration.learners
+    .filter((id) => mayVote(view, id))
+    .sort((a, b) => othersInZone(topology, a, voters) - othersInZone(topology, b, voters));
+  const [best] = learners;
+  if (best === undefined) return undefined;
+  if (voters.length < MAX_VOTERS) return { kind: 'promote', id: best };
+  const otherVoters = voters.filter((id) => id !== view.self);
+  const failedVoter = otherVoters.find((id) => topology.failed.has(id));
+  if (failedVoter !== undefined) return { kind: 'promote', id: best, replaces: failedVoter };
+  // Group 0 is on all nodes, so it survives the loss of a zone only if its votes are spread over the zones.
+  if (!otherVoters.every(view.respondedRecently)) return undefined;
+  const replaces = otherVoters.find((id) => zoneGain(topology, voters, id, best) > 0);
+  return replaces === undefined ? undefined : { kind: 'promote', id: best, replaces };
+}
+
+function mayVote(view: MembershipView, learner: NodeId): boolean {
+  const candidate = view.candidates.find((member) => member.nodeId === learner);
+  return (
+    candidate?.alive === true && !candidate.nonVoter && candidate.clusterId === view.clusterId && view.caughtUp(learner)
+  );
 }

@@ -3,7 +3,7 @@ import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { type Introduction, INTRODUCTION_SCHEMA, type Requester } from './introduction';
-import { newestMembers } from './newest-members';
+import { currentMembers } from './current-members';
 
 export interface NeighboursOptions {
   readonly self: Requester;
@@ -47,7 +47,7 @@ export class Neighbours {
   /** All other nodes that are not known to have failed. */
   all(): Neighbour[] {
     const { self, members } = this.options;
-    return newestMembers(members())
+    return currentMembers(members())
       .filter(({ state, tags }) => isLive(state) && tags.nodeId !== self.nodeId)
       .map((member) => ({ member, introduction: this.introductionOf(member) }));
   }

@@ -1,7 +1,7 @@
 import type { GossipMember } from '../../discovery/member';
 import type { NodeId, Server } from '../../raft/core';
 import type { PeerTransport } from '../../raft/transport';
-import { newestMembers } from '../membership/newest-members';
+import { currentMembers } from '../membership/current-members';
 
 /**
  * Keeps the transport's peer addresses up to date. Gossip has newer addresses than the log, and is the only way for a
@@ -42,7 +42,7 @@ export class PeerAddresses {
     clusterId: string,
     otherMembers: readonly Server[] = [],
   ): void {
-    const gossiped = newestMembers(gossip).filter(({ tags }) => tags.clusterId === clusterId);
+    const gossiped = currentMembers(gossip).filter(({ tags }) => tags.clusterId === clusterId);
     const aliveMembers = gossiped.filter(({ state }) => state === 'alive');
     const lastAddresses = new Map(gossiped.map(({ tags }) => [tags.nodeId, tags.rpcAddr]));
     const others = otherMembers.map(({ id, rpcAddr }) => ({ id, rpcAddr: lastAddresses.get(id) ?? rpcAddr }));

@@ -212,12 +212,12 @@ describe('MembershipManager', () => {
     expect(world.addresses.get(idOf(2))).toBe('127.0.0.1:7');
   });
 
-  test('while its old address still counts as alive, only the newer one goes into the log', async () => {
+  test('while two processes of a node are alive, only the address of the older one goes into the log', async () => {
     world.configuration = configurationOf([1, 2]);
     world.gossip.push(gossiped(2, { incarnation: 2, gossipAddr: '127.0.0.1:1', tags: { rpcAddr: '127.0.0.1:7' } }));
     world.gossip.push(gossiped(2, { incarnation: 1, gossipAddr: '127.0.0.1:2', tags: { rpcAddr: '127.0.0.1:8' } }));
     await world.manager.step();
-    expect(world.changes).toMatchObject([{ type: 'updateServer', server: { rpcAddr: '127.0.0.1:7' } }]);
+    expect(world.changes).toMatchObject([{ type: 'updateServer', server: { rpcAddr: '127.0.0.1:8' } }]);
   });
 
   test.each<[ConfigurationRefusal, number]>([

@@ -157,3 +157,30 @@ describe('nextMembershipAction', () => {
     });
   });
 });
+
+describe('a learner in a cluster with five voters', () => {
+  const actionFor = (zones: string, failed: number[] = [], rest: Partial<MembershipView> = {}) =>
+    nextMembershipAction(
+      view({
+        configuration: configurationOf([1, 2, 3, 4, 5], [6, 7]),
+        candidates: [candidate(6), candidate(7)],
+        respondedRecently: () => true,
+        topology: {
+          zones: new Map([...zones].map((zone, i) => [idOf(i + 1), zone])),
+          failed: new Set(failed.map(idOf)),
+        },
+        ...rest,
+      }),
+    );
+
+  test('takes a vote from a zone that has too many, but not from the leader or while a voter is silent', () => {
+    expect(actionFor('aaabbbc')).toEqual({ kind: 'promote', id: idOf(7), replaces: idOf(2) });
+    expect(actionFor('aabbccc')).toBeUndefined();
+    expect(actionFor('aaabbbc', [], { respondedRecently: (id) => id !== idOf(5) })).toBeUndefined();
+  });
+
+  test('takes the vote of a failed node, unless it was started with --non-voter', () => {
+    expect(actionFor('', [4])).toEqual({ kind: 'promote', id: idOf(6), replaces: idOf(4) });
+    expect(actionFor('', [4], { candidates: [candidate(6, { nonVoter: true })] })).toBeUndefined();
+  });
+});

@@ -38,7 +38,11 @@ describe('PeerAddresses', () => {
 
   test('prefers the latest address that a member advertises itself', () => {
     const moved = gossiped(2, { incarnation: 2, gossipAddr: '127.0.0.1:5', tags: { rpcAddr: '127.0.0.1:7' } });
-    addresses.refresh(servers, [gossiped(1), gossiped(2), moved, gossiped(3, { state: 'failed' })], CLUSTER);
+    addresses.refresh(
+      servers,
+      [gossiped(1), gossiped(2, { state: 'suspect' }), moved, gossiped(3, { state: 'failed' })],
+      CLUSTER,
+    );
     expect(links.now()).toEqual({ [idOf(2)]: '127.0.0.1:7', [idOf(3)]: rpcOf(3) });
     addresses.addIfUnknown(server(2));
     expect(links.open.get(idOf(2))).toBe('127.0.0.1:7');

@@ -1,13 +1,13 @@
 import type { GossipMember } from '../../../src/discovery/member';
 import { encodeJson } from '../../../src/group/peers/peer-calls';
-import { ownPageUrl, PageUrls } from '../../../src/node/peers/page-urls';
+import { ownPageUrl, PeerDetails } from '../../../src/node/peers/peer-details';
 import { CLUSTER, gossiped, idOf, rpcOf } from '../membership/members';
 
-describe('PageUrls', () => {
+describe('PeerDetails', () => {
   let members: GossipMember[];
   let answers: Record<string, object>;
   let asked: string[];
-  let pages: PageUrls;
+  let pages: PeerDetails;
   const step = async (): Promise<void> => {
     pages.step();
     await new Promise(setImmediate);
@@ -17,7 +17,7 @@ describe('PageUrls', () => {
     asked = [];
     answers = {};
     members = [gossiped(1), gossiped(2), gossiped(3)];
-    pages = new PageUrls({
+    pages = new PeerDetails({
       self: idOf(1),
       ownUrl: 'http://127.0.0.1:8001',
       clusterId: CLUSTER,
@@ -37,18 +37,18 @@ describe('PageUrls', () => {
     await step();
     await step();
     expect(asked).toEqual([rpcOf(2), rpcOf(3), rpcOf(3)]);
-    expect([1, 2, 3].map((number) => pages.of(idOf(number)))).toEqual([
+    expect([1, 2, 3].map((number) => pages.pageUrlOf(idOf(number)))).toEqual([
       'http://127.0.0.1:8001',
       'http://127.0.0.1:8002',
       undefined,
     ]);
     members = [gossiped(2, { state: 'failed' })];
     await step();
-    expect(pages.of(idOf(2))).toBe('http://127.0.0.1:8002');
+    expect(pages.pageUrlOf(idOf(2))).toBe('http://127.0.0.1:8002');
     members = [gossiped(2, { incarnation: 2 })];
     answers[rpcOf(2)] = { nodeId: idOf(2), pageUrl: 'http://127.0.0.1:9000' };
     await step();
-    expect(pages.of(idOf(2))).toBe('http://127.0.0.1:9000');
+    expect(pages.pageUrlOf(idOf(2))).toBe('http://127.0.0.1:9000');
   });
 
   test.each([undefined, 7, 'ftp://a:1', 'http://a:1/path', "http://a:1; script-src 'none'", 'http://'])(
@@ -56,7 +56,7 @@ describe('PageUrls', () => {
     async (pageUrl) => {
       answers[rpcOf(2)] = { nodeId: idOf(2), pageUrl };
       await step();
-      expect(pages.of(idOf(2))).toBeUndefined();
+      expect(pages.pageUrlOf(idOf(2))).toBeUndefined();
     },
   );
 });

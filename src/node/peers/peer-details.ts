@@ -5,61 +5,76 @@ import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';
 import { isLoopback, isWildcard } from '../config/units';
 import { type NeighboursOptions } from '../membership/neighbours';
-import { newestMembers } from '../membership/newest-members';
+import { currentMembers } from '../membership/current-members';
 
-interface PageUrlsOptions extends Omit<NeighboursOptions, 'self'> {
+interface PeerDetailsOptions extends Omit<NeighboursOptions, 'self'> {
   readonly self: NodeId;
   /** The URL of this node's console, or undefined if other machines cannot reach the console. */
   readonly ownUrl: string | undefined;
+  readonly ownZone?: string | undefined;
   readonly clusterId: string;
 }
 
-interface KnownUrl {
-  /** The gossip incarnation for which the URL is valid. A restarted node may listen at a different address. */
+interface Details {
+  /** The gossip incarnation for which the details are valid. A restarted node may have other settings. */
   readonly incarnation: number;
   readonly url: string | undefined;
+  readonly zone: string | undefined;
 }
 
 /**
- * Tracks the URL of each node's console. The URLs are requested over RPC rather than gossiped, because older versions
- * drop gossip with unknown fields. The URL of a node running an older version stays unknown.
+ * Tracks each node's zone and the URL of its console. They are requested over RPC rather than gossiped, because older
+ * versions drop gossip with unknown fields. A node that runs an older version may report neither.
  */
-export class PageUrls {
-  private readonly urlsByNode = new Map<NodeId, KnownUrl>();
+export class PeerDetails {
+  private readonly detailsByNode = new Map<NodeId, Details>();
   private readonly nodesBeingAsked = new Set<NodeId>();
 
-  constructor(private readonly options: PageUrlsOptions) {}
+  constructor(private readonly options: PeerDetailsOptions) {}
 
   /**
    * Returns a node's console URL as `http://host:port`. The URL of a failed node is kept, because its console may still
    * be open in a browser.
    */
-  of(id: NodeId): string | undefined {
-    return id === this.options.self ? this.options.ownUrl : this.urlsByNode.get(id)?.url;
+  pageUrlOf(id: NodeId): string | undefined {
+    return id === this.options.self ? this.options.ownUrl : this.detailsByNode.get(id)?.url;
   }
 
-  /** Requests the URL of every node that is new or has restarted. */
+  /** Returns a node's zone, or undefined if the node has none or has not answered since this node started. */
+  zoneOf(id: NodeId): string | undefined {
+    return id === this.options.self ? this.options.ownZone : this.detailsByNode.get(id)?.zone;
+  }
+
+  isKnown(id: NodeId): boolean {
+    return id === this.options.self || this.detailsByNode.has(id);
+  }
+
+  /** Requests the details of every node that is new or has restarted. */
   step(): void {
     const { self, clusterId, members } = this.options;
-    const clusterPeers = newestMembers(members()).filter(
+    const clusterPeers = currentMembers(members()).filter(
       ({ tags }) => tags.clusterId === clusterId && tags.nodeId !== self,
     );
     for (const member of clusterPeers) {
-      const { incarnation } = this.urlsByNode.get(member.tags.nodeId) ?? {};
-      if (isLive(member.state) && member.incarnation !== incarnation) void this.requestUrl(member);
+      const { incarnation } = this.detailsByNode.get(member.tags.nodeId) ?? {};
+      if (isLive(member.state) && member.incarnation !== incarnation) void this.request(member);
     }
   }
 
-  private async requestUrl({ tags, incarnation }: GossipMember): Promise<void> {
+  private async request({ tags, incarnation }: GossipMember): Promise<void> {
     if (this.nodesBeingAsked.has(tags.nodeId)) return;
     this.nodesBeingAsked.add(tags.nodeId);
     try {
       const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
+      const zone = typeof response['zone'] === 'string' ? response['zone'] : undefined;
       if (response['nodeId'] === tags.nodeId)
-        this.urlsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']) });
+        this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone });
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
-      this.options.events.debug({ node: tags.name, err: error }, 'a node did not report the URL of its console');
+      this.options.events.debug(
+        { node: tags.name, err: error },
+        'a node did not report its zone and the URL of its console',
+      );
     } finally {
       this.nodesBeingAsked.delete(tags.nodeId);
     }
