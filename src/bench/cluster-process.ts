@@ -27,6 +27,8 @@ export interface ClusterOptions {
   readonly spares?: number;
   /** Flags for every node, such as `['--snapshot-bytes', '1MiB']`. */
   readonly flags?: readonly string[];
+  /** Returns further flags for node number `i`, which listens on the gRPC address `rpc`. */
+  readonly flagsOf?: (i: number, rpc: string) => readonly string[];
   /** Value of --database-url; `off` by default. `embedded` leaves out the flag. */
   readonly database?: string;
   /** One database per node, instead of `database`. */
@@ -208,6 +210,7 @@ async function createNodes(
     const url = options.databases?.[i] ?? database;
     const flags = [...(url === 'embedded' ? [] : ['--database-url', url]), ...(options.flags ?? [])];
     if (options.zones?.[i] !== undefined) flags.push('--zone', options.zones[i]);
+    flags.push(...(options.flagsOf?.(i, nodeAddresses.rpc) ?? []));
     if (i >= options.nodes - (options.nonVoters ?? 0)) flags.push('--non-voter');
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
     const otherGossipAddresses = addresses
