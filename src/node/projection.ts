@@ -8,6 +8,8 @@ import { ProjectionProcess } from '../projection/process';
 import { type FetchResult, type ProjectionStatus, STANDBY_REASON } from '../projection/source';
 import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
+import { maintenanceTimers } from '../platform/maintenance-timers';
+import { StallClock } from './stall-clock';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
 import type { GroupRuntime } from '../group/group-runtime';
@@ -21,6 +23,7 @@ const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
   BUSY: 'HISTORY_BUSY',
 };
 const RETRY_AFTER_MS = 250;
+const STALL_SAMPLE_INTERVAL_MS = 2_000;
 
 function toNodeError(error: unknown): unknown {
   if (!(error instanceof HistoryRefusal)) return error;
@@ -90,6 +93,8 @@ export class NodeProjection {
   private readonly partitions: readonly number[];
   /** The groups whose logs are being retained for the projection, keyed by partition. */
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
+  private readonly stallClocks: readonly StallClock[];
+  private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
 
   constructor(private readonly parts: ProjectionParts) {
@@ -97,6 +102,7 @@ export class NodeProjection {
     const { clusterId, partitions } = data;
     const target = projectionTarget(config);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
+    this.stallClocks = this.partitions.map(() => new StallClock());
     this.processes = (target.kind === 'embedded' ? [0] : this.partitions).map(
       (group) =>
         new ProjectionProcess({
@@ -118,6 +124,15 @@ export class NodeProjection {
   start(): void {
     for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
     for (const process of this.processes) process.start();
+    this.stopSampling = maintenanceTimers.every(STALL_SAMPLE_INTERVAL_MS, () => {
+      for (const [partition, clock] of this.stallClocks.entries())
+        clock.sample(this.statusOf(partition).checkpointIndex, this.lagRecords(partition), performance.now());
+    });
+  }
+
+  /** How long records have been waiting in a partition whose rows do not advance. */
+  get stalledMs(): number {
+    return Math.max(...this.stallClocks.map(({ stalledMs }) => stalledMs));
   }
 
   view(): { readonly state: string; readonly lagRecords: number } {
@@ -165,6 +180,7 @@ export class NodeProjection {
   }
 
   async stop(): Promise<void> {
+    this.stopSampling?.();
     await Promise.all(this.processes.map((process) => process.stop()));
   }
 

@@ -17,7 +17,7 @@ import { spendIds, updateBalances, writeChangeSet } from './rows/write-change-se
 import { loadCrossTransfers } from './rows/cross-transfer-cache';
 import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
-import { migrate } from './schema/migrate';
+import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migrate';
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from '../platform/waiting';
 import { type FetchedBatch, type ProjectionSource } from './source';
@@ -135,18 +135,29 @@ export class ProjectionSession {
     onStandby: (checkpoint: StoredCheckpoint | undefined) => void,
     { partOffsets, openExtraConnection, onMigration, source }: SessionOptions = {},
   ): Promise<ProjectionSession | undefined> {
+    const migrateAll = async (): Promise<void> => {
+      await onMigration?.before();
+      await migrate(database);
+      await onMigration?.after();
+    };
     try {
+      let isMigrated = false;
       while (!(await tryLock(database, identity))) {
-        onStandby(await readCheckpoint(database, identity.group));
+        const checkpoint = await readCheckpoint(database, identity.group);
+        // This node's queries need its own schema version, even while an older node writes the rows.
+        const mayMigrate = !isMigrated && checkpoint?.clusterId === identity.clusterId;
+        if (mayMigrate && (await appliedVersion(database, 'ledger')) >= REQUIRED_SCHEMA_VERSION) {
+          await migrateAll();
+          isMigrated = true;
+        }
+        onStandby(checkpoint);
         await sleep(STANDBY_POLL_MS, signal);
         if (signal.aborted) {
           await database.close();
           return undefined;
         }
       }
-      await onMigration?.before();
-      await migrate(database);
-      await onMigration?.after();
+      await migrateAll();
       if (source) await adoptRows(database, identity, source);
       const claim = await database.transaction(async (transaction) => {
         const claimedCheckpoint = await claimCheckpoint(transaction, identity);

@@ -19,7 +19,7 @@ const COMPATIBLE_MIGRATIONS_SQL = `CREATE TABLE IF NOT EXISTS ledger.compatible_
 
 /**
  * Migrates the schema to the current version. The migrations and their entries in the migration tables are committed in
- * one transaction. The caller must hold the projector lock.
+ * one transaction. The caller must hold the projector lock, unless only compatible migrations are missing.
  * @throws Error if the schema is newer than this program, or belongs to another application
  */
 export async function migrate(
@@ -39,6 +39,9 @@ export async function migrate(
           'a newer version of the program has migrated it. Upgrade this node, or give it another database.',
       );
     }
+    // An older projector may be writing. Its transactions begin with the checkpoint, so this order avoids a deadlock.
+    if (appliedCount >= REQUIRED_SCHEMA_VERSION && appliedCount < steps.length)
+      await transaction.script('LOCK TABLE ledger.checkpoint', FULL_SCAN_TIMEOUT_MS);
     for (const [i, step] of steps.entries()) {
       if (i < appliedCount) continue;
       await transaction.script(step.sql, FULL_SCAN_TIMEOUT_MS);
