@@ -30,7 +30,16 @@ type Draw = (id: string, one: string, other: string) => Call;
 const LOADS: Record<string, Draw> = {
   credits: (id, one) => transfers(payment(id, one, BUSY)),
   debits: (id, one) => transfers(payment(id, BUSY, one)),
-  fees: (id, one, other) => send(id, '10', [one], [{ account: BUSY, share: '10%' }, { account: other }]),
+  fees: (id, one, other) =>
+    send(
+      id,
+      '10',
+      [one],
+      [
+        { account: BUSY, share: '10%' },
+        { account: other, share: 'remaining' },
+      ],
+    ),
   conditions: (id, one) => transfers({ ...payment(id, one, BUSY), conditions: [{ account: BUSY, posted_gte: '0' }] }),
 };
 

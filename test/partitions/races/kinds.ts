@@ -16,6 +16,7 @@ const ITEMS = {
   plain: (scene) => scene.payment('payment'),
   balancing: (scene) => ({ ...scene.payment('payment'), balancing: true }),
   conditional: (scene) => ({ ...scene.payment('payment'), conditions: scene.conditions() }),
+  capped,
   hold: (scene) => ({ ...scene.payment('hold'), kind: TransferKind.PENDING, conditions: scene.conditions(0.1) }),
   post: (scene) => {
     const amount = scene.maybe(0.6, PARTS);
@@ -30,6 +31,21 @@ const ITEMS = {
     conditions: scene.conditions(0.1),
   }),
 } satisfies Record<string, (scene: Scene) => object>;
+
+/** A payment whose condition holds for one such payment, but not for two. */
+function capped(scene: Scene): object {
+  const { account, position } = scene.contested;
+  const other = scene.parties().find((name) => name !== account);
+  const [debit_account, credit_account] = position === 0 ? [account, other] : [other, account];
+  const limit = position === 0 ? { posted_gte: scene.balance(50) } : { posted_lte: scene.balance(150) };
+  return {
+    ...scene.payment('payment'),
+    debit_account,
+    credit_account,
+    amount: '30',
+    conditions: [{ account, ...limit }],
+  };
+}
 
 function holdChange(scene: Scene, kind: number): object {
   const pending_id = scene.target('hold');
@@ -140,7 +156,7 @@ export const KINDS: Record<string, Draw> = {
 
 /** Kinds that compete for the same things. Half of all races stay within one such family. */
 export const FAMILIES: readonly (readonly string[])[] = [
-  ['plain', 'conditional', 'conditional', 'send-all'],
+  ['plain', 'conditional', 'capped', 'send-all'],
   ['plain', 'balancing', 'conditional', 'send', 'send-all', 'transaction'],
   ['plain', 'conditional', 'limit', 'close-account', 'open-account', 'read-account', 'read-balances'],
   ['hold', 'post', 'void', 'adjust', 'label', 'read-transfer'],

@@ -26,7 +26,7 @@ export class Scene {
   /** The accounts' minimum. Most scenes allow an overdraft instead of funding the accounts, which saves time. */
   private readonly floor: number;
   /** An account that many calls use, and the position that it has among their parties. */
-  private readonly contested: { readonly account: string; readonly position: number };
+  readonly contested: { readonly account: string; readonly position: number };
   private lastConditions: object[] | undefined;
   private names = 0;
 
@@ -177,7 +177,12 @@ export class Scene {
     const [first, second] = parties;
     const part = this.pick([{ share: '30%' }, { amount: '10' }]);
     const to =
-      second && this.random.chance(0.6) ? [{ account: first, ...part }, { account: second }] : [{ account: first }];
+      second && this.random.chance(0.6)
+        ? [
+            { account: first, ...part },
+            { account: second, share: 'remaining' },
+          ]
+        : [{ account: first }];
     return { from, to, ledger: this.ledger };
   }
 }
