@@ -65,25 +65,20 @@ const FORBIDDEN = {
   discovery: ['log'],
   ledger: ['raft', 'discovery'],
   proto: ['log', 'discovery', 'raft', 'ledger', 'ids', 'projection', 'group'],
-  client: [
-    'log',
-    'raft',
-    'discovery',
-    'ids',
-    'projection',
-    'group',
-    'streams',
-    'archive',
-    'readers',
-    'service',
-    'api',
-    'webhooks',
-    'node',
-  ],
   bench: ['node', 'service', 'api'],
   // It runs in a browser. The rule console-takes-only-api-types covers src/api.
   console: MODULES.filter((name) => name !== 'console' && name !== 'api'),
 };
+
+/** The formats that both sides of a connection must agree on. Checking a proof takes those of the log's records too. */
+const SHARED_WITH_CLIENT = [
+  '^src/(platform|errors|placement|proto)/',
+  '^src/proof/(.*-proof|checkpoint|excerpt|merkle-tree|period-seal|signed-head)[.]ts$',
+  '^src/log/(batch|chunk|outcome-size)[.]ts$',
+  '^src/ledger/commands/',
+  '^src/ledger/.*-(codecs?|commands)[.]ts$',
+  '^src/ledger/(invariant|accounting/(chart|name-pattern)|labels/labels|splits/(split|leg-records))[.]ts$',
+];
 
 const layerRules = MODULES.map((name, at) => {
   const forbidden = [...(FORBIDDEN[name] ?? []), ...MODULES.slice(at + 1)];
@@ -114,11 +109,11 @@ module.exports = {
       to: { path: '^src/', pathNot: '^src/raft/core/' },
     },
     {
-      name: 'client-takes-only-pure-ledger-code',
-      comment: 'A client may share the codecs of ids, amounts, names and rows with the ledger, never its state.',
+      name: 'client-reaches-no-server-code',
+      comment: 'Whatever the client imports, even through other files, is shipped in clients/typescript.',
       severity: 'error',
-      from: { path: '^src/client/' },
-      to: { path: '^src/ledger/(state|rules|tables|snapshot)' },
+      from: { path: '^src/client/index[.]ts$' },
+      to: { path: '^src/', pathNot: ['^src/client/', ...SHARED_WITH_CLIENT], reachable: true },
     },
     {
       name: 'console-takes-only-api-types',

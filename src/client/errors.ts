@@ -1,6 +1,7 @@
 /** The client's errors, and the rules that decide whether a retry can help. */
 import { status, type ServiceError } from '@grpc/grpc-js';
 import { type ErrorInfo, type RpcStatus, statusOf } from '../proto/rpc-status';
+import { type ErrorReason } from './names';
 import { type TransferOutcome } from './types';
 
 /** Names of the canonical gRPC codes. */
@@ -41,7 +42,7 @@ export class LedgerError extends Error {
     /** Canonical gRPC code. */
     readonly code: ErrorCode,
     /** Stable identifier in UPPER_SNAKE_CASE. `ledger errors REASON` explains it. */
-    readonly reason: string,
+    readonly reason: ErrorReason,
     message: string,
     options: LedgerErrorOptions = {},
   ) {

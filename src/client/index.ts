@@ -29,7 +29,7 @@ export { newKsuid } from './ksuid';
 export { uuidForPartition } from './transfer-ids';
 export { uuidV7 } from './uuid-v7';
 export { decodeLedgerRecord, type LedgerRecord } from './streams/ledger-record';
-export { resultName } from '../ledger/commands/result-codes';
+export { type ErrorReason, resultName, type ResultName } from './names';
 export { whyUnsendable } from './arguments';
 export type { DryRunStream } from './dry-run';
 export type {

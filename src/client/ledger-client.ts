@@ -49,6 +49,7 @@ import { LogStream, streamDescription, streamView } from './streams/log-stream';
 import { filterToWire, recordStream } from './streams/record-stream';
 import { isReturnedTransfer } from './returned-fields';
 import { RowSender } from './batching/row-sender';
+import { pagesOf } from './pages';
 import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
 import { sqlValueOf } from './sql-parameters';
@@ -82,6 +83,7 @@ import {
   type ItemOutcome,
   type KeyedValue,
   type LedgerInput,
+  type ListedTransfer,
   type ListOptions,
   type Saga,
   type HeadOptions,
@@ -609,6 +611,29 @@ export class LedgerClient {
    */
   async listAccounts(options: ListOptions = {}): Promise<AccountPage> {
     return this.calls.listAccounts(this.timed(args.listOptions, options));
+  }
+
+  /**
+   * Yields the transfers of all pages of `listTransfers`. The timeout applies to each page.
+   *
+   * @example
+   * for await (const { id, amount } of client.iterateTransfers({ account: 'Alice' })) console.log(id, amount);
+   */
+  async *iterateTransfers(options: ListTransfersOptions = {}): AsyncGenerator<ListedTransfer, void, undefined> {
+    const timed = this.timed(args.listTransfersOptions, options);
+    for await (const page of pagesOf(timed, (next) => this.calls.listTransfers(next))) yield* page.transfers;
+  }
+
+  /**
+   * Yields the accounts of all pages of `listAccounts`. The timeout applies to each page, and each page shows the
+   * balances at the time at which it is read.
+   *
+   * @example
+   * for await (const { account, balance } of client.iterateAccounts()) console.log(account.name, balance.posted);
+   */
+  async *iterateAccounts(options: ListOptions = {}): AsyncGenerator<AccountPage['accounts'][number], void, undefined> {
+    const timed = this.timed(args.listOptions, options);
+    for await (const page of pagesOf(timed, (next) => this.calls.listAccounts(next))) yield* page.accounts;
   }
 
   /**

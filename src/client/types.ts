@@ -2,6 +2,7 @@
  * The client's arguments and results. Amounts are decimal strings; offsets and times (microseconds since the Unix
  * epoch) are safe integers. The types for operators are in cluster-calls.ts.
  */
+import { type ResultName } from './names';
 
 /**
  * The client's credentials and the certificate authority that it trusts. Files are reread for each new connection, so
@@ -131,7 +132,7 @@ export type AdjustInput = Omit<FollowingInput, 'keepRest'> & Pick<TransferInput,
 /** The outcome of one item of a write. */
 export interface ItemOutcome {
   /** `ok`, or the name of the refusal in lower snake case: `insufficient_funds`, … */
-  readonly result: string;
+  readonly result: ResultName;
   /** A human-readable explanation. Empty if the result is `ok`. */
   readonly message: string;
   /**
@@ -213,7 +214,7 @@ export interface TransferView {
   readonly metadata: Buffer;
   readonly offset: number;
   readonly timestamp: number;
-  readonly result: string;
+  readonly result: ResultName;
   /** `expiry` appears only in lists. It marks the expiry of a hold, and has no id. */
   readonly kind: TransferKindName | 'expiry';
   readonly balancing: boolean;
@@ -519,7 +520,7 @@ export interface Saga {
    */
   readonly status: string;
   /** Why the transfer was refused or cancelled. Empty otherwise. */
-  readonly reason: string;
+  readonly reason: ResultName<''>;
   /** True if the cancellation reached the payee's side before the transfer did. */
   readonly outOfOrder: boolean;
   /** The transfer's id. On the payee's side, the id, accounts, ledger and amount are empty once nothing is on hold. */
@@ -570,7 +571,7 @@ export interface TransferFilter {
   readonly ledger?: string;
   readonly kinds?: readonly (TransferView['kind'] | 'reversal')[];
   /** Only transfers with one of these results, or `any` for all. Default: `ok`. */
-  readonly results?: readonly string[];
+  readonly results?: readonly ResultName<'any' | 'refused'>[];
   readonly codes?: readonly number[];
   /** Only transfers of at least this amount. Both amount limits are inclusive. */
   readonly minAmount?: string;
@@ -742,7 +743,7 @@ export interface RecordFilter {
   readonly accounts?: readonly string[];
   readonly handles?: readonly UInt64[];
   /** Result names: `ok`, `insufficient_funds`, … */
-  readonly results?: readonly string[];
+  readonly results?: readonly ResultName[];
 }
 
 export interface ConsumeOptions extends CallOptions {

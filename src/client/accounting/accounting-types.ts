@@ -1,6 +1,7 @@
 /**
  * Arguments and results of `client.accounting`. Amounts are decimals, and times are microseconds since the Unix epoch.
  */
+import { type ErrorReason, type ResultName } from '../names';
 import { type AccountType } from '../../ledger/accounting/chart';
 import { type SignedSeal } from '../../proof/balance-proof';
 import { type CallOptions, type PointInTime, type ReadOptions, type TimeBasis } from '../types';
@@ -216,7 +217,11 @@ export interface Reconciliation {
   /** How many lines were labelled and booked. Null unless `apply` was set. */
   readonly applied: { readonly labelled: number; readonly booked: number } | null;
   /** The lines that could not be labelled or booked. */
-  readonly refused: readonly { readonly line: number; readonly result: string; readonly message: string }[];
+  readonly refused: readonly {
+    readonly line: number;
+    readonly result: ResultName<Lowercase<ErrorReason>>;
+    readonly message: string;
+  }[];
 }
 
 export interface JournalOptions extends ReadOptions {

@@ -1,4 +1,5 @@
 /** Arguments and results of sends and of whole transactions (docs/money-flows.md). */
+import { type ResultName } from '../names';
 import {
   type BalanceView,
   type ItemOutcome,
@@ -88,7 +89,7 @@ export interface TransactionTotals {
 
 export interface TransactionView extends TransactionTotals {
   readonly id: string;
-  readonly result: string;
+  readonly result: ResultName;
   /** The labels that were set on all of the transaction's transfers when the transaction was sent. */
   readonly labels: Labels;
   readonly offset: number;

@@ -8,6 +8,7 @@ import { resultName } from '../../ledger/commands/result-codes';
 import { publishedPackage } from '../../proto/load';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 import { type LabelChange, type Labels, type LogRecord, type Outcome } from '../../proto/ledger-v1';
+import { type ResultName } from '../names';
 
 type WireFields = Readonly<Record<string, unknown>>;
 
@@ -62,7 +63,7 @@ export interface LedgerRecord {
   /** The keys of the labels that the record deletes. Omitted if there are none. */
   readonly deletedLabels?: readonly string[];
   /** The ledger's decision. Undefined if the record has none. */
-  readonly outcome: Readonly<PlainFields> | undefined;
+  readonly outcome: Readonly<PlainFields & { result?: ResultName }> | undefined;
 }
 
 /** Fields that are empty for a plain transfer, and are omitted when empty. */
