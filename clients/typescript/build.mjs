@@ -14,6 +14,11 @@ const sources = join(root, 'src');
 const entry = join(sources, 'client', 'index.ts');
 const dist = join(import.meta.dirname, 'dist');
 const { dependencies } = JSON.parse(readFileSync(join(import.meta.dirname, 'package.json'), 'utf8'));
+/**
+ * Packages of which the client uses so little that it is smaller with a copy, and their licence files. All copies of
+ * OpenTelemetry's API in a process share the tracer that the program registers.
+ */
+const INLINED = { '@opentelemetry/api': 'LICENSE', 'decimal.js': 'LICENCE.md' };
 
 function write(path, text) {
   mkdirSync(dirname(join(dist, path)), { recursive: true });
@@ -30,9 +35,11 @@ async function writeCode() {
   const bundle = await rolldown({
     input: entry,
     platform: 'node',
-    external: (name, importer, isResolved) => !isResolved && isExternal(name, importer),
+    // Unused code can be removed only from the builds that are ES modules.
+    resolve: { conditionNames: ['module', 'import', 'node', 'default'] },
+    external: (name, importer, isResolved) => !isResolved && !(name in INLINED) && isExternal(name, importer),
   });
-  await bundle.write({ file: join(dist, 'index.js'), format: 'cjs', strict: true, keepNames: true });
+  await bundle.write({ file: join(dist, 'index.js'), format: 'cjs', strict: true, keepNames: true, comments: false });
   await bundle.close();
 }
 
@@ -61,3 +68,6 @@ rmSync(dist, { recursive: true, force: true });
 await writeCode();
 writeDeclarations();
 copyFileSync(join(root, 'LICENSE'), join(dist, 'LICENSE'));
+for (const [name, file] of Object.entries(INLINED)) {
+  write(join('licenses', name, file), readFileSync(join(root, 'node_modules', name, file)));
+}

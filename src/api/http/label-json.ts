@@ -3,8 +3,9 @@ import { z } from 'zod';
 import { definedFields, isObject } from '../../platform/values';
 import { type LabelChange } from '../../ledger/labels/labels';
 import { type Condition, type Label } from '../../proto/ledger-v1';
+import { invalid } from '../../service/errors';
 import * as field from './fields';
-import { LABEL_PREFIX } from './query';
+import { LABEL_PARAMETER, LABEL_PREFIX, quoteTruncated } from './query';
 import { requestBody } from './request-body';
 import { Text } from './schemas';
 
@@ -51,9 +52,19 @@ export function labelChangeFields(change: LabelChange = {}): { labels: Label[]; 
 }
 
 export function labelsInQuery(query: URLSearchParams): Label[] {
-  return [...query]
-    .filter(([name]) => name.startsWith(LABEL_PREFIX))
-    .map(([name, value]) => ({ key: name.slice(LABEL_PREFIX.length), value }));
+  return [...query].flatMap(([name, value]) => {
+    if (name === LABEL_PARAMETER) return [parseLabel(value)];
+    return name.startsWith(LABEL_PREFIX) ? [{ key: name.slice(LABEL_PREFIX.length), value }] : [];
+  });
+}
+
+function parseLabel(text: string): Label {
+  const separatorAt = text.indexOf('=');
+  if (separatorAt < 0) {
+    const message = `label must be a key and a value, such as order=1234, not ${quoteTruncated(text)}.`;
+    throw invalid(LABEL_PARAMETER, 'QUERY_INVALID', message);
+  }
+  return { key: text.slice(0, separatorAt), value: text.slice(separatorAt + 1) };
 }
 
 const balanceBoundField = (description: string): z.ZodOptional<z.ZodString> =>

@@ -1,5 +1,7 @@
 /** Derives the OpenAPI 3.1 document from the definitions of the routes. */
 import { z } from 'zod';
+import { withWidenedDryRuns } from './openapi-dry-runs';
+import { errorCodeSchema } from './openapi-errors';
 import { ANY_PARAMETERS } from './query';
 import { type Responses, type Route } from './route';
 import { ErrorBodySchema, EXAMPLE_ID, NAMED_SCHEMAS } from './schemas';
@@ -23,13 +25,34 @@ const PATH_EXAMPLES: Readonly<Record<string, string>> = {
   webhooks: 'shop',
 };
 
+/** There is no scheme of the type `mutualTLS`, because OpenAPI Generator reports that type as an error. */
+const SECURITY_SCHEMES = {
+  accessToken: {
+    type: 'http',
+    scheme: 'bearer',
+    description: 'An access key or a JWT. A caller that has a client certificate needs neither.',
+  },
+};
+/** The empty alternative is for client certificates, and for a cluster that does not authenticate its callers. */
+const SECURITY = [{ accessToken: [] }, {}];
+
 const JSON_SCHEMA_OPTIONS = { io: 'input', unrepresentable: 'any', override: describeIntegerRange } as const;
 
-export function openApiDocument(routes: readonly Route[], version: string): object {
+/** The routes with one tag. Generators make a class or a module of each tag, so a released name must stay. */
+export interface RouteGroup {
+  readonly name: string;
+  readonly description: string;
+  readonly routes: readonly Route[];
+}
+
+export function openApiDocument(groups: readonly RouteGroup[], version: string): object {
   const paths: Record<string, Record<string, object>> = {};
-  for (const route of routes) {
-    if (route.id !== undefined) (paths[route.path] ??= {})[route.method.toLowerCase()] = operationOf(route);
+  for (const { name, routes } of groups) {
+    for (const route of routes) {
+      if (route.id !== undefined) (paths[route.path] ??= {})[route.method.toLowerCase()] = operationOf(route, name);
+    }
   }
+  const allRoutes = groups.flatMap(({ routes }) => routes);
   return {
     openapi: '3.1.0',
     info: {
@@ -39,12 +62,18 @@ export function openApiDocument(routes: readonly Route[], version: string): obje
       description: 'Accounts and transfers of a replicated ledger. Amounts are decimal text, never floating point.',
     },
     servers: [{ url: '/' }],
+    security: SECURITY,
+    tags: groups.map(({ name, description }) => ({ name, description })),
     paths,
-    components: { schemas: componentSchemas(), responses: { Error: responseOf('The request was refused.') } },
+    components: {
+      schemas: { ...withWidenedDryRuns(componentSchemas(), allRoutes), ErrorCode: errorCodeSchema() },
+      securitySchemes: SECURITY_SCHEMES,
+      responses: { Error: responseOf('The request was refused.') },
+    },
   };
 }
 
-function componentSchemas(): object {
+function componentSchemas(): Record<string, z.core.JSONSchema.BaseSchema> {
   const { schemas } = z.toJSONSchema(NAMED_SCHEMAS, {
     ...JSON_SCHEMA_OPTIONS,
     uri: (id) => `#/components/schemas/${id}`,
@@ -74,7 +103,7 @@ function describeIntegerRange({ jsonSchema }: { jsonSchema: z.core.JSONSchema.Ba
 
 /**
  * Moves a schema's `default` into its description, because type generators treat a field that has a `default` as always
- * present.
+ * present. Generated clients also send it, and an explicit `consistency` would override the caller's `token`.
  */
 function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
   if (schema.default !== undefined && schema.default !== '') {
@@ -83,7 +112,7 @@ function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
   delete schema.default;
 }
 
-function operationOf(route: Route): object {
+function operationOf(route: Route, tag: string): object {
   const { id, summary, body, file, idempotencyKey } = route;
   const parameters = [...pathParameters(route), ...queryParameters(route), ...headerParameters(route)];
   const responses: Record<string, object> = Object.fromEntries(
@@ -102,8 +131,10 @@ function operationOf(route: Route): object {
   const description = describePermission(route);
   return {
     operationId: id,
+    tags: [tag],
     summary,
     description,
+    ...(route.permission.needs === 'nothing' && { security: [] }),
     ...(parameters.length > 0 && { parameters }),
     requestBody: file
       ? {
@@ -112,7 +143,7 @@ function operationOf(route: Route): object {
           content: { 'application/octet-stream': { schema: FILE_SCHEMA } },
         }
       : requestBody,
-    responses,
+    responses: { ...responses, default: COMMON_ERROR },
   };
 }
 
@@ -133,7 +164,9 @@ function pathParameters({ path }: Route): object[] {
 
 function queryParameters({ query = {} }: Route): object[] {
   return Object.entries(query === ANY_PARAMETERS ? {} : query).map(([name, parameter]) => {
-    const { description, examples, ...schema } = jsonSchemaOf(parameter);
+    const jsonSchema = jsonSchemaOf(parameter);
+    describeDefault(jsonSchema);
+    const { description, examples, ...schema } = jsonSchema;
     const required = !parameter.safeParse(undefined).success;
     return { name, in: 'query', required, description, schema, example: examples?.[0] };
   });

@@ -32,13 +32,14 @@ export const PAGE_PARAMETERS = {
 
 export const PARTITION_PARAMETER = { partition: Integer.min(0).default(0).describe('Number of the partition.') };
 
-export const LABEL_PREFIX = 'label.';
-/** Placeholder name for all query parameters that begin with the label prefix. */
-const LABEL_PARAMETER = `${LABEL_PREFIX}{key}`;
+export const LABEL_PARAMETER = 'label';
+/** `label.KEY=VALUE` is another spelling of `label=KEY=VALUE`, which OpenAPI cannot describe. */
+export const LABEL_PREFIX = `${LABEL_PARAMETER}.`;
 
 export const LABEL_FILTER = {
-  [LABEL_PARAMETER]: optionalText(
-    'Only what has this label now, as in `label.order=1234`. Several labels must all match.',
+  [LABEL_PARAMETER]: optionalList(
+    'Only what has all of these labels now. Each is a key and a value, such as `order=1234`. ' +
+      'If a key contains `=`, send the parameter `label.KEY` with the value instead.',
   ),
 };
 
@@ -59,7 +60,8 @@ export interface QueryNames {
 export function refuseUnknownParameters(query: URLSearchParams, { once, lists }: QueryNames): void {
   for (const name of query.keys()) {
     if (lists.includes(name)) continue;
-    if (!once.includes(name.startsWith(LABEL_PREFIX) ? LABEL_PARAMETER : name)) {
+    const isKnown = name.startsWith(LABEL_PREFIX) ? lists.includes(LABEL_PARAMETER) : once.includes(name);
+    if (!isKnown) {
       const allowedNames = [...once, ...lists];
       const hint = allowedNames.length === 0 ? '; this call takes none' : `, only ${allowedNames.join(', ')}`;
       throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoteTruncated(name)} here${hint}.`);
@@ -79,7 +81,10 @@ const PROFILE_PARAMETERS = ['profile', 'options'];
 export function refuseLongParameters(parameters: Iterable<readonly [string, string]>): void {
   for (const [name, value] of parameters) {
     const limit =
-      name.endsWith('token') || PROFILE_PARAMETERS.includes(name) || name.startsWith(LABEL_PREFIX)
+      name.endsWith('token') ||
+      PROFILE_PARAMETERS.includes(name) ||
+      name === LABEL_PARAMETER ||
+      name.startsWith(LABEL_PREFIX)
         ? MAX_TEXT_BYTES
         : MAX_PARAMETER_LENGTH;
     if (value.length > limit) throw fieldTooLarge(name, limit);

@@ -74,7 +74,7 @@ export const ErrorBodySchema = namedSchema(
   'Error',
   z.object({
     message: Text.describe('A human-readable message.'),
-    code: Text.describe('Name of the error or result, in lower snake case.'),
+    code: Text.describe('Name of the error or result. The schema `ErrorCode` lists the names.'),
     detail: Text.optional().describe('Which field is wrong, if the JSON is not as expected.'),
   }),
 );

@@ -8,6 +8,7 @@ interface Schema {
   readonly required?: readonly string[];
   readonly items?: Schema;
   readonly additionalProperties?: Schema | false;
+  readonly enum?: readonly string[];
   readonly anyOf?: readonly Schema[];
 }
 
@@ -17,6 +18,8 @@ interface Media {
 }
 
 interface Operation {
+  readonly tags: readonly string[];
+  readonly security?: readonly object[];
   readonly requestBody?: { readonly content: Readonly<Record<string, Media>> };
   readonly responses: Readonly<
     Record<string, { readonly $ref?: string; readonly content?: Readonly<Record<string, Media>> }>
@@ -24,6 +27,7 @@ interface Operation {
 }
 
 interface Document {
+  readonly tags: readonly { readonly name: string }[];
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components: {
     readonly schemas: Readonly<Record<string, Schema>>;
@@ -163,7 +167,12 @@ test("the server's responses match the documented schemas", async () => {
     const response = named?.$ref === undefined ? named : document.components.responses[named.$ref.split('/').at(-1)!];
     const described = response?.content?.['application/json'];
     expect(described).toBeDefined();
-    expect(problems(await answer.json(), described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
+    const json: unknown = await answer.json();
+    expect(problems(json, described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
+    // A generated Go client decodes every success with the schema of the lowest status.
+    const lowest = answer.ok && document.paths[path]?.[method]?.responses[200]?.content?.['application/json'];
+    if (lowest) expect(problems(json, lowest.schema, `${method} ${path} as 200`)).toEqual([]);
+    if (!answer.ok) expect(document.components.schemas['ErrorCode']!.enum).toContain((json as { code: string }).code);
   }
 });
 
@@ -181,6 +190,25 @@ test('requests offer no null for a limit, and every integer has 64 bits', () => 
     if ([value?.type].flat()[0] === 'integer') expect(value).toHaveProperty('format', 'int64');
     return value;
   });
+});
+
+test('a request offers null only where null means the same as an omitted field', () => {
+  const nullable = Object.entries(document.components.schemas)
+    .filter(([, { additionalProperties }]) => additionalProperties === false)
+    .flatMap(([name, { properties = {} }]) =>
+      Object.entries(properties)
+        .filter(([, { type, anyOf }]) => JSON.stringify([type, anyOf]).includes('"null"'))
+        .map(([field]) => `${name}.${field}`),
+    );
+  expect(nullable.sort()).toEqual(['LedgerRequest.default_max_balance', 'NewRecord.partition']);
+});
+
+test('every operation has one declared tag, and only the health checks need no credentials', () => {
+  const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
+    Object.values(methods).map((operation) => ({ path, ...operation })),
+  );
+  expect(new Set(operations.map(({ tags }) => tags.join()))).toEqual(new Set(document.tags.map(({ name }) => name)));
+  expect(operations.filter(({ security }) => security).map(({ path }) => path)).toEqual(['/healthz', '/readyz']);
 });
 
 test.each(['min_balance', 'max_balance'])('both the flag and null remove %s', async (name) => {

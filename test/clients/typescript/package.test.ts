@@ -80,6 +80,21 @@ test('import and require give the same objects, for every export of ledger-node'
   expect(JSON.parse(await node('--eval', program)).sort()).toEqual(Object.keys(clientOfServer).sort());
 });
 
+test("calls appear in the trace of a program that has its own copy of OpenTelemetry's API", async () => {
+  const load = (name) => `require(${JSON.stringify(require.resolve(`@opentelemetry/${name}`))})`;
+  const program = `const { context, trace } = ${load('api')}, sdk = ${load('sdk-trace-base')};
+    const exporter = new sdk.InMemorySpanExporter();
+    context.setGlobalContextManager(new (${load('context-async-hooks')}.AsyncLocalStorageContextManager)());
+    trace.setGlobalTracerProvider(new sdk.BasicTracerProvider({ spanProcessors: [new sdk.SimpleSpanProcessor(exporter)] }));
+    const options = { addresses: ['${cluster.addresses[0]}'], timeoutMs: 120000 };
+    require('ledger-node-client').LedgerClient.connect(options).then(async (client) => {
+      await trace.getTracer('shop').startActiveSpan('order', () => client.produce('paid'));
+      await client.close();
+      console.log(exporter.getFinishedSpans().map(({ name }) => name).join());
+    });`;
+  expect(await node('--eval', program)).toMatch(/Produce/);
+});
+
 /** Each statement compiles with the name beside it, and must not compile if a letter of that name is missing. */
 const TYPED_USES = [
   ['(await client.transfer({})).result === NAME', 'insufficient_funds'],

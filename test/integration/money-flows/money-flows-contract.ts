@@ -446,6 +446,9 @@ function labels(): void {
     expect((await client.getTransfer(refund.id)).labels).toEqual({ order: id, invoice: '7', reason: 'broken' });
     expect((await http('GET', `/transfers?label.order=${id}&label.invoice=7`)).body['transfers']).toHaveLength(2);
     expect((await http('GET', `/transfers?label.order=${id}&label.draft=yes`)).body['transfers']).toHaveLength(0);
+    expect((await http('GET', `/transfers?label=order%3D${id}&label.invoice=7`)).body['transfers']).toHaveLength(2);
+    expect((await http('GET', `/transfers?label=order=${id}&label=draft=yes`)).body['transfers']).toHaveLength(0);
+    expect((await http('GET', '/transfers?label=order')).body['code']).toBe('query_invalid');
     for (const account of [cash, seller]) {
       expect((await http('GET', `/accounts/${account}/statement?label.invoice=7`)).body['entries']).toHaveLength(2);
     }

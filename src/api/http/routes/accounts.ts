@@ -84,7 +84,7 @@ const AccountUpdate = requestBody(
         failWith((name) => invalid(name, 'JSON_INVALID', NULL_CLOSED_MESSAGE)),
       )
       .optional()
-      .meta({ type: 'boolean', description: 'true closes the account, false opens it again.' }),
+      .meta({ type: 'boolean', anyOf: undefined, description: 'true closes the account, false opens it again.' }),
     min_balance: changedLimitField,
     max_balance: changedLimitField,
     labels: labelChangeField,

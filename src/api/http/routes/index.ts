@@ -4,7 +4,7 @@ import { PERIOD_ROUTES } from './periods';
 import { RECONCILIATION_ROUTES } from './reconciliation';
 import { REPORT_ROUTES } from './reports';
 import { NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
-import { openApiDocument } from '../openapi';
+import { openApiDocument, type RouteGroup } from '../openapi';
 import { text } from '../reply';
 import { type Route, route } from '../route';
 import { ACCOUNT_ROUTES } from './accounts';
@@ -28,27 +28,41 @@ import { WEBHOOK_ROUTES } from './webhooks';
 /** The OpenAPI document. It is built on first use, so that a node starts sooner. */
 let cachedOpenApiJson: string | undefined;
 
+const GROUPS: readonly RouteGroup[] = [
+  {
+    name: 'transfers',
+    description: 'Payments, holds and reversals.',
+    routes: [...TRANSFER_ROUTES, ...TRANSFER_BATCH_ROUTES],
+  },
+  { name: 'transactions', description: 'Transfers that succeed or fail together.', routes: TRANSACTION_ROUTES },
+  { name: 'ledgers', description: 'Currencies and other units.', routes: LEDGER_ROUTES },
+  {
+    name: 'accounting',
+    description: 'Charts, reports, closed periods and reconciliation.',
+    routes: [...CHART_ROUTES, ...REPORT_ROUTES, ...PERIOD_ROUTES, ...RECONCILIATION_ROUTES],
+  },
+  { name: 'accounts', description: 'Accounts and their balances.', routes: [...ACCOUNT_ROUTES, ...BALANCE_ROUTES] },
+  {
+    name: 'history',
+    description: 'Statements, searches and activity.',
+    routes: [...HISTORY_ROUTES, ...OVERVIEW_ROUTES],
+  },
+  { name: 'proofs', description: 'Signed heads of the log, and proofs against them.', routes: PROOF_ROUTES },
+  {
+    name: 'streams',
+    description: 'Records, events and consumers.',
+    routes: [...EVENT_ROUTES, ...STREAM_ROUTES, ...PRODUCE_ROUTES],
+  },
+  { name: 'webhooks', description: 'Delivery of records to URLs.', routes: WEBHOOK_ROUTES },
+  {
+    name: 'cluster',
+    description: 'Members, health and metrics.',
+    routes: [...SAGA_ROUTES, ...CLUSTER_ROUTES, ...OPERATION_ROUTES],
+  },
+];
+
 export const ROUTES: readonly Route[] = [
-  ...TRANSFER_ROUTES,
-  ...TRANSFER_BATCH_ROUTES,
-  ...TRANSACTION_ROUTES,
-  ...LEDGER_ROUTES,
-  ...CHART_ROUTES,
-  ...REPORT_ROUTES,
-  ...PERIOD_ROUTES,
-  ...RECONCILIATION_ROUTES,
-  ...ACCOUNT_ROUTES,
-  ...BALANCE_ROUTES,
-  ...HISTORY_ROUTES,
-  ...OVERVIEW_ROUTES,
-  ...PROOF_ROUTES,
-  ...SAGA_ROUTES,
-  ...EVENT_ROUTES,
-  ...STREAM_ROUTES,
-  ...PRODUCE_ROUTES,
-  ...CLUSTER_ROUTES,
-  ...WEBHOOK_ROUTES,
-  ...OPERATION_ROUTES,
+  ...GROUPS.flatMap(({ routes }) => routes),
   ...CONSOLE_ROUTES,
   route('GET /openapi.json', {
     summary: 'Get the OpenAPI document, which is the same on every cluster',
@@ -56,7 +70,7 @@ export const ROUTES: readonly Route[] = [
     responses: {},
     handle: (_, { node }) =>
       text(
-        (cachedOpenApiJson ??= JSON.stringify(openApiDocument(ROUTES, node.cluster.info.version))),
+        (cachedOpenApiJson ??= JSON.stringify(openApiDocument(GROUPS, node.cluster.info.version))),
         'application/json',
       ),
   }),
