@@ -34,7 +34,8 @@ export function openApiFacts(document: OpenApi): string[] {
 
 function schemaFacts(path: string, schema): string[] {
   if (schema.$ref) return [`${path}: ${schema.$ref.split('/').at(-1)}`];
-  const values = schema.enum ?? (schema.const === undefined ? [] : [schema.const]);
+  const valuesOfType = schema.type === 'boolean' ? [true, false] : [];
+  const values = schema.enum ?? (schema.const === undefined ? valuesOfType : [schema.const]);
   const alternatives = [...(schema.oneOf ?? []), ...(schema.anyOf ?? []), ...(schema.allOf ?? [])];
   return [
     ...[schema.type ?? []].flat().map((type) => `${path}: ${type}`),

@@ -40,7 +40,8 @@ const TransactionDryRunSchema = namedSchema(
   'TransactionDryRun',
   z.object({
     id: Text,
-    dry_run: z.literal(true),
+    // OpenAPI Generator's Python client compares a constant with the text `true`, and would refuse every response.
+    dry_run: z.literal(true).meta({ const: undefined, description: 'Always true in a dry run.' }),
     result: Text.describe('The result that the transaction would have: `ok`, or the `code` of its refusal.'),
     message: Text,
     replayed: z.boolean().describe('The transaction was already processed, so nothing would change.'),

@@ -26,6 +26,25 @@ var (
 	text = ledger.PtrString
 )
 
+// A busy node may ask for a retry, which is safe for every call here.
+type retryingTransport struct{}
+
+func (retryingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	for attempt := 0; ; attempt++ {
+		response, err := http.DefaultTransport.RoundTrip(request)
+		if err != nil || response.StatusCode < http.StatusServiceUnavailable || attempt == 20 {
+			return response, err
+		}
+		check(response.Body.Close())
+		time.Sleep(time.Second)
+		if request.GetBody != nil {
+			request = request.Clone(request.Context())
+			request.Body, err = request.GetBody()
+			check(err)
+		}
+	}
+}
+
 func check(err error) {
 	var refusal *ledger.GenericOpenAPIError
 	if errors.As(err, &refusal) {
@@ -168,6 +187,7 @@ func furtherCalls() {
 func main() {
 	configuration := ledger.NewConfiguration()
 	configuration.Servers = ledger.ServerConfigurations{{URL: os.Getenv("SHOP_URL")}}
+	configuration.HTTPClient = &http.Client{Transport: retryingTransport{}}
 	api = ledger.NewAPIClient(configuration)
 	must(api.LedgersAPI.CreateLedger(ctx).LedgerRequest(ledger.LedgerRequest{Code: "EUR", Scale: 2}).Execute())
 	var chart ledger.ChartRequest

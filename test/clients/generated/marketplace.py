@@ -6,11 +6,16 @@ from decimal import Decimal
 from pathlib import Path
 
 import ledger
+from urllib3 import Retry
 
 BANK, SELLER = "bank:eur", "sellers:lamps:payable"
 CASH, BONUS = "customers:{anna}:cash", "customers:{anna}:bonus"
 
-client = ledger.ApiClient(ledger.Configuration(host=os.environ["SHOP_URL"], access_token=os.environ["SHOP_KEY"]))
+# A busy node may ask for a retry, which is safe for every call here.
+retries = Retry(total=20, status_forcelist=[503, 504], allowed_methods=None)
+client = ledger.ApiClient(
+    ledger.Configuration(host=os.environ["SHOP_URL"], access_token=os.environ["SHOP_KEY"], retries=retries)
+)
 accounting = ledger.AccountingApi(client)
 accounts = ledger.AccountsApi(client)
 transactions = ledger.TransactionsApi(client)

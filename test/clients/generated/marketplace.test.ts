@@ -39,7 +39,7 @@ async function startShop(partitions: number): Promise<Record<string, string>> {
   cluster = await ClusterProcess.start({ nodes: 1, database: 'embedded', flags });
   const options = { addresses: cluster.addresses, timeoutMs: 120_000 };
   const anonymous = await LedgerClient.connect(options);
-  // A generated client does not retry, so the history must be ready before the program starts.
+  // This waits until the projection has started.
   await anonymous.listTransfers();
   const accessToken = await anonymous.createAccessKey('shop').finally(() => anonymous.close());
   const owner = await LedgerClient.connect({ ...options, accessToken });
