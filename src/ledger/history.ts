@@ -76,6 +76,10 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly codes?: readonly number[];
   /** If set, only transfers that currently have all of these labels are listed. */
   readonly labels?: Labels;
+  /** Lists only the payments and open holds that have, or lack, a match of their own in the label `key`. */
+  readonly reconciled?: { readonly key: string; readonly isMatched: boolean };
+  /** An offset for each partition. If set, the transfers have the labels that they had at that offset. */
+  readonly labelsAt?: readonly number[];
   /**
    * Inclusive bounds as decimals. They apply to the requested amount, or to the actual amount of a balancing transfer.
    */

@@ -855,11 +855,13 @@ export interface GetBalancesResponseOut {
 export interface GetChartRequest<N = string> {
   ledger: string;
   consistency: Consistency<N> | null;
+  account: string;
 }
 
 export interface GetChartRequestOut {
   ledger?: string;
   consistency?: ConsistencyOut | null;
+  account?: string;
 }
 
 export interface GetCheckpointRequest {
@@ -1496,6 +1498,16 @@ export interface LoggedConditionOut {
   partition?: number;
 }
 
+export interface ManualMatch {
+  line: string;
+  transfer: string;
+}
+
+export interface ManualMatchOut {
+  line?: string;
+  transfer?: string;
+}
+
 export interface MatchedLine {
   line: number;
   date?: string;
@@ -1503,6 +1515,7 @@ export interface MatchedLine {
   text: string;
   transfer: string;
   by: string;
+  key: string;
 }
 
 export interface MatchedLineOut {
@@ -1512,6 +1525,7 @@ export interface MatchedLineOut {
   text?: string;
   transfer?: string;
   by?: string;
+  key?: string;
 }
 
 export interface OpenAccount<N = string> {
@@ -1668,6 +1682,10 @@ export interface ReconcileRequest {
   format: string;
   sheet: string;
   derive_ids: string;
+  confirm: string[];
+  match: ManualMatch[];
+  unmatch: string[];
+  book_lines: string[];
 }
 
 export interface ReconcileRequestOut {
@@ -1682,6 +1700,10 @@ export interface ReconcileRequestOut {
   format?: string;
   sheet?: string;
   derive_ids?: string;
+  confirm?: string[];
+  match?: ManualMatchOut[];
+  unmatch?: string[];
+  book_lines?: string[];
 }
 
 export interface ReconcileResponse<N = string> {
@@ -1722,12 +1744,31 @@ export interface ReconciledBalancesOut {
   unexplained?: string;
 }
 
+export interface ReconciliationReport {
+  first_day?: string;
+  last_day?: string;
+  deposits_in_transit: string;
+  payments_in_transit: string;
+  adjusted_bank?: string;
+  adjusted_ledger: string;
+}
+
+export interface ReconciliationReportOut {
+  first_day?: string;
+  last_day?: string;
+  deposits_in_transit?: string;
+  payments_in_transit?: string;
+  adjusted_bank?: string;
+  adjusted_ledger?: string;
+}
+
 export interface ReconciliationSummary {
   account: string;
   ledger: string;
   money_in: number;
   balances: ReconciledBalances | null;
   applied: AppliedCounts | null;
+  report: ReconciliationReport | null;
 }
 
 export interface ReconciliationSummaryOut {
@@ -1736,6 +1777,7 @@ export interface ReconciliationSummaryOut {
   money_in?: number;
   balances?: ReconciledBalancesOut | null;
   applied?: AppliedCountsOut | null;
+  report?: ReconciliationReportOut | null;
 }
 
 export interface RefusedLine {
@@ -2561,6 +2603,7 @@ export interface UnmatchedLine {
   text: string;
   doubt?: string;
   candidates: string[];
+  key: string;
 }
 
 export interface UnmatchedLineOut {
@@ -2570,6 +2613,7 @@ export interface UnmatchedLineOut {
   text?: string;
   doubt?: string;
   candidates?: string[];
+  key?: string;
 }
 
 export interface UnmatchedTransfer {
@@ -2783,6 +2827,7 @@ export interface Messages {
   'ledger.v1.ListedTransfer': MessageTypeDefinition<ListedTransferOut, ListedTransfer>;
   'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
   'ledger.v1.LoggedCondition': MessageTypeDefinition<LoggedConditionOut, LoggedCondition>;
+  'ledger.v1.ManualMatch': MessageTypeDefinition<ManualMatchOut, ManualMatch>;
   'ledger.v1.MatchedLine': MessageTypeDefinition<MatchedLineOut, MatchedLine>;
   'ledger.v1.OpenAccount': MessageTypeDefinition<OpenAccountOut, OpenAccount>;
   'ledger.v1.OpenAccountResult': MessageTypeDefinition<OpenAccountResultOut, OpenAccountResult>;
@@ -2796,6 +2841,7 @@ export interface Messages {
   'ledger.v1.ReconcileRequest': MessageTypeDefinition<ReconcileRequestOut, ReconcileRequest>;
   'ledger.v1.ReconcileResponse': MessageTypeDefinition<ReconcileResponseOut, ReconcileResponse>;
   'ledger.v1.ReconciledBalances': MessageTypeDefinition<ReconciledBalancesOut, ReconciledBalances>;
+  'ledger.v1.ReconciliationReport': MessageTypeDefinition<ReconciliationReportOut, ReconciliationReport>;
   'ledger.v1.ReconciliationSummary': MessageTypeDefinition<ReconciliationSummaryOut, ReconciliationSummary>;
   'ledger.v1.RefusedLine': MessageTypeDefinition<RefusedLineOut, RefusedLine>;
   'ledger.v1.ReportRow': MessageTypeDefinition<ReportRowOut, ReportRow>;

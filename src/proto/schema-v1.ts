@@ -1796,6 +1796,7 @@ export const SCHEMA: object = {
               fields: {
                 ledger: {"type":"string","id":1},
                 consistency: {"type":"Consistency","id":2},
+                account: {"type":"string","id":3},
               },
             },
             ChartResponse: {
@@ -1993,6 +1994,16 @@ export const SCHEMA: object = {
                 format: {"type":"string","id":9},
                 sheet: {"type":"string","id":10},
                 derive_ids: {"type":"string","id":11},
+                confirm: {"rule":"repeated","type":"string","id":12},
+                match: {"rule":"repeated","type":"ManualMatch","id":13},
+                unmatch: {"rule":"repeated","type":"string","id":14},
+                book_lines: {"rule":"repeated","type":"string","id":15},
+              },
+            },
+            ManualMatch: {
+              fields: {
+                line: {"type":"string","id":1},
+                transfer: {"type":"string","id":2},
               },
             },
             ReconcileResponse: {
@@ -2012,6 +2023,28 @@ export const SCHEMA: object = {
                 money_in: {"type":"Side","id":3},
                 balances: {"type":"ReconciledBalances","id":4},
                 applied: {"type":"AppliedCounts","id":5},
+                report: {"type":"ReconciliationReport","id":6},
+              },
+            },
+            ReconciliationReport: {
+              oneofs: {
+                _first_day: {
+                  oneof: ["first_day"],
+                },
+                _last_day: {
+                  oneof: ["last_day"],
+                },
+                _adjusted_bank: {
+                  oneof: ["adjusted_bank"],
+                },
+              },
+              fields: {
+                first_day: {"type":"string","id":1,"options":{"proto3_optional":true}},
+                last_day: {"type":"string","id":2,"options":{"proto3_optional":true}},
+                deposits_in_transit: {"type":"string","id":3},
+                payments_in_transit: {"type":"string","id":4},
+                adjusted_bank: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                adjusted_ledger: {"type":"string","id":6},
               },
             },
             ReconciledBalances: {
@@ -2055,6 +2088,7 @@ export const SCHEMA: object = {
                 text: {"type":"string","id":4},
                 transfer: {"type":"string","id":5},
                 by: {"type":"string","id":6},
+                key: {"type":"string","id":7},
               },
             },
             UnmatchedLine: {
@@ -2073,6 +2107,7 @@ export const SCHEMA: object = {
                 text: {"type":"string","id":4},
                 doubt: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 candidates: {"rule":"repeated","type":"string","id":6},
+                key: {"type":"string","id":7},
               },
             },
             UnmatchedTransfer: {

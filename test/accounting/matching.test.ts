@@ -5,6 +5,7 @@ import { testSeed } from '../support/test-seed';
 
 const WINDOW = 3;
 const PERIOD = { start: 0, end: 40 };
+const COVERAGE = { period: PERIOD, windowMicros: WINDOW, hasWholeDays: false };
 const line = (id: string, amount: number, time: number | undefined, ...references: string[]) => ({
   id,
   amount: BigInt(amount),
@@ -19,12 +20,12 @@ const transfer = (id: string, amount: number, time: number, ...references: strin
 });
 
 function summary(lines, transfers): Record<string, string> {
-  const { matches, ranks } = match<any, any>(lines, transfers, WINDOW);
+  const { matches, ...found } = match<any, any>(lines, transfers, COVERAGE);
   const taken = new Set([...matches.values()].flatMap((one) => one.transfers));
   const doubts = findDoubts(
     lines.filter((one) => !matches.has(one)),
     transfers.filter((one) => !taken.has(one)),
-    { ranks, windowMicros: WINDOW, period: PERIOD, balances: undefined },
+    { ...found, ...COVERAGE, balances: undefined, carried: new Set(), hasUnread: false },
   );
   const idsOf = (one) => matches.get(one)!.transfers.map(({ id }) => id);
   const textOf = (one) =>
@@ -62,7 +63,7 @@ test('the amount, its sign and the window must agree', () => {
 });
 
 test('a line that may already be reconciled is in doubt, so that it is not booked again', () => {
-  const reconciled = (time: number) => [{ ...transfer('x', 100, time), reconciledWith: 'a' }];
+  const reconciled = (time: number) => [{ ...transfer('x', 100, time), reconciledWith: 'a', clearedAt: time }];
   expect(summary([line('a', 102, 0)], reconciled(0))).toEqual({ a: 'amount_differs' });
   expect(summary([line('a-with-another-id', 100, 1)], reconciled(0))).toEqual({
     'a-with-another-id': 'several_candidates',
@@ -81,8 +82,8 @@ test('the result depends on no order, and a second run after storing it finds no
       const [lines, transfers] = ['l', 't'].map((side) => Array.from({ length: 25 }, (_, i) => item(side + i))) as any;
       const first = summary(lines, transfers);
       expect(summary(lines.toReversed(), transfers.toReversed())).toEqual(first);
-      for (const [one, found] of match<any, any>(lines, transfers, WINDOW).matches)
-        for (const matched of found.transfers) matched.reconciledWith = one.id;
+      for (const [one, found] of match<any, any>(lines, transfers, COVERAGE).matches)
+        for (const matched of found.transfers) Object.assign(matched, { reconciledWith: one.id, clearedAt: one.time });
       const stored = Object.entries(first).map(([id, text]) => [id, text.replace(/by \w+/, 'by earlier')]);
       expect(summary(lines, transfers)).toEqual(Object.fromEntries(stored));
     }
@@ -99,8 +100,8 @@ test('a batch whose labels were only partly stored is completed', () => {
 });
 
 test('a batch among too many transfers to try every combination is in doubt, but a small fee is not', () => {
-  const transfers = Array.from({ length: 200 }, (_, i) => transfer(`t${i}`, 100 + i, 0));
-  expect(summary([line('batch', 1234, 0), line('fee', 7, 0)], transfers)).toEqual({
+  const transfers = Array.from({ length: 200 }, (_, i) => transfer(`t${i}`, -100 - i, 0));
+  expect(summary([line('batch', -1234, 0), line('fee', -7, 0)], transfers)).toEqual({
     batch: 'possible_match',
     fee: 'none',
   });

@@ -29,8 +29,8 @@ function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
     },
     SetChart: async ({ ledger, strict, accounts }, context) =>
       chartToWire(await setChart(node, ledger, { strict, accounts: accounts.map(parseChartEntry) }, context)),
-    GetChart: async ({ ledger, consistency }, context) =>
-      chartToWire(await getChart(node, ledger, decodeConsistency(consistency), context)),
+    GetChart: async ({ ledger, account, consistency }, context) =>
+      chartToWire(await getChart(node, { code: ledger, account }, decodeConsistency(consistency), context)),
     async GetTotals(request, context) {
       const query = { ...request, at: request.at ? parsePoint(request.at) : undefined };
       const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);

@@ -23,6 +23,12 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
         ...request,
         days,
         moneyIn: SIDES[side],
+        decisions: {
+          confirm: request.confirm,
+          match: request.match,
+          unmatch: request.unmatch,
+          bookLines: request.book_lines,
+        },
         reading: { profile, options, format, sheet, deriveIds },
       };
       for await (const part of reconcile(api, query, context)) yield partToWire(part);
@@ -65,12 +71,13 @@ function finiteStreamHandler<Request, Response>(
 
 function partToWire(part: ReconciliationPart): wire.ReconcileResponseOut {
   if (!('summary' in part)) return { [part.list]: part.rows.map(withoutNulls) };
-  const { money_in: side, balances, applied, account, ledger } = part.summary;
+  const { money_in: side, balances, report, applied, account, ledger } = part.summary;
   const summary = {
     account,
     ledger,
     money_in: SIDES.indexOf(side),
     balances: withoutNulls(balances),
+    report: withoutNulls(report),
     ...(applied && { applied }),
   };
   return { summary, position: part.position };

@@ -1,5 +1,6 @@
 /** `ledger reconcile`: sends the statement to a node, and prints the result. */
 import { type ReconcileOptions, type Reconciliation } from '../../client';
+import { definedFields } from '../../platform/values';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
 import { profileFromOptions } from './import/given-profile';
 import { type ImportOptions } from './import/import-options';
@@ -11,15 +12,26 @@ import { CommandRefusedError, UsageError } from './terminal';
 export type ReconcileFlags = ImportOptions & Omit<ReconcileOptions, 'profile'> & { readonly account: string };
 
 export async function runReconcile(session: Session, file: string, flags: ReconcileFlags): Promise<void> {
-  const { account, days, moneyIn, apply, book, format, sheet, deriveIds } = flags;
-  if (book !== undefined && !apply) throw new UsageError('reconcile: --book writes transfers, so it needs --apply');
+  const { account, days, moneyIn, apply, book, format, sheet, deriveIds, confirm, match, unmatch, bookLines } = flags;
+  if (book !== undefined && !apply && !bookLines)
+    throw new UsageError('reconcile: --book writes transfers, so it needs --apply');
   const { baseProfile, flags: fileOptions } = profileFromOptions(flags);
   const { terminal } = session;
   const statement = await readBytes(terminal, 'reconcile', file, MAX_STATEMENT_BYTES);
-  const profile = flags.profile === undefined ? undefined : baseProfile;
-  const optionEntries = Object.entries({ days, moneyIn, apply, book, format, sheet, deriveIds, profile, fileOptions });
+  const profile = flags.profile === undefined ? undefined : { ...baseProfile };
   const options = {
-    ...Object.fromEntries(optionEntries.filter(([, value]) => value !== undefined)),
+    ...definedFields({
+      days,
+      moneyIn,
+      apply,
+      book,
+      format,
+      sheet,
+      deriveIds,
+      profile,
+      fileOptions: { ...fileOptions },
+    }),
+    ...definedFields({ confirm, match, unmatch, bookLines }),
     signal: terminal.signal,
   };
   const result = await session.whileWaiting('reconciling', (client) =>
@@ -43,10 +55,13 @@ function print(output: Output, result: Reconciliation): void {
     if (rows[0]) output.list({}, Object.keys(rows[0]), cells);
     output.line('');
   };
-  section('matched', matched);
+  section(
+    'matched',
+    matched.map(({ key, ...row }) => ({ ...row, line: key })),
+  );
   section(
     'only at the bank',
-    onlyAtBank.map((row) => ({ ...row, candidates: row.candidates?.join(', ') || null })),
+    onlyAtBank.map(({ key, ...row }) => ({ ...row, line: key, candidates: row.candidates?.join(', ') || null })),
   );
   section('only in the ledger', onlyInLedger);
   output.record({}, [
@@ -58,8 +73,33 @@ function print(output: Output, result: Reconciliation): void {
     ['  matched transfers dated after the statement', balances.datedLater],
     ['  from before the statement', balances.unexplained ?? undefined],
   ]);
+  if (output.format !== 'csv') printReport(output, result);
   output.note(`money that came in is a ${moneyIn} of ${JSON.stringify(account)}; --money-in changes that`);
   const inDoubt = onlyAtBank.filter(({ doubt }) => doubt !== null).length;
-  if (inDoubt > 0) output.note(`lines to review, which --book leaves out because the ledger may have them: ${inDoubt}`);
+  if (inDoubt > 0)
+    output.note(
+      `lines to review, which --book leaves out because the ledger may have them: ${inDoubt}; decide with --match or --book-lines`,
+    );
   if (applied) output.line(`labelled ${applied.labelled} transfers, and booked ${applied.booked} lines`);
+}
+
+function printReport(output: Output, { account, ledger, balances, report }: Reconciliation): void {
+  if (!report) return;
+  const period = report.firstDay === null ? '' : `, ${report.firstDay} to ${report.lastDay}`;
+  output.line('');
+  output.list(
+    {},
+    [`reconciliation of ${account}${period}`, ledger],
+    [
+      ["bank's balance", balances.bank ?? undefined],
+      ['  deposits in transit', report.depositsInTransit],
+      ['  payments in transit', report.paymentsInTransit],
+      ["bank's adjusted balance", report.adjustedBank ?? undefined],
+      ["ledger's balance", balances.ledger],
+      ['  lines not yet booked', balances.onlyAtBank],
+      ['  lines booked at a later date', balances.datedLater],
+      ["ledger's adjusted balance", report.adjustedLedger],
+      ['unexplained', balances.unexplained ?? undefined],
+    ],
+  );
 }

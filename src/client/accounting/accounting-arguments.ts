@@ -8,8 +8,10 @@ import {
   type BalanceSheetOptions,
   type ChartEntryInput,
   type ChartInput,
+  type ChartOptions,
   type FileOptions,
   type JournalOptions,
+  type ManualMatch,
   type ReconcileOptions,
   type ReportOptions,
   type TotalsOptions,
@@ -26,6 +28,8 @@ export const chart = objectOf<ChartInput>(
   { strict: flag, accounts: listOf(chartEntry) },
   { required: ['accounts'] },
 );
+
+export const chartOptions = optionsOf<ChartOptions>({ ...COMMON_OPTION_FIELDS, account: name });
 
 export const totalsOptions = optionsOf<TotalsOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
 
@@ -53,6 +57,10 @@ export const reconcileOptions = optionsOf<ReconcileOptions & ReadOptions>({
   moneyIn: oneOf('debit', 'credit'),
   apply: flag,
   book: name,
+  confirm: listOf(name),
+  match: listOf(objectOf<ManualMatch>('a match', { line: name, transfer: name }, { required: ['line', 'transfer'] })),
+  unmatch: listOf(name),
+  bookLines: listOf(name),
   profile: plain<string | FileOptions>('a name or an object', (value) => typeof value === 'string' || isObject(value)),
   fileOptions: plain<FileOptions>('an object', isObject),
   format: oneOf('csv', 'ndjson'),

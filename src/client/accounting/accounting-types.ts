@@ -50,6 +50,11 @@ export interface ChartView {
   readonly accounts: readonly Required<ChartEntryInput>[];
 }
 
+export interface ChartOptions extends ReadOptions {
+  /** Asks only for the entry that applies to this account. Permission to read the account is then enough. */
+  readonly account?: string;
+}
+
 export interface TotalsOptions extends ReadOptions {
   /** Requests the totals at a point in the past, like the `at` option of `balance`. */
   readonly at?: PointInTime;
@@ -165,8 +170,16 @@ export interface ReconcileOptions extends CallOptions {
   readonly moneyIn?: 'debit' | 'credit';
   /** Whether to store the matches as labels. */
   readonly apply?: boolean;
-  /** If a statement line has no matching transfer, the line is booked against this account. Used only with `apply`. */
+  /** If a statement line has no matching transfer, the line is booked against this account. */
   readonly book?: string;
+  /** The `key` of each line whose proposed match is stored. This option and the next three write without `apply`. */
+  readonly confirm?: readonly string[];
+  /** Matches to store. The transfers of a line must add up to it, unless it is an instalment of a single transfer. */
+  readonly match?: readonly ManualMatch[];
+  /** The lines whose matches are undone. Their transfers are no longer matched automatically. */
+  readonly unmatch?: readonly string[];
+  /** The lines to book against `book`, even if they are in doubt. */
+  readonly bookLines?: readonly string[];
   /** The name of a built-in profile, or the content of a profile file. */
   readonly profile?: string | FileOptions;
   /** Options for reading the file. They override the profile. */
@@ -176,9 +189,17 @@ export interface ReconcileOptions extends CallOptions {
   readonly deriveIds?: string;
 }
 
+export interface ManualMatch {
+  /** The `key` of the line. */
+  readonly line: string;
+  readonly transfer: string;
+}
+
 export interface StatementLine {
   /** The line number in the file. */
   readonly line: number;
+  /** The line number, followed by a position such as `.2` if that line of the file has several payments. */
+  readonly key?: string;
   /** The day in UTC, such as 2026-11-30. */
   readonly date: string | null;
   readonly amount: string;
@@ -214,7 +235,18 @@ export interface Reconciliation {
     /** The part of the difference that arose before the statement's first day. */
     readonly unexplained: string | null;
   };
-  /** How many lines were labelled and booked. Null unless `apply` was set. */
+  /** The figures of the usual printed form. Older servers do not return them. */
+  readonly report?: {
+    readonly firstDay: string | null;
+    readonly lastDay: string | null;
+    readonly depositsInTransit: string;
+    readonly paymentsInTransit: string;
+    /** `bank` plus the items in transit. */
+    readonly adjustedBank: string | null;
+    /** `ledger` plus `onlyAtBank` and `datedLater`. */
+    readonly adjustedLedger: string;
+  };
+  /** How many lines were labelled and booked. Null unless `apply` or a decision was given. */
   readonly applied: { readonly labelled: number; readonly booked: number } | null;
   /** The lines that could not be labelled or booked. */
   readonly refused: readonly {

@@ -18,6 +18,7 @@ import {
   type BalanceProofOptions,
   type BalanceSheetOptions,
   type ChartInput,
+  type ChartOptions,
   type ChartView,
   type ClosedPeriod,
   type ClosePreview,
@@ -102,9 +103,9 @@ export class Accounting {
    * @example
    * const { strict, accounts } = await client.accounting.chart('EUR');
    */
-  async chart(ledger: string, options: ReadOptions = {}): Promise<ChartView> {
-    const timed = this.host.timed(args.callOptions, options);
-    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(timed) };
+  async chart(ledger: string, options: ChartOptions = {}): Promise<ChartView> {
+    const { account = '', ...timed } = this.host.timed(shapes.chartOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), account, consistency: this.consistency(timed) };
     return chartView(await this.call('read', timed, ACCOUNTING_SERVICE.GetChart, request));
   }
 
@@ -223,7 +224,8 @@ export class Accounting {
 
   /**
    * Matches a bank statement to the transfers of an account, and explains the difference between the statement's
-   * closing balance and the account's. The call changes nothing unless `apply` is set, and is safe to repeat.
+   * closing balance and the account's. The call changes nothing without `apply` or a decision such as `match`, and is
+   * safe to repeat.
    *
    * @param file the content of a file in any format that `ledger import` reads
    * @example
@@ -238,7 +240,17 @@ export class Accounting {
       timed,
     );
     const { signal, timeoutMs } = timed;
-    const plan = { target: 'follower', kind: timed.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
+    const decision = (['confirm', 'match', 'unmatch', 'bookLines'] as const).find((name) => timed[name]?.length);
+    if (decision && timed.apply)
+      throw invalidArgument(`${decision} is stored without apply. Make the decisions first, and then apply the rest.`, {
+        field: 'apply',
+      });
+    const plan = {
+      target: 'follower',
+      kind: timed.apply || decision ? 'idempotent' : 'read',
+      signal,
+      timeoutMs,
+    } as const;
     const parts = await this.host.caller.call(plan, async (server, connectMs) => {
       const receivedParts: wire.ReconcileResponse[] = [];
       for await (const part of finiteStream(server, ACCOUNTING_SERVICE.Reconcile, request, { connectMs, signal }))
@@ -247,6 +259,7 @@ export class Accounting {
     });
     const { token, offset } = positionOf(parts[0]?.position ?? null);
     this.host.seen.observe(token, offset);
+    if (decision && !parts[0]?.summary?.applied) throw unsupportedOption(decision);
     return reconciliationOf(parts);
   }
 

@@ -34,6 +34,10 @@ export async function reconcileRequest(
     format,
     sheet,
     derive_ids: deriveIds,
+    confirm: [...(options.confirm ?? [])],
+    match: [...(options.match ?? [])],
+    unmatch: [...(options.unmatch ?? [])],
+    book_lines: [...(options.bookLines ?? [])],
   };
 }
 
@@ -48,9 +52,10 @@ async function compressToFitUpload(file: Buffer): Promise<Buffer> {
 export function reconciliationOf(parts: readonly wire.ReconcileResponse[]): Reconciliation {
   const summary = parts[0]?.summary;
   if (!summary?.balances) throw new Error("The server's response lacks the summary of the reconciliation.");
-  const { account, ledger, balances, applied } = summary;
-  const lineOf = ({ line, date, amount, text }: wire.MatchedLine | wire.UnmatchedLine): StatementLine => ({
+  const { account, ledger, balances, report, applied } = summary;
+  const lineOf = ({ line, key, date, amount, text }: wire.MatchedLine | wire.UnmatchedLine): StatementLine => ({
     line,
+    key: key || String(line),
     date: date ?? null,
     amount,
     text,
@@ -83,6 +88,16 @@ export function reconciliationOf(parts: readonly wire.ReconcileResponse[]): Reco
       datedLater: balances.dated_later,
       unexplained: balances.unexplained ?? null,
     },
+    ...(report && {
+      report: {
+        firstDay: report.first_day ?? null,
+        lastDay: report.last_day ?? null,
+        depositsInTransit: report.deposits_in_transit,
+        paymentsInTransit: report.payments_in_transit,
+        adjustedBank: report.adjusted_bank ?? null,
+        adjustedLedger: report.adjusted_ledger,
+      },
+    }),
     applied: applied && { labelled: applied.labelled, booked: applied.booked },
     refused: parts.flatMap(({ refused }) => refused),
   };

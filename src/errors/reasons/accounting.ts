@@ -46,6 +46,11 @@ export const ACCOUNTING_REASONS = {
     'The bank statement exceeds a limit of size, memory or time.',
     'Split it, and reconcile each part.',
   ],
+  MATCH_INVALID: [
+    'INVALID_ARGUMENT',
+    'A decision about a statement line does not fit the statement or the transfers, so nothing was changed.',
+    'Follow the message, or compare the statement again to see the current matches.',
+  ],
   MONEY_IN_REQUIRED: [
     'INVALID_ARGUMENT',
     'Neither the matches nor the chart show on which side the account books money that comes in, so nothing was booked.',

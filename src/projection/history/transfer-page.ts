@@ -296,7 +296,8 @@ function includesAllMovements({
   results,
   ledger,
   labels,
+  reconciled,
 }: PastTransfersQuery): boolean {
-  const filters = [side, ids, kinds, codes, minAmount, maxAmount, ledger, labels];
+  const filters = [side, ids, kinds, codes, minAmount, maxAmount, ledger, labels, reconciled];
   return filters.every((filter) => filter === undefined) && (results === undefined || results.includes('ok'));
 }

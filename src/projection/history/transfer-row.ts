@@ -62,6 +62,7 @@ export function transferOf(row: TextRow): PastTransfer {
   const timestamp = parseSafeInteger(row['time']);
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   const expiresAt = optionalInteger(row['expires_at']);
+  const labels = row['earlier_labels'] ?? row['labels'];
   const transfer: PastTransfer = {
     offset: parseSafeInteger(row['log_offset']),
     timestamp,
@@ -84,7 +85,7 @@ export function transferOf(row: TextRow): PastTransfer {
     ...(row['group_id'] !== null && { group: text('group_id') }),
     ...(row['hold_number'] !== null && holdFields(row, scale)),
     subject: text('subject'),
-    ...(row['labels'] !== null && { labels: JSON.parse(text('labels')) as Labels }),
+    ...(labels && { labels: JSON.parse(labels) as Labels }),
     reversedBy: row['reversed_by'] === null ? [] : (JSON.parse(text('reversed_by')) as string[]),
   };
   return withAttributes(transfer, ({ name }) => optionalInteger(row[name]));

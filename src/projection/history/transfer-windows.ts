@@ -35,8 +35,19 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN_SQL}`,
 };
 
+/** A post or reversal inherits labels, so its own match ends with its id; see `labelSuffix`. */
+const HAS_MATCH_SQL = `(t.labels ->> $20::text IS NOT NULL AND
+  (t.refers_to IS NULL OR right(t.labels ->> $20::text, length(t.id) + 5) = ' for ' || t.id))`;
+const IS_OPEN_HOLD_SQL = `(SELECT h.status = 'pending' FROM ledger.holds h WHERE h.partition = t.partition AND h.number = t.hold)`;
+
+/** The labels that the first change after offset $22 replaced. Null if there was no such change. */
+const EARLIER_LABELS_SQL = `CASE WHEN $22::text IS NOT NULL THEN (
+  SELECT coalesce(c.labels_before, '{}')::text FROM ledger.label_changes c
+   WHERE c.kind = 'transfer' AND c.key = t.log_offset AND c.log_offset > $22::text::bigint
+   ORDER BY c.log_offset LIMIT 1) END`;
+
 /**
- * The query's filters, which use parameters $9 to $19. Parameters $1 to $8 select the index range and the window size.
+ * The query's filters, which use parameters $9 to $21. Parameters $1 to $8 select the index range and the window size.
  * An incoming cross-partition transfer appears only in lists for its payee.
  */
 const FILTERS_SQL = `
@@ -51,7 +62,8 @@ const FILTERS_SQL = `
    AND ($16::text IS NULL OR ${amountSql()} <= $16::text::numeric)
    AND ($17::text = 'all' OR t.effective_time IS NULL) AND
   ($18::text IS NULL OR t.labels @> $18::text::jsonb)
-   AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))`;
+   AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
+   AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
 
 /**
  * Returns SQL for a transfer's amount. This is the actual amount for a successful balancing transfer, and the requested
@@ -82,7 +94,7 @@ function descendingRangeSql(hasEffectiveTime: boolean): string {
 }
 
 /**
- * Limits a list to the transfers of one account ($9) or of a caller's scope ($20). The end of a window can become a page
+ * Limits a list to the transfers of one account ($9) or of a caller's scope ($23). The end of a window can become a page
  * token. A window over the whole log ends at a mere log position, but the end of any other window would reveal the
  * labels, id or effective time of its last row. Such windows therefore count only the rows within the restriction.
  */
@@ -92,7 +104,7 @@ const RESTRICTION_SQL: Record<Restriction, (row: string) => string> = {
   none: () => 'true',
   // IS TRUE keeps the planner from reading the whole account instead of using the scan's index.
   account: (row) => `($9::text::bigint IN (${row}.debit_account, ${row}.credit_account)) IS TRUE`,
-  scope: (row) => transferInScopeSql('$20', row),
+  scope: (row) => transferInScopeSql('$23', row),
 };
 
 function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQuery): Restriction {
@@ -132,7 +144,7 @@ SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'tim
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) z ON true
   LEFT JOIN LATERAL (
-    SELECT ${COLUMNS}
+    SELECT ${COLUMNS}, ${EARLIER_LABELS_SQL} AS earlier_labels
       FROM (SELECT t.* FROM w t WHERE ${filtersSql} ORDER BY ${orderSql('t', newestFirst)} LIMIT $8::text::bigint) t
       ${JOINS}) f ON true`,
   };
@@ -224,6 +236,9 @@ export async function readWindow(
     by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',
     keys.labels,
     scan.index === 'ids' ? null : keys.ids,
+    query.reconciled?.key ?? null,
+    String(query.reconciled?.isMatched === true),
+    numberParameter(query.labelsAt?.[group]),
     ...(query.scope ? [scopeParameter(query.scope)] : []),
   ]);
   const first = foundRows[0];

@@ -7,7 +7,7 @@ import { type TransferId } from '../../ledger/commands/identifiers';
 import { type LabelChange } from '../../ledger/labels/labels';
 import { type LedgerReader } from '../../ledger/reader';
 import { NO_PARTS } from '../../ledger/transfer-parts';
-import { DISTANT_LABEL, LABEL_PREFIX, reconciledLabel } from './reconciled-label';
+import { bankDaysLabel, DISTANT_LABEL, isMatchLabel, reconciledLabel } from './reconciled-label';
 
 export interface MatchChange {
   readonly account: AccountRef;
@@ -20,12 +20,13 @@ const NO_CHANGES: readonly MatchChange[] = [];
 /** Returns undefined if the command has labels of a reconciliation, but refers to a transfer that the reader lacks. */
 export function matchChangesOf(command: Command, reader: LedgerReader): readonly MatchChange[] | undefined {
   const labels = labelsOf(command);
-  if (!labels || !Object.keys(labels).some((key) => key.startsWith(LABEL_PREFIX))) return NO_CHANGES;
+  if (!labels || !Object.keys(labels).some(isMatchLabel)) return NO_CHANGES;
   // Without this label, a later run would not find the match of either account.
   const hidesMatches = Object.hasOwn(labels, DISTANT_LABEL.key) && labels[DISTANT_LABEL.key] !== DISTANT_LABEL.value;
   const isChanged = (account: AccountRef): boolean => {
     const name = 'name' in account ? account.name : reader.accountByHandle(account.handle)?.name;
-    return hidesMatches || name === undefined || Object.hasOwn(labels, reconciledLabel(name));
+    if (hidesMatches || name === undefined) return true;
+    return Object.hasOwn(labels, reconciledLabel(name)) || Object.hasOwn(labels, bankDaysLabel(name));
   };
   const request = command.kind === 'split' ? command.request : command;
   const ledger = request && 'ledger' in request ? request.ledger : '';

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 
-export const LABEL_PREFIX = 'reconciled:';
+const LABEL_PREFIX = 'reconciled:';
+const DAYS_PREFIX = 'reconciled-on:';
 const MAX_LABEL_KEY_BYTES = 64;
 
 /**
- * Marks a transfer whose date is far from the date of its statement line. A reconciliation reads only the transfers
- * near the statement's dates. Without this label, a later reconciliation would miss the match and book the line again.
+ * Marks a transfer whose date is far from the date of its statement line, or that is not completely matched. Other
+ * reconciled transfers are read only near the statement's dates, so a later run would miss it and book its line.
  */
 export const DISTANT_LABEL = { key: LABEL_PREFIX, value: 'distant date' } as const;
 
@@ -14,9 +15,21 @@ export const DISTANT_LABEL = { key: LABEL_PREFIX, value: 'distant date' } as con
  * two bank accounts is on both statements.
  */
 export function reconciledLabel(account: string): string {
-  const key = LABEL_PREFIX + account;
-  if (Buffer.byteLength(key) <= MAX_LABEL_KEY_BYTES) return key;
-  return LABEL_PREFIX + createHash('sha256').update(account).digest('hex').slice(0, 32);
+  return keyOf(LABEL_PREFIX, account);
+}
+
+/** Returns the key of the label with the bank's dates. They identify the lines in an export that has other ids. */
+export function bankDaysLabel(account: string): string {
+  return keyOf(DAYS_PREFIX, account);
+}
+
+export function isMatchLabel(key: string): boolean {
+  return key.startsWith(LABEL_PREFIX) || key.startsWith(DAYS_PREFIX);
+}
+
+function keyOf(prefix: string, account: string): string {
+  if (Buffer.byteLength(prefix + account) <= MAX_LABEL_KEY_BYTES) return prefix + account;
+  return prefix + createHash('sha256').update(account).digest('hex').slice(0, 32);
 }
 
 /**

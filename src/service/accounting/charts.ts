@@ -4,7 +4,7 @@ import { isNamePattern, PatternList } from '../../ledger/accounting/name-pattern
 import { formatMinor, minorFromLimit } from '../../ledger/commands/amounts';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
-import { ledgerObject } from '../../security/permissions/objects';
+import { accountObject, ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { errorForResult, invalid, refusalInfo } from '../errors';
@@ -65,19 +65,25 @@ export async function setChart(
 
 /**
  * Returns a ledger's chart. The caller must be allowed to read the whole ledger, because the chart's patterns reveal
- * the accounts of other callers.
+ * the accounts of other callers. With `account`, only its entry is returned, and its name replaces the pattern.
  */
 export function getChart(
   node: Backend,
-  code: string,
+  { code, account }: { readonly code: string; readonly account: string },
   consistency: Consistency,
   { access, budget }: CallContext,
 ): Promise<Read<StoredChartSpec>> {
-  authorizeNames(access, code, '');
+  checkLedgerCode(code);
+  const name = account === '' ? '' : normaliseName(account);
+  if (name === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'account');
+  if (name === '') authorizeNames(access, code, '');
+  else access.authorize('read', accountObject('read', code, name));
   return readAt(node.ledger, consistency, budget, (reader: LedgerReader) => {
     const ledger = existingLedger(reader, code);
     const { strict = false, entries = [] } = reader.books(code).chart ?? {};
-    return { strict, accounts: entries.map((entry) => entrySpec(entry, ledger)) };
+    if (name === '') return { strict, accounts: entries.map((entry) => entrySpec(entry, ledger)) };
+    const entry = entries[new PatternList(entries.map(({ pattern }) => pattern)).indexOf(name)];
+    return { strict, accounts: entry ? [entrySpec({ ...entry, pattern: name }, ledger)] : [] };
   });
 }
 

@@ -32,7 +32,7 @@ const REFUSAL_RESULT_NAMES = Object.values(ResultCode).flatMap((code) =>
 const SIDES: readonly string[] = ['debit', 'credit'];
 
 /** The criteria of a transfer list. Absent criteria are empty or undefined. */
-export interface TransferListRequest {
+export interface TransferListRequest extends Pick<PastTransfersQuery, 'reconciled' | 'labelsAt'> {
   readonly account: string;
   readonly side: string;
   readonly ids: readonly string[];
@@ -71,6 +71,7 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
     ...filtersOf(request, limits),
     ...rangeOf(request),
     by: request.by,
+    ...definedFields({ reconciled: request.reconciled, labelsAt: request.labelsAt }),
     // The field is omitted if false, so that page tokens from earlier versions stay valid.
     ...(request.newestFirst && { newestFirst: true }),
   };

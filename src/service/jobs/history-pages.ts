@@ -28,8 +28,14 @@ const NO_FILTER = {
   newestFirst: false,
   fromOffset: undefined,
   toOffset: undefined,
+  fromTime: undefined,
+  toTime: undefined,
   pageSize: DEFAULT_LIMITS.pageItems,
 };
+
+export type PageFilter = Partial<
+  Pick<TransferListRequest, 'fromTime' | 'toTime' | 'labels' | 'newestFirst' | 'pageSize' | 'reconciled' | 'labelsAt'>
+>;
 
 /** Repeats a query while the projection is behind or busy. */
 export async function withRetries<T>({ signal, access }: JobContext, query: () => Promise<T>): Promise<T> {
@@ -50,7 +56,7 @@ export async function withRetries<T>({ signal, access }: JobContext, query: () =
 /** Yields the successful transfers page by page, ordered by effective time. All pages reflect the same ledger state. */
 export async function* transferPages(
   ledger: Ledger,
-  filter: Pick<TransferListRequest, 'fromTime' | 'toTime' | 'labels'> & ({ account: string } | { ledger: string }),
+  filter: PageFilter & ({ account: string } | { ledger: string }),
   consistency: Consistency,
   context: JobContext,
 ): AsyncGenerator<readonly PastTransfer[]> {

@@ -54,10 +54,11 @@ export async function* exportJournal(
       'The ledger has too many accounts for opening balances. Leave out "from".',
     );
   }
+  const labelsAt = await node.ledger.lookUp(context.budget.workMs, () => closeOffsets(node, code, to));
   yield* withJob(node, 'journal', context, async function* (job) {
     let text = await job.call('begin', setup);
     if (opening) text += await job.call('openingBalances', { time: from ?? 0, rows: opening.rows });
-    const filter = { ledger: code, fromTime: from, toTime: to };
+    const filter = { ledger: code, fromTime: from, toTime: to, labelsAt };
     for await (const page of transferPages(node.ledger, filter, consistency, context)) {
       await job.call('add', page);
       if (text !== '') yield text;
@@ -66,6 +67,14 @@ export async function* exportJournal(
     while ((text = await job.call('entries', { isEnd: true })) !== '') yield text;
     yield await comparisonComment(job, await trialBalance(to));
     while ((text = await job.call('assertions', undefined)) !== '') yield text;
+  });
+}
+
+/** Returns where each partition closed the period in which a journal ends. Later changes of labels are left out. */
+function closeOffsets({ ledger }: Backend, code: string, to = Infinity): number[] {
+  return Array.from({ length: ledger.partitionCount }, (_, partition) => {
+    const { periods } = ledger.readerOf(partition).books(code);
+    return periods.find(({ before }) => to <= before)?.offset ?? Number.MAX_SAFE_INTEGER;
   });
 }
 

@@ -14,7 +14,7 @@ import { type Job, type JobContext } from '../jobs/job';
 import { infoOf, ItemError } from '../ledger/item-error';
 import { atLeast, readAt } from '../ledger/reads';
 import { transferCommand } from '../ledger/transfer-item';
-import { DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
+import { reconciledLabel } from '../../security/permissions/reconciled-label';
 import { type Reconciler } from './reconciler';
 import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
 import { NO_PARTS } from '../../ledger/transfer-parts';
@@ -45,14 +45,11 @@ export async function applyWrites(
   context: JobContext,
 ): Promise<AppliedWrites> {
   const applied: AppliedWrites = { labelled: 0, booked: 0, refused: [] };
-  const key = reconciledLabel(target.account.name);
-  await job.call('planWrites', target.book !== '');
   for (let writes: Write[]; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
     const stepContext = { ...context, receivedAt: performance.now() };
-    const labelMatchedTransfer = async ({ line, id, transfer, isDistant }: Exclude<Write, Booking>): Promise<void> => {
-      const labels = [{ key, value: id }, ...(isDistant ? [DISTANT_LABEL] : [])];
+    const labelMatchedTransfer = async ({ line, transfer, update }: Exclude<Write, Booking>): Promise<void> => {
       try {
-        await labelTransfer(services, { id: transfer, labels, delete_labels: [] }, stepContext);
+        await labelTransfer(services, { id: transfer, ...update }, stepContext);
         applied.labelled++;
       } catch (error) {
         if (!concernsOneTransfer(error)) throw error;

@@ -3,11 +3,10 @@
  * combinations is tried, besides the groups that banks usually form.
  */
 import { lastIndexWhere } from '../../log/binary-search';
-import { DAY_MICROS, groupByKeys, type Item, sumOf } from './items';
+import { dayOf, groupByKeys, type Item, sumOf } from './items';
 
 /** Enough for all combinations of 12 items, the triples of 29, or the pairs of 90. */
 const MAX_COMBINATIONS = 4096;
-export const MAX_FULLY_COMBINED = Math.log2(MAX_COMBINATIONS);
 
 /**
  * Returns groups of two or more items, by their sum.
@@ -18,7 +17,7 @@ export function groupsBySum<T extends Item>(
   tagsOf: (item: T) => readonly string[],
 ): Map<bigint, T[][]> {
   const usualGroups = groupByKeys(items, (item) => {
-    const day = Math.floor((item.time ?? 0) / DAY_MICROS);
+    const day = dayOf(item.time ?? 0);
     const direction = item.amount > 0n ? '+' : '-';
     return ['*', direction, `@${day}`, `${direction}@${day}`, `=${item.amount}`, ...tagsOf(item)];
   });
@@ -59,6 +58,12 @@ export class ItemsBySize<T extends Item> {
   around(amount: bigint, limit: number): T[] {
     const count = this.countSmaller(amount);
     return this.sorted.slice(Math.max(0, count - limit), count + limit);
+  }
+
+  /** Returns the `limit` smallest items that are not below an amount. */
+  atLeast(amount: bigint, limit: number): T[] {
+    const count = this.countSmaller(amount);
+    return this.sorted.slice(count, count + limit);
   }
 
   /** Returns the `limit` largest items below an amount, or none if all smaller items together do not reach it. */

@@ -3,15 +3,17 @@
  * balance and the account's.
  */
 import { formatMinor } from '../../ledger/commands/amounts';
+import { dateText } from '../../text/time-text';
+import { carriedForward } from './carried-forward';
 import { findDoubts, type Review } from './doubts';
 import { DAY_MICROS, type StatementLine, sumOf } from './items';
 import { type LedgerTransfer } from './ledger-transfers';
 import { match, type Matching } from './matching';
 import { type BankLine, type Statement } from './read-statement';
-import { type Balances, type MoneyIn } from './reconciliation-types';
+import { type Balances, type MoneyIn, type Report } from './reconciliation-types';
 import { ReferenceScanner } from './references';
 
-type ScannedLine = BankLine & StatementLine;
+export type ScannedLine = BankLine & StatementLine;
 
 export interface Comparison {
   readonly matches: Matching<ScannedLine, LedgerTransfer>['matches'];
@@ -23,6 +25,9 @@ export interface Comparison {
    */
   readonly isSideKnown: boolean;
   readonly onlyAtBank: readonly ScannedLine[];
+  /** All transfers and holds that were compared, with the sign of the statement. */
+  readonly transfers: readonly LedgerTransfer[];
+  /** The transfers in transit at the end of the statement, including those from before it. */
   readonly onlyInLedger: readonly LedgerTransfer[];
   /** The account's balance at the end of the statement's last day. The sign follows the bank's convention. */
   readonly ledgerClosing: bigint;
@@ -39,6 +44,10 @@ export interface CompareOptions {
   readonly sides: readonly MoneyIn[];
   /** Credits minus debits at the end of the statement's last day. */
   readonly balance: bigint;
+  /** The time of the account's oldest reconciled transfer, if that is too old to be among the transfers. */
+  readonly firstMatchTime?: number | undefined;
+  /** Whether the account has more unmatched transfers before the statement than were read. */
+  readonly hasUnread?: boolean;
 }
 
 /**
@@ -48,34 +57,57 @@ export interface CompareOptions {
 export function compare(
   statement: Statement,
   transfers: readonly LedgerTransfer[],
-  { days, sides, balance }: CompareOptions,
+  options: CompareOptions,
 ): Comparison {
-  const { period, closing } = statement;
-  const windowMicros = days * DAY_MICROS;
   const scanner = new ReferenceScanner(transfers.flatMap(({ references }) => references));
   const lines = statement.lines.map((line) => ({ ...line, references: scanner.scan([line.id, line.text, line.row]) }));
-  const matchWithSide = (
-    moneyIn: MoneyIn,
-  ): Matching<ScannedLine, LedgerTransfer> & { moneyIn: MoneyIn; signedTransfers: readonly LedgerTransfer[] } => {
-    const signedTransfers =
+  const result = compareLines({ ...statement, lines }, transfers, options, true);
+  const usesOtherExport = [...result.matches].some(
+    ([line, one]) => one.by === 'earlier' && one.transfers[0]!.reconciledWith !== line.id,
+  );
+  // Only the balance can show that an equal line on the first or last day is not another payment.
+  const isProven = statement.closing !== undefined && differenceOf(statement.closing, result).unexplained === 0n;
+  return usesOtherExport && !isProven ? compareLines({ ...statement, lines }, transfers, options, false) : result;
+}
+
+function compareLines(
+  { lines, period, closing }: Omit<Statement, 'lines'> & { readonly lines: readonly ScannedLine[] },
+  transfers: readonly LedgerTransfer[],
+  { days, sides, balance, firstMatchTime = Infinity, hasUnread = false }: CompareOptions,
+  hasWholeDays: boolean,
+): Comparison {
+  const windowMicros = days * DAY_MICROS;
+  const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map((moneyIn) => {
+    const signed =
       moneyIn === 'credit' ? transfers : transfers.map((transfer) => ({ ...transfer, amount: -transfer.amount }));
-    return { ...match(lines, signedTransfers, windowMicros), moneyIn, signedTransfers };
-  };
-  const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(matchWithSide);
-  const { signedTransfers, ranks, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
-  const matchedTransfers = new Set([...best.matches.values()].flatMap((one) => one.transfers));
-  const unmatched = signedTransfers.filter((transfer) => !matchedTransfers.has(transfer));
-  const result = {
+    return { ...match(lines, signed, { period, windowMicros, hasWholeDays }), moneyIn, transfers: signed };
+  });
+  const { ranks, possiblyStored, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
+  const matched = new Set([...best.matches.values()].flatMap((one) => one.transfers));
+  const unmatched = best.transfers.filter((transfer) => !matched.has(transfer));
+  const posted = unmatched.filter(({ isHold, time }) => !isHold && time < period.end);
+  const clearedEarlier = unmatched.filter(({ clearedAt = Infinity }) => clearedAt < period.start);
+  const certain = {
     ...best,
     isSideKnown:
       sides.length > 0 || first!.matches.size !== second?.matches.size || (transfers.length === 0 && balance === 0n),
     onlyAtBank: lines.filter((line) => !best.matches.has(line)),
-    onlyInLedger: unmatched.filter(({ isHold, time }) => !isHold && time >= period.start && time < period.end),
+    onlyInLedger: posted.filter(({ time, clearedAt = time }) => clearedAt >= period.start),
     ledgerClosing: best.moneyIn === 'credit' ? balance : -balance,
-    datedLater: sumOf([...matchedTransfers].filter(({ time }) => time >= period.end)),
+    datedLater: sumOf([...matched, ...clearedEarlier].filter(({ time }) => time >= period.end)),
   };
+  const carried = carriedForward(
+    posted.filter(({ time, clearedAt }) => time < period.start && clearedAt === undefined),
+    transfers.reduce(
+      (oldest, { time, reconciledWith }) => (reconciledWith === undefined ? oldest : Math.min(oldest, time)),
+      firstMatchTime,
+    ),
+    closing === undefined ? undefined : -differenceOf(closing, certain).unexplained,
+  );
+  const result = { ...certain, onlyInLedger: [...carried, ...certain.onlyInLedger].sort((a, b) => a.time - b.time) };
   const balances = closing === undefined ? undefined : differenceOf(closing, result);
-  return { ...result, doubts: findDoubts(result.onlyAtBank, unmatched, { ranks, windowMicros, period, balances }) };
+  const evidence = { ranks, possiblyStored, windowMicros, period, balances, carried: new Set(carried), hasUnread };
+  return { ...result, doubts: findDoubts(result.onlyAtBank, unmatched, evidence) };
 }
 
 function differenceOf(
@@ -98,5 +130,18 @@ export function explainBalances({ closing }: Statement, comparison: Comparison, 
     only_in_ledger: formatAmount(onlyInLedger),
     dated_later: formatAmount(datedLater),
     unexplained: closing === undefined ? null : formatAmount(differenceOf(closing, comparison).unexplained),
+  };
+}
+
+export function reportOf({ closing, period }: Statement, comparison: Comparison, scale: number): Report {
+  const { ledgerClosing, datedLater, onlyAtBank, onlyInLedger } = comparison;
+  const isDated = Number.isFinite(period.end);
+  return {
+    first_day: isDated ? dateText(period.start) : null,
+    last_day: isDated ? dateText(period.end - DAY_MICROS) : null,
+    deposits_in_transit: formatMinor(sumOf(onlyInLedger.filter(({ amount }) => amount > 0n)), scale),
+    payments_in_transit: formatMinor(sumOf(onlyInLedger.filter(({ amount }) => amount < 0n)), scale),
+    adjusted_bank: closing === undefined ? null : formatMinor(closing + sumOf(onlyInLedger), scale),
+    adjusted_ledger: formatMinor(ledgerClosing + sumOf(onlyAtBank) + datedLater, scale),
   };
 }

@@ -1,11 +1,15 @@
 /** Finds the unmatched lines that the ledger may already contain. Such a line is listed for review and never booked. */
-import { groupsBySum, ItemsBySize, MAX_FULLY_COMBINED } from './combinations';
+import { bankCharge } from './bank-charges';
+import { groupsBySum, ItemsBySize } from './combinations';
 import {
   createAmountFinder,
   DAY_MICROS,
   groupByKeys,
+  isWithin,
   type LedgerItem,
+  NEARBY_DAYS,
   type Period,
+  sizeOf,
   type StatementLine,
   sumOf,
 } from './items';
@@ -24,6 +28,11 @@ export interface Evidence {
   readonly ranks: ReferenceRanks;
   readonly windowMicros: number;
   readonly period: Period;
+  readonly possiblyStored: ReadonlyMap<StatementLine, readonly LedgerItem[]>;
+  /** The transfers from before the statement that count as outstanding. */
+  readonly carried: ReadonlySet<LedgerItem>;
+  /** Whether the account has further unmatched transfers before the statement. */
+  readonly hasUnread: boolean;
   /** The bank's closing balance minus the ledger's, and the part of that from before the statement, if known. */
   readonly balances: { readonly difference: bigint; readonly unexplained: bigint } | undefined;
 }
@@ -33,6 +42,8 @@ const MAX_CANDIDATES = 10;
 const GROUP_MICROS = 31 * DAY_MICROS;
 /** A bank may have deducted or added a fee of up to this share of a payment. */
 const FEE_PERCENT = 5n;
+/** A line that mentions a fee or interest may be an instalment if it has at least this share of a transfer. */
+const INSTALMENT_PERCENT = 20n;
 
 /**
  * Returns the lines that must not be booked.
@@ -51,6 +62,7 @@ export function findDoubts(
     doubts.set(line, { doubt, candidates: [...new Set(candidates.slice(0, MAX_CANDIDATES).map(({ id }) => id))] });
   };
   const outstanding = possiblyOutstanding(transfers, evidence);
+  for (const [line, stored] of evidence.possiblyStored) note(line, 'several_candidates', stored);
   noteNamed(lines, transfers, evidence, note);
   const findNear = createAmountFinder(outstanding, evidence.windowMicros, MAX_CANDIDATES);
   const findAnywhere = createAmountFinder(outstanding, Infinity, MAX_CANDIDATES);
@@ -62,7 +74,11 @@ export function findDoubts(
   for (const [some, nearby] of withNeighbours(lines, outstanding, width))
     noteBatchesAndFees(some, nearby, evidence.windowMicros, note);
   for (const [some, nearby] of withNeighbours(outstanding, lines, width)) noteInstalments(nearby, some, note);
+  noteParts(lines, outstanding, evidence.period, note);
   const rest = lines.filter((line) => !doubts.has(line));
+  if (evidence.hasUnread && evidence.balances?.unexplained !== 0n)
+    for (const line of rest.filter((one) => !bankCharge(one)))
+      doubts.set(line, { doubt: 'possible_match', candidates: [] });
   for (const line of alreadyInBalance(rest, evidence)) doubts.set(line, { doubt: 'balances_agree', candidates: [] });
   return doubts;
 }
@@ -74,17 +90,24 @@ type Note = (line: StatementLine, doubt: Doubt, candidates: readonly LedgerItem[
  * Whether a transfer may belong to a line of this statement. That includes a reconciled transfer of the period, because
  * its line can have a different id in another export.
  */
-function isAvailable({ reconciledWith, time }: LedgerItem, { start, end }: Period): boolean {
-  return reconciledWith === undefined || (time >= start && time < end);
+function isAvailable({ clearedAt }: LedgerItem, period: Period): boolean {
+  return clearedAt === undefined || isWithin(clearedAt, period);
 }
 
-/** If the balances agreed when the statement began, no earlier transfer is outstanding, unless another one offsets it. */
-function possiblyOutstanding(all: readonly LedgerItem[], { period, balances, windowMicros }: Evidence): LedgerItem[] {
+/** If the carried transfers explain the opening balance, no other is outstanding, unless another one offsets it. */
+function possiblyOutstanding(
+  all: readonly LedgerItem[],
+  { period, balances, windowMicros, carried }: Evidence,
+): LedgerItem[] {
   const available = all.filter((transfer) => isAvailable(transfer, period));
   if (balances?.unexplained !== 0n) return available;
   const earlierAmounts = new Set(available.filter(({ time }) => time < period.start).map(({ amount }) => amount));
   return available.filter(
-    ({ time, amount, isHold }) => isHold || time >= period.start - windowMicros || earlierAmounts.has(-amount),
+    (one) =>
+      one.isHold ||
+      carried.has(one) ||
+      (one.clearedAt ?? one.time) >= period.start - windowMicros ||
+      earlierAmounts.has(-one.amount),
   );
 }
 
@@ -138,9 +161,32 @@ function noteBatchesAndFees(
       Math.abs(time - (line.time ?? time)) <= windowMicros &&
       sizeOf(amount - line.amount) * 100n <= sizeOf(amount) * FEE_PERCENT;
     note(line, 'amount_differs', bySize.around(line.amount, MAX_CANDIDATES).filter(differsByFee));
-    // Not every combination was tried, so a batch is ruled out only if the smaller transfers are too few to make it.
-    if (transfers.length > MAX_FULLY_COMBINED)
-      note(line, 'possible_match', bySize.possibleParts(line.amount, MAX_CANDIDATES));
+  }
+}
+
+/**
+ * Other instalments may be on other statements, a batch may include a fee, and not every combination was tried. A line
+ * is therefore new only if all open transfers of its direction are too small for it, or if it is the bank's own charge.
+ */
+function noteParts(
+  lines: readonly StatementLine[],
+  transfers: readonly LedgerItem[],
+  { end }: Period,
+  note: Note,
+): void {
+  const open = transfers.filter(
+    ({ time, clearedAt }) => clearedAt === undefined && time < end + NEARBY_DAYS * DAY_MICROS,
+  );
+  const [incoming, outgoing] = [new ItemsBySize(open, 1n), new ItemsBySize(open, -1n)];
+  for (const line of lines) {
+    const charge = bankCharge(line);
+    if (charge === 'certain') continue;
+    const bySize = line.amount > 0n ? incoming : outgoing;
+    const withoutFee = line.amount - (line.amount * FEE_PERCENT) / 100n;
+    const mayInclude = ({ amount }: LedgerItem): boolean =>
+      !charge || sizeOf(line.amount) * 100n >= sizeOf(amount) * INSTALMENT_PERCENT;
+    note(line, 'possible_match', bySize.atLeast(withoutFee, MAX_CANDIDATES).filter(mayInclude));
+    note(line, 'possible_match', bySize.possibleParts(withoutFee, MAX_CANDIDATES));
   }
 }
 
@@ -158,8 +204,4 @@ function alreadyInBalance(lines: readonly StatementLine[], { balances }: Evidenc
   if (difference === 0n) return sum === 0n ? [] : lines;
   if (unexplained === 0n) return [];
   return sum === -unexplained ? lines : lines.filter(({ amount }) => amount === -unexplained);
-}
-
-function sizeOf(amount: bigint): bigint {
-  return amount < 0n ? -amount : amount;
 }

@@ -2,6 +2,8 @@
 import { lastIndexWhere } from '../../log/binary-search';
 
 export const DAY_MICROS = 86_400_000_000;
+/** All transfers within this many days of a statement are read. Beyond that, only the unmatched ones are. */
+export const NEARBY_DAYS = 60;
 
 export interface Item {
   readonly id: string;
@@ -20,6 +22,10 @@ export interface LedgerItem extends Item {
   readonly time: number;
   /** The id of the statement line that an earlier reconciliation matched this transfer to. */
   readonly reconciledWith: string | undefined;
+  /** The bank's date of the payment, if the transfer was reconciled or came from a statement. */
+  readonly clearedAt: number | undefined;
+  /** Whether a person has undone a match of the transfer. Only a person can then match it. */
+  readonly isUndone: boolean;
   readonly transaction: string | undefined;
   /** A hold can explain a line, but is never matched, because it has moved no money. */
   readonly isHold: boolean;
@@ -31,7 +37,19 @@ export interface Period {
   readonly end: number;
 }
 
-export function sumOf(items: readonly Item[]): bigint {
+export function isWithin(time: number, { start, end }: Period): boolean {
+  return time >= start && time < end;
+}
+
+export function dayOf(time: number): number {
+  return Math.floor(time / DAY_MICROS);
+}
+
+export function sizeOf(amount: bigint): bigint {
+  return amount < 0n ? -amount : amount;
+}
+
+export function sumOf(items: readonly Pick<Item, 'amount'>[]): bigint {
   return items.reduce((sum, { amount }) => sum + amount, 0n);
 }
 

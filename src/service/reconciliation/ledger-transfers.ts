@@ -1,14 +1,18 @@
 /** Converts an account's history to the items that a statement is compared with. */
 import { type PastTransfer } from '../../ledger/history';
-import { LABEL_PREFIX, labelSuffix, reconciledLabel } from '../../security/permissions/reconciled-label';
+import { isMatchLabel, labelSuffix } from '../../security/permissions/reconciled-label';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
-import { decodeInstalments } from './instalments';
-import { type LedgerItem } from './items';
+import { isDerivedId, provenSide } from '../../readers/statement/money-in';
+import { openingId } from '../../readers/statement/statement-ids';
+import { type LedgerItem, sumOf } from './items';
+import { decodeMatches } from './match-labels';
 import { type ReconciledAccount } from './reconciliation-types';
 import { normaliseReference } from './references';
 
 export interface LedgerTransfer extends LedgerItem {
   readonly labelSuffix: string;
+  /** The id of the transfer that this one reverses. */
+  readonly reverses: string | undefined;
 }
 
 /** Collects transfers and holds, with amounts as credits minus debits. */
@@ -28,7 +32,7 @@ export class LedgerTransfers {
     const item = this.itemOf(transfer);
     if (this.holds.get(refersTo)?.resolvedBy === id) this.holds.delete(refersTo);
     if (item.amount === 0n) return;
-    if (!hold) this.transfers.push(...splitByLine(item));
+    if (!hold) this.transfers.push(...this.splitByLine(item, transfer));
     else if (hold.status === 'pending' || hold.status === 'posted')
       this.holds.set(id, { item, resolvedBy: hold.resolvedBy });
   }
@@ -44,26 +48,42 @@ export class LedgerTransfers {
     const { name, scale } = this.account;
     const { id, group, refersTo, hold, labels = {}, creditAccount, moved, effectiveTime, timestamp } = transfer;
     const amount = parseMinorUnits(hold?.amount ?? moved, scale);
-    const values = Object.entries(labels).flatMap(([key, value]) => (key.startsWith(LABEL_PREFIX) ? [] : [value]));
+    const values = Object.entries(labels).flatMap(([key, value]) => (isMatchLabel(key) ? [] : [value]));
     const groupOfHold = this.holds.get(refersTo ?? '')?.item.transaction;
     const references = [id, group, refersTo, groupOfHold, ...values].map((one) => normaliseReference(one ?? ''));
-    const suffix = labelSuffix(transfer);
-    const stored = hold ? undefined : labels[reconciledLabel(name)];
     return {
       id,
-      labelSuffix: suffix,
+      labelSuffix: labelSuffix(transfer),
+      reverses: transfer.kind === 'reversal' ? refersTo : undefined,
       amount: creditAccount === name ? amount : -amount,
       time: effectiveTime || timestamp,
       references: [...new Set(references)].filter(Boolean),
-      reconciledWith: stored?.endsWith(suffix) ? stored.slice(0, stored.length - suffix.length) : undefined,
+      reconciledWith: undefined,
+      clearedAt: undefined,
+      isUndone: false,
       transaction: groupOfHold ?? group ?? refersTo,
       isHold: hold !== undefined,
     };
   }
+
+  /** A transfer is compared as one item for each line that it was matched to, and one for the rest of its amount. */
+  private splitByLine(item: LedgerTransfer, transfer: PastTransfer): LedgerTransfer[] {
+    const { name } = this.account;
+    const { parts, isUndone } = decodeMatches(name, item, transfer.labels ?? {});
+    if (parts.length === 0 && !isUndone) return [isImported(name, transfer) ? { ...item, clearedAt: item.time } : item];
+    const matched = parts.map(({ id, amount, time }) => ({ ...item, amount, reconciledWith: id, clearedAt: time }));
+    const rest = item.amount - sumOf(parts);
+    return rest === 0n ? matched : [...matched, { ...item, amount: rest, isUndone }];
+  }
 }
 
-/** A transfer that was matched to several lines is compared as one item for each line. */
-function splitByLine(item: LedgerTransfer): LedgerTransfer[] {
-  const instalments = decodeInstalments(item.reconciledWith, item.amount);
-  return instalments?.map(({ id, amount }) => ({ ...item, amount, reconciledWith: id })) ?? [item];
+function isImported(
+  account: string,
+  { id, creditAccount, moved: amount, effectiveTime = 0, metadata }: PastTransfer,
+): boolean {
+  if (!isDerivedId(id)) return false;
+  const text = Buffer.from(metadata, 'hex').toString('utf8');
+  return (
+    id === openingId(account) || provenSide(account, { id, creditAccount, amount, effectiveTime, text }) !== undefined
+  );
 }

@@ -2,8 +2,9 @@
  * Matches the lines of a bank statement to transfers. A line and its transfers are matched only if none of them has
  * another candidate, so the result never depends on the order of the input.
  */
-import { MAX_INSTALMENTS } from './instalments';
 import { createAmountFinder, groupByKeys, type Item, type LedgerItem, type StatementLine, sumOf } from './items';
+import { MAX_INSTALMENTS } from './match-labels';
+import { type Coverage, findInOtherExports } from './other-exports';
 import { ReferenceRanks } from './reference-ranks';
 import { namesOtherNumber } from './references';
 
@@ -18,6 +19,8 @@ export interface Match<Transfer> {
 export interface Matching<Line, Transfer> {
   readonly matches: ReadonlyMap<Line, Match<Transfer>>;
   readonly ranks: ReferenceRanks;
+  /** The unmatched lines that may have been reconciled under another id, with the transfers of that match. */
+  readonly possiblyStored: ReadonlyMap<Line, readonly Transfer[]>;
 }
 
 /**
@@ -33,24 +36,26 @@ type Finder<T> = (item: Item) => readonly T[];
 export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   lines: readonly Line[],
   transfers: readonly Transfer[],
-  windowMicros: number,
+  coverage: Coverage,
 ): Matching<Line, Transfer> {
-  const matcher = new Matcher(lines, transfers);
+  const matcher = new Matcher(lines, transfers, coverage);
   for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++)
     hasMatched =
-      matcher.byReference() || matcher.byGroup() || matcher.byInstalments() || matcher.byAmount(windowMicros);
-  return { matches: matcher.matches, ranks: matcher.ranks };
+      matcher.byReference() || matcher.byGroup() || matcher.byInstalments() || matcher.byAmount(coverage.windowMicros);
+  return { matches: matcher.matches, ranks: matcher.ranks, possiblyStored: matcher.possiblyStored };
 }
 
 /** Each `by` method makes one pass over the unmatched items, and returns whether it has matched any. */
 class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
   readonly matches = new Map<Line, Match<Transfer>>();
   readonly ranks: ReferenceRanks;
+  readonly possiblyStored: ReadonlyMap<Line, readonly Transfer[]>;
   private readonly storedByLineId: ReadonlyMap<string, Transfer[]>;
 
   constructor(
     private lines: readonly Line[],
     private transfers: readonly Transfer[],
+    coverage: Coverage,
   ) {
     this.ranks = new ReferenceRanks(lines, transfers);
     this.storedByLineId = groupByKeys(transfers, ({ reconciledWith: id }) => (id === undefined ? [] : [id]));
@@ -59,6 +64,12 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
       const stored = this.storedByLineId.get(line.id) ?? [];
       return sumOf(stored) === line.amount ? stored : stored.filter(({ amount }) => amount === line.amount).slice(-1);
     });
+    const ids = new Set(lines.map(({ id }) => id));
+    const others = [...this.storedByLineId].flatMap(([id, stored]) => (ids.has(id) ? [] : [stored]));
+    const { certain, possible } = findInOtherExports(this.lines, others, this.ranks, coverage);
+    this.accept('earlier', (line) => certain.get(line) ?? []);
+    this.possiblyStored = possible;
+    this.lines = this.lines.filter((line) => !possible.has(line));
   }
 
   byReference(): boolean {
@@ -114,7 +125,7 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
     const linesByTransfer = groupByKeys(this.lines, (line) => {
       const named = new Set(this.ranks.namesOf(line).flatMap((name) => owners.get(name)?.slice(0, 2) ?? []));
       if (named.size > 1 || this.storedByLineId.has(line.id)) return [];
-      return [...named].filter(({ amount, isHold }) => !isHold && amount > 0n === line.amount > 0n);
+      return [...named].filter((one) => isMatchable(one) && one.amount > 0n === line.amount > 0n);
     });
     const taken = new Set<Transfer>();
     for (const [transfer, lines] of linesByTransfer) {
@@ -139,13 +150,13 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
     });
   }
 
-  /** Matches each line to the transfers that are proposed for it, unless one is a hold or is proposed twice. */
+  /** Matches each line to the transfers that are proposed for it, unless one cannot be matched or is proposed twice. */
   private accept(by: MatchedBy, propose: (line: Line) => readonly Transfer[]): boolean {
     const proposals = this.lines.map((line) => ({ line, transfers: propose(line) }));
     const claims = groupByKeys(proposals, ({ transfers }) => transfers);
     const taken = new Set<Transfer>();
     for (const { line, transfers } of proposals) {
-      if (transfers.length === 0 || transfers.some((one) => one.isHold || claims.get(one)!.length > 1)) continue;
+      if (transfers.length === 0 || transfers.some((one) => !isMatchable(one) || claims.get(one)!.length > 1)) continue;
       this.matches.set(line, { transfers, by });
       for (const transfer of transfers) taken.add(transfer);
     }
@@ -157,6 +168,10 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
     this.transfers = this.transfers.filter((transfer) => !taken.has(transfer));
     return taken.size > 0;
   }
+}
+
+function isMatchable({ isHold, isUndone }: LedgerItem): boolean {
+  return !isHold && !isUndone;
 }
 
 function hasOtherNumber({ text }: StatementLine, { references }: LedgerItem): boolean {

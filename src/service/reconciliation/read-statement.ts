@@ -21,7 +21,7 @@ import { parseProfile } from '../../readers/profiles/profile-text';
 import { statedDaysOf } from '../../readers/sources/bank/bank-table';
 import { type StatedPeriods } from '../../readers/sources/bank/stated-periods';
 import { tableOf } from '../../readers/sources/opened-input';
-import { DAY_MICROS, type Period, type StatementLine } from './items';
+import { DAY_MICROS, groupByKeys, type Period, type StatementLine } from './items';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
 import { withoutDatesAndAmounts } from './references';
 
@@ -45,6 +45,8 @@ const PLACEHOLDER_ACCOUNT = 'reconcile:unmatched';
 export interface BankLine extends Omit<StatementLine, 'references'> {
   /** The line number in the file. */
   readonly line: number;
+  /** The line number, followed by a position such as `.2` if that line of the file has several payments. */
+  readonly key: string;
   /** The cells of the row, because banks put a reference into all kinds of columns. */
   readonly row: string;
 }
@@ -206,7 +208,7 @@ function tooLargeError(limit: string): NodeError {
 }
 
 async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: ReconciledAccount): Promise<BankLine[]> {
-  const lines: BankLine[] = [];
+  const lines: Omit<BankLine, 'key'>[] = [];
   const ids = new Set<string>();
   for await (const rows of pages) {
     for (const row of rows) {
@@ -221,14 +223,16 @@ async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: Reco
   }
   // A statement without lines has no date range, so every transfer would be reported as missing at the bank.
   if (lines.length === 0) throw new UsageError(`no row of the file is a payment of ${account.name}`);
-  return lines;
+  return [...groupByKeys(lines, ({ line }) => [line])].flatMap(([number, group]) =>
+    group.map((line, i) => ({ ...line, key: group.length > 1 ? `${number}.${i + 1}` : String(number) })),
+  );
 }
 
 function lineOf(
   transfer: NamedTransfer,
   { line, record }: ImportRow,
   account: ReconciledAccount,
-): BankLine | undefined {
+): Omit<BankLine, 'key'> | undefined {
   const { id, debitAccount = '', creditAccount = '', amount = '', ledger = account.ledger, kind = 'plain' } = transfer;
   const sign =
     normaliseName(creditAccount) === account.name ? 1n : normaliseName(debitAccount) === account.name ? -1n : 0n;

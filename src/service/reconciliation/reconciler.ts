@@ -6,28 +6,27 @@ import { dateText } from '../../text/time-text';
 import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type PastTransfer } from '../../ledger/history';
-import { compare, type CompareOptions, type Comparison, explainBalances } from './comparison';
-import { encodeInstalments } from './instalments';
-import { DAY_MICROS, groupByKeys } from './items';
+import { compare, type CompareOptions, type Comparison, explainBalances, reportOf } from './comparison';
+import { DecisionPlanner } from './decisions';
+import { DAY_MICROS, NEARBY_DAYS } from './items';
 import { LedgerTransfers } from './ledger-transfers';
 import { partsOf } from './list-parts';
 import { type BankLine, readStatement, type Statement, type Upload } from './read-statement';
 import {
-  type Balances,
+  type Decisions,
+  type Figures,
   type ListPart,
   type Lists,
-  type MoneyIn,
   type ReconciledAccount,
   type Write,
 } from './reconciliation-types';
+import { WritePlan } from './write-plan';
 
-/** A match by reference may use a transfer that is dated up to this many days before or after the statement. */
-const REFERENCE_DAYS = 60;
 const MAX_TRANSFERS = 500_000;
 
 /** The range of effective times that a statement covers. Each bound is undefined if it does not exist. */
 export interface StatementRange {
-  /** The start of the range in which transfers can match a statement line. `toTime` is its end. */
+  /** The start of the range in which all transfers are read. `toTime` is its end. */
   readonly fromTime: number | undefined;
   readonly toTime: number | undefined;
   /** The end of the statement's last day. */
@@ -56,9 +55,9 @@ export class Reconciler {
     this.transfers = new LedgerTransfers(this.account);
     this.statement = await readStatement(upload, this.folder);
     const { start, end } = this.statement.period;
-    const marginMicros = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
+    const marginMicros = Math.max(days, NEARBY_DAYS) * DAY_MICROS;
     const toTimeBound = (time: number): number | undefined =>
-      time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
+      time > NEARBY_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
     const { closing, lines } = this.statement;
     const net = lines.reduce((sum, { amount }) => sum + amount, 0n);
     return {
@@ -74,40 +73,47 @@ export class Reconciler {
     const { name } = this.account;
     for (const transfer of page) this.transfers.add(transfer);
     if (this.transfers.size <= MAX_TRANSFERS) return;
-    const message = `${name} has more than ${MAX_TRANSFERS} transfers within ${REFERENCE_DAYS} days of the statement. Split the statement.`;
+    const message = `${name} has more than ${MAX_TRANSFERS} transfers within ${NEARBY_DAYS} days of the statement. Split the statement.`;
     throw new NodeError('STATEMENT_TOO_LARGE', message, { field: 'file' });
   }
 
+  /** Adds transfers from outside the statement's range. They do not count towards its limit. */
+  addDistantTransfers(page: readonly PastTransfer[]): void {
+    for (const transfer of page) this.transfers.add(transfer);
+  }
+
   /** Compares the statement with the transfers that were added since the last comparison. */
-  compare(options: CompareOptions): { moneyIn: MoneyIn; balances: Balances } {
+  compare(options: CompareOptions): Figures {
     this.comparison = compare(this.statement, this.transfers.all(), options);
     this.transfers = new LedgerTransfers(this.account);
     return {
-      moneyIn: this.comparison.moneyIn,
+      money_in: this.comparison.moneyIn,
+      report: reportOf(this.statement, this.comparison, this.account.scale),
       balances: explainBalances(this.statement, this.comparison, this.account.scale),
     };
   }
 
+  /** Plans to store all matches and, optionally, to book the lines that are not in doubt. */
   planWrites(booksLines: boolean): void {
-    const { matches, onlyAtBank, doubts, isSideKnown } = this.comparison;
-    const linesToBook = booksLines ? onlyAtBank.filter((line) => !doubts.has(line)) : [];
-    if (linesToBook.length > 0 && !isSideKnown) {
-      const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
-      throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
-    }
-    const newMatches = groupByKeys([...matches.keys()], (line) =>
-      matches.get(line)!.transfers.filter(({ reconciledWith }) => reconciledWith === undefined),
-    );
-    const labelWrites = [...newMatches].map(([transfer, lines]) => ({
-      line: lines[0]!.line,
-      id: (lines.length > 1 ? encodeInstalments(lines) : lines[0]!.id) + transfer.labelSuffix,
-      transfer: transfer.id,
-      isDistant: lines.some(({ time = Infinity }) => Math.abs(time - transfer.time) >= REFERENCE_DAYS * DAY_MICROS),
-    }));
-    this.writes = [
-      ...labelWrites,
-      ...linesToBook.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),
-    ];
+    const { matches, onlyAtBank, doubts, transfers } = this.comparison;
+    const plan = new WritePlan(transfers);
+    for (const [line, match] of matches) plan.match(line, match.transfers);
+    for (const line of onlyAtBank) if (booksLines && !doubts.has(line)) plan.bookings.push(line);
+    if (plan.bookings.length > 0) this.requireSide();
+    this.writes = plan.writes(this.account.name);
+  }
+
+  planDecisions(decisions: Decisions): void {
+    if (decisions.match.length + decisions.bookLines.length > 0) this.requireSide();
+    const plan = new WritePlan(this.comparison.transfers);
+    new DecisionPlanner(plan, this.comparison, this.account).add(decisions);
+    this.writes = plan.writes(this.account.name);
+  }
+
+  private requireSide(): void {
+    if (this.comparison.isSideKnown) return;
+    const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
+    throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
   }
 
   takeWrites(count: number): Write[] {
@@ -124,6 +130,7 @@ export class Reconciler {
     const amountOf = ({ amount }: { readonly amount: bigint }): string => formatMinor(amount, this.account.scale);
     const rowOf = (line: BankLine): Omit<Lists['only_at_bank'][number], 'doubt' | 'candidates'> => ({
       line: line.line,
+      key: line.key,
       date: line.time === undefined ? null : dateText(line.time),
       amount: amountOf(line),
       text: line.text.trim(),

@@ -2,6 +2,7 @@
  * The request and the result of a reconciliation. Amounts of the result are positive for money that the bank received.
  */
 import { type Doubt } from './doubts';
+import { type LabelUpdate } from './match-labels';
 import { type MatchedBy } from './matching';
 
 /** The side of the account (debit or credit) on which incoming money is booked. */
@@ -36,16 +37,38 @@ export interface Balances {
   readonly unexplained: string | null;
 }
 
+/** The figures of the usual printed form. The adjusted balances differ by `unexplained`. */
+export interface Report {
+  readonly first_day: string | null;
+  readonly last_day: string | null;
+  readonly deposits_in_transit: string;
+  readonly payments_in_transit: string;
+  readonly adjusted_bank: string | null;
+  readonly adjusted_ledger: string;
+}
+
+/** What a person has decided. Lines are named by their keys. */
+export interface Decisions {
+  readonly confirm: readonly string[];
+  readonly match: readonly { readonly line: string; readonly transfer: string }[];
+  readonly unmatch: readonly string[];
+  readonly bookLines: readonly string[];
+}
+
+export type Figures = Pick<Summary, 'money_in' | 'balances' | 'report'>;
+
 export interface Summary {
   readonly account: string;
   readonly ledger: string;
   readonly money_in: MoneyIn;
   readonly balances: Balances;
+  readonly report: Report;
   readonly applied: { readonly labelled: number; readonly booked: number } | null;
 }
 
 interface LineRow {
   readonly line: number;
+  readonly key: string;
   readonly date: string | null;
   readonly amount: string;
   readonly text: string;
@@ -62,7 +85,7 @@ export interface Lists {
 export type ListPart = { [Name in keyof Lists]: { readonly list: Name; readonly rows: Lists[Name] } }[keyof Lists];
 
 /** A write that stores a result: it either labels a matched transfer, or books a line that matches no transfer. */
-export type Write = { readonly line: number; readonly id: string } & (
-  | { readonly transfer: string; readonly isDistant: boolean }
-  | { readonly amount: bigint; readonly time: number | undefined; readonly text: string }
+export type Write = { readonly line: number } & (
+  | { readonly transfer: string; readonly update: LabelUpdate }
+  | { readonly id: string; readonly amount: bigint; readonly time: number | undefined; readonly text: string }
 );

@@ -4,7 +4,7 @@ import { ACCOUNT_TYPES } from '../../../ledger/accounting/chart';
 import { CREATE_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { type ChartEntrySpec, getChart, setChart } from '../../../service/accounting/charts';
 import * as field from '../fields';
-import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText } from '../query';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
@@ -65,10 +65,14 @@ export const CHART_ROUTES = [
     id: 'getChart',
     summary: 'Get the chart of accounts',
     permission: READ_ACCOUNTS,
-    query: CONSISTENCY_PARAMETERS,
+    query: {
+      account: optionalText('Returns only the entry for this account. Permission to read it is then enough.'),
+      ...CONSISTENCY_PARAMETERS,
+    },
     responses: { 200: ['The chart. It has no entries if none was set.', ChartSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
-      const { value, position } = await getChart(node, request.params.code, consistencyOf(request.query), request);
+      const selection = { code: request.params.code, account: request.query.get('account') ?? '' };
+      const { value, position } = await getChart(node, selection, consistencyOf(request.query), request);
       return ok({ ...value, ...position });
     },
   }),

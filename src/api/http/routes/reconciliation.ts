@@ -2,18 +2,28 @@
 import { z } from 'zod';
 import { MAX_UPLOAD_BYTES } from '../../../proto/field-limits';
 import { READ_ACCOUNTS, RECONCILE } from '../../../security/permissions/call-permissions';
+import { invalid } from '../../../service/errors';
 import { exportJournal } from '../../../service/journal/export-journal';
 import { JOURNAL_FORMATS } from '../../../service/journal/journal-format';
 import { DOUBTS } from '../../../service/reconciliation/doubts';
 import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
+import { type Decisions } from '../../../service/reconciliation/reconciliation-types';
 import { parseTime } from '../history-query';
-import { CONSISTENCY_PARAMETERS, consistencyOf, enumParameter, optionalText, wholeNumber } from '../query';
+import {
+  CONSISTENCY_PARAMETERS,
+  consistencyOf,
+  enumParameter,
+  optionalList,
+  optionalText,
+  wholeNumber,
+} from '../query';
 import { route } from '../route';
 import { Decimal, Integer, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 
 const SIDES = ['debit', 'credit'] as const;
 const LINE_FIELDS = {
   line: Integer.describe('The line number in the file.'),
+  key: Text.describe('The line number, followed by a position such as `.2` if that line has several payments.'),
   date: Text.nullable(),
   amount: Decimal,
   text: Text,
@@ -35,6 +45,14 @@ export const ReconciliationSchema = namedSchema(
         dated_later: Decimal.describe('The sum of the matched transfers that are dated after the statement.'),
         unexplained: Decimal.nullable().describe('The part of the difference that is from before the statement.'),
       }),
+      report: z.object({
+        first_day: Text.nullable(),
+        last_day: Text.nullable(),
+        deposits_in_transit: Decimal,
+        payments_in_transit: Decimal,
+        adjusted_bank: Decimal.nullable().describe('`bank` plus the items in transit.'),
+        adjusted_ledger: Decimal.describe('`ledger` plus `only_at_bank` and `dated_later`.'),
+      }),
       applied: z.object({ labelled: Integer, booked: Integer }).nullable(),
       matched: z
         .array(z.object({ ...LINE_FIELDS, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) }))
@@ -46,7 +64,9 @@ export const ReconciliationSchema = namedSchema(
           candidates: z.array(Text).describe('The ids of up to 10 transfers or holds that could explain the line.'),
         }),
       ),
-      only_in_ledger: z.array(z.object({ transfer: Text, date: Text, amount: Decimal })),
+      only_in_ledger: z
+        .array(z.object({ transfer: Text, date: Text, amount: Decimal }))
+        .describe('Includes the transfers that are still outstanding from before the statement.'),
       refused: z
         .array(z.object({ line: Integer, result: Text, message: Text }))
         .describe('The lines that could not be labelled or booked.'),
@@ -70,6 +90,20 @@ async function* asJson(parts: AsyncIterable<ReconciliationPart>): AsyncGenerator
   yield ']}';
 }
 
+function decisionsOf(query: URLSearchParams): Decisions {
+  const match = query.getAll('match').map((pair) => {
+    const [, line, transfer] = /^([^=]+)=(.+)$/.exec(pair) ?? [];
+    if (line && transfer) return { line, transfer };
+    throw invalid('match', 'QUERY_INVALID', 'match must name a line and a transfer, as in 4=INV-17.');
+  });
+  return {
+    match,
+    confirm: query.getAll('confirm'),
+    unmatch: query.getAll('unmatch'),
+    bookLines: query.getAll('book_lines'),
+  };
+}
+
 export const RECONCILIATION_ROUTES = [
   route('POST /api/v1/accounts/{name}/reconcile', {
     id: 'reconcile',
@@ -83,6 +117,14 @@ export const RECONCILIATION_ROUTES = [
       money_in: z.enum(SIDES).optional().describe('The side on which the account books money that comes in.'),
       apply: z.boolean().default(false).describe('Whether to store the matches as labels.'),
       book: optionalText('With `apply`: the account against which lines without a candidate are booked.'),
+      confirm: optionalList('Instead of `apply`: the `key` of a line whose proposed match is stored.'),
+      match: optionalList(
+        'Instead of `apply`: a match to store, as `KEY=TRANSFER`. Repeat a key for a batch, or a transfer for instalments.',
+      ),
+      unmatch: optionalList('Instead of `apply`: the `key` of a line whose match is undone.'),
+      book_lines: optionalList(
+        'Instead of `apply`: the `key` of a line to book against `book`, even if it is in doubt.',
+      ),
       profile: optionalText('The name of a built-in profile, or a profile as YAML or JSON.'),
       options: optionalText('Options of `ledger import` that override the profile, as JSON: `{"dates": "dmy"}`.'),
       format: z.enum(['csv', 'ndjson']).optional().describe('By default, the format is detected.'),
@@ -111,6 +153,7 @@ export const RECONCILIATION_ROUTES = [
         moneyIn: enumParameter(query, 'money_in', SIDES),
         apply: enumParameter(query, 'apply', ['true', 'false']) === 'true',
         book: text('book'),
+        decisions: decisionsOf(query),
       };
       return {
         contentType: 'application/json',

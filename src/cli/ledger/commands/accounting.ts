@@ -1,7 +1,7 @@
 /** The commands for ledgers, charts of accounts, closed periods, journals and reconciliation. */
 import { once } from 'node:events';
 import { type Command } from 'commander';
-import { type ClosedPeriod, sealJson } from '../../../client';
+import { type ClosedPeriod, type ManualMatch, sealJson } from '../../../client';
 import { wholeNumberParser } from '../arguments';
 import { addReadingOptions } from '../import/import-options';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
@@ -108,11 +108,25 @@ function addReconcileCommand(program: Command, session: () => Session): void {
       oneOf('--money-in', ['debit', 'credit']),
     )
     .option('--apply', 'store the matches as labels of the transfers', false)
-    .option('--book <account>', 'with --apply: book the lines that have no candidate against this account');
+    .option('--book <account>', 'with --apply: book the lines that have no candidate against this account')
+    .option('--confirm <lines>', 'store the proposed matches of these lines, such as 4,7', addLines)
+    .option('--match <line=transfer>', 'store a match; repeat it for a batch or for instalments', addMatch)
+    .option('--unmatch <lines>', 'undo the matches of these lines', addLines)
+    .option('--book-lines <lines>', 'book these lines against --book, even if they are in doubt', addLines);
   addReadingOptions(command).action(async (file: string, flags: ReconcileFlags) => {
     const { runReconcile } = await import('../run-reconcile.js');
     await runReconcile(session(), file, flags);
   });
+}
+
+function addLines(text: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, ...text.split(',').map((line) => line.trim())];
+}
+
+function addMatch(text: string, earlier: readonly ManualMatch[] = []): ManualMatch[] {
+  const [, line, transfer] = /^([\d.]+)=(.+)$/.exec(text) ?? [];
+  if (!line || !transfer) throw new UsageError(`--match: "${text}" is not a line and a transfer, such as 4=INV-17`);
+  return [...earlier, { line, transfer }];
 }
 
 async function listLedgers(session: Session): Promise<void> {

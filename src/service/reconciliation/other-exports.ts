@@ -1,0 +1,74 @@
+/** Recognizes lines that were reconciled under another id, because they came in another format or with other words. */
+import {
+  createAmountFinder,
+  DAY_MICROS,
+  dayOf,
+  groupByKeys,
+  isWithin,
+  type Item,
+  type LedgerItem,
+  type Period,
+  type StatementLine,
+  sumOf,
+} from './items';
+import { type ReferenceRanks } from './reference-ranks';
+
+/** Maximum number of equal payments with which a line is compared. */
+const MAX_RIVALS = 20;
+
+export interface Coverage {
+  readonly period: Period;
+  readonly windowMicros: number;
+  /** Whether the statement has all lines of its first and last day. An export can begin or end within a day. */
+  readonly hasWholeDays: boolean;
+}
+
+/** A line of another export, as its transfers describe it. */
+interface StoredLine<Transfer> extends Item {
+  readonly transfers: readonly Transfer[];
+}
+
+/** Returns the transfers of the lines that are certainly reconciled, and those of the lines that may be. */
+export function findInOtherExports<Line extends StatementLine, Transfer extends LedgerItem>(
+  lines: readonly Line[],
+  stored: readonly (readonly Transfer[])[],
+  ranks: ReferenceRanks,
+  { period, windowMicros, hasWholeDays }: Coverage,
+): Record<'certain' | 'possible', Map<Line, readonly Transfer[]>> {
+  const others = new Set(stored.filter(([first]) => isWithin(first!.clearedAt!, period)).map(storedLine));
+  const [certain, possible] = [new Map<Line, readonly Transfer[]>(), new Map<Line, readonly Transfer[]>()];
+  if (others.size === 0) return { certain, possible };
+  const mayBe = (line: Line, { references }: Item): boolean => {
+    const names = ranks.namesOf(line);
+    return names.length === 0 || references.some((one) => names.includes(one));
+  };
+  const wholeDays = hasWholeDays ? period : { start: period.start + DAY_MICROS, end: period.end - DAY_MICROS };
+  for (const namesOf of [(item: Item) => ranks.namesOf(item), () => ['']]) {
+    const keysOf = (item: Item): string[] =>
+      item.time !== undefined && isWithin(item.time, wholeDays)
+        ? namesOf(item).map((name) => `${dayOf(item.time!)} ${item.amount} ${name}`)
+        : [];
+    const othersByKey = groupByKeys([...others], keysOf);
+    for (const [key, group] of groupByKeys(lines, keysOf)) {
+      const open = group.filter((line) => !certain.has(line));
+      const equal = othersByKey.get(key)?.filter((other) => others.has(other)) ?? [];
+      if (open.length !== equal.length || !open.every((line, i) => mayBe(line, equal[i]!))) continue;
+      for (const [i, other] of equal.entries()) {
+        certain.set(open[i]!, other.transfers);
+        others.delete(other);
+      }
+    }
+  }
+  const findNear = createAmountFinder([...others], windowMicros, MAX_RIVALS);
+  for (const line of lines) {
+    const other = certain.has(line) ? undefined : findNear(line).find((one) => mayBe(line, one));
+    if (other) possible.set(line, other.transfers);
+  }
+  return { certain, possible };
+}
+
+function storedLine<Transfer extends LedgerItem>(transfers: readonly Transfer[]): StoredLine<Transfer> {
+  const { reconciledWith: id = '', clearedAt: time } = transfers[0]!;
+  const references = [...new Set(transfers.flatMap((transfer) => transfer.references))];
+  return { id, time, amount: sumOf(transfers), references, transfers };
+}
