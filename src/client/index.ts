@@ -40,6 +40,8 @@ export type {
   PartitionList,
   PartitionReplicas,
   LedgerPartitionView,
+  ClusterHealth,
+  HealthProblem,
   ServerStatus,
   SqlRows,
 } from './cluster-calls';

@@ -21,6 +21,8 @@ import {
   readRows,
   type ServerStatus,
   type SqlRows,
+  type ClusterHealth,
+  health,
   status,
   takeSnapshot,
 } from './cluster-calls';
@@ -949,6 +951,17 @@ export class LedgerClient {
   async status(options: StatusOptions = {}): Promise<ServerStatus[]> {
     const { signal, stateHash = false, timeoutMs } = this.timed(args.statusOptions, options);
     return unlessAborted(status(this.directory, timeoutMs, stateHash), signal);
+  }
+
+  /**
+   * Checks all nodes, and returns each problem with advice. It works without a leader.
+   *
+   * @example
+   * for (const { message, advice } of (await client.health()).problems) console.log(message, advice);
+   */
+  async health(options: CallOptions = {}): Promise<ClusterHealth> {
+    const { signal, timeoutMs } = this.timed(args.callOptions, options);
+    return unlessAborted(health(this.directory, timeoutMs), signal);
   }
 
   /**

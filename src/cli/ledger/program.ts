@@ -12,6 +12,7 @@ import { addContextCommands } from './commands/contexts';
 import { addErrorsCommand } from './commands/errors';
 import { addImportCommand } from './commands/import';
 import { addTransferCommands } from './commands/kinds-of-transfers';
+import { addHealthCommand } from './commands/health';
 import { addHistoryCommands } from './commands/history';
 import { addPolicyCommands } from './commands/policy';
 import { addProofCommands } from './commands/proofs';
@@ -78,6 +79,7 @@ function buildProgram(terminal: Terminal): Command {
   addProofCommands(program, session);
   addSagaCommands(program, session);
   addClusterCommands(program, session);
+  addHealthCommand(program, session);
   addTokenCommands(program, session);
   addPolicyCommands(program, session);
   addBenchCommand(program, session);

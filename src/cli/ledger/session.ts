@@ -166,6 +166,7 @@ const CSV_COMMANDS = [
   'sql',
   'statement',
   'status',
+  'health',
   'stream describe',
   'stream list',
   'token list',

@@ -1,8 +1,10 @@
 /** The `members`, `status`, `leader transfer`, `member add`, `member remove` and `snapshot` commands. */
 import { Argument, type Command } from 'commander';
-import { type PartitionReplicas, type ServerStatus } from '../../../client';
+import { LedgerError, type PartitionReplicas } from '../../../client';
+import { type MemberStatus, memberStatuses, orError } from '../member-statuses';
 import { type Cell } from '../output';
 import { type Session } from '../session';
+import { CommandRefusedError } from '../terminal';
 
 export function addClusterCommands(program: Command, session: () => Session): void {
   program
@@ -11,7 +13,7 @@ export function addClusterCommands(program: Command, session: () => Session): vo
     .action(() => printMembers(session()));
   program
     .command('status')
-    .description('show the state of every node')
+    .description('show the state of every node; exits with 1 if a partition is down')
     .option('--state-hash', 'also show a hash of the whole state', false)
     .option('--groups', 'show all Raft groups, not only the first group of the ledger', false)
     .action((options: StatusOptions) => status(session(), options));
@@ -103,11 +105,18 @@ interface StatusOptions {
 
 async function status(session: Session, options: StatusOptions): Promise<void> {
   const { stateHash, groups } = options;
-  const servers = await session.whileWaiting('querying all nodes', (client) => client.status({ stateHash }));
+  const warn = (line: string): void => session.output.note(line);
+  const [servers, health] = await session.whileWaiting('querying all nodes', (client) =>
+    Promise.all([memberStatuses(client, { stateHash }, warn), orError(client.health())]),
+  );
   const json = servers.map((server) =>
     server.status
       ? { address: server.address, ...server.status }
-      : { address: server.address, error: { reason: server.error.reason, message: server.error.message } },
+      : {
+          address: server.address,
+          nodeName: server.name,
+          error: { reason: server.error.reason, message: server.error.message },
+        },
   );
   const leadingColumns = [
     'node',
@@ -135,11 +144,14 @@ async function status(session: Session, options: StatusOptions): Promise<void> {
     [...leadingColumns, ...trailingColumns],
     servers.flatMap((server) => statusRows(server, options, hasArchive)),
   );
+  if (health instanceof LedgerError) return warn(`The partitions were not checked: ${health.message}`);
+  const outage = health.problems.find(({ check }) => check === 'quorum');
+  if (outage) throw new CommandRefusedError('unhealthy', `${outage.message} ${outage.advice}`);
 }
 
-function statusRows(server: ServerStatus, options: StatusOptions, hasArchive: boolean): Cell[][] {
+function statusRows(server: MemberStatus, options: StatusOptions, hasArchive: boolean): Cell[][] {
   const { stateHash } = options;
-  if (!server.status) return [['-', server.address, server.error.reason.toLowerCase()]];
+  if (!server.status) return [[server.name ?? '-', server.address, server.error.reason.toLowerCase()]];
   const { nodeName, groups, projection, projectionLagRecords, diskFull, diskFreeBytes } = server.status;
   const { archive, archiveLagMs } = server.status;
   const archiveText = archiveLagMs >= 1_000 ? `${Math.floor(archiveLagMs / 1_000)} s behind, ${archive}` : archive;

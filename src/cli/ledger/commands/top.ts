@@ -3,6 +3,7 @@ import { type Command } from 'commander';
 import { type LedgerClient, type ServerStatus } from '../../../client';
 import { sleep } from '../../../platform/waiting';
 import { durationMs, wholeNumberParser } from '../arguments';
+import { memberStatuses } from '../member-statuses';
 import { type Cell } from '../output';
 import { type Session } from '../session';
 
@@ -39,7 +40,7 @@ async function runTop(session: Session, { interval, count = Infinity }: TopOptio
     for (let refreshes = 0; refreshes < count && !signal.aborted; refreshes++) {
       if (refreshes > 0) await sleep(intervalMs, signal);
       if (signal.aborted) return;
-      const currentSample = { at: performance.now(), servers: await fetchStatus(client) };
+      const currentSample = { at: performance.now(), servers: await fetchStatus(session, client) };
       if (isTerminal && session.output.format === 'table') stdout.write(CLEAR_SCREEN);
       print(session, currentSample, previous);
       previous = currentSample;
@@ -51,8 +52,8 @@ async function runTop(session: Session, { interval, count = Infinity }: TopOptio
  * Returns the status of the nodes, or an empty list if none responds, so that the display can report this and keep
  * refreshing.
  */
-async function fetchStatus(client: LedgerClient): Promise<readonly ServerStatus[]> {
-  return client.status({ timeoutMs: 2_000 }).catch(() => []);
+async function fetchStatus({ output }: Session, client: LedgerClient): Promise<readonly ServerStatus[]> {
+  return memberStatuses(client, { timeoutMs: 2_000 }, (line) => output.note(line)).catch(() => []);
 }
 
 function print({ output }: Session, currentSample: Sample, previous: Sample | undefined): void {

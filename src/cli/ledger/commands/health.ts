@@ -1,0 +1,41 @@
+/** The `health` command. */
+import { type Command } from 'commander';
+import { HEALTH_CHECKS } from '../../../service/cluster/health';
+import { printable } from '../printable';
+import { type Session } from '../session';
+import { CommandRefusedError } from '../terminal';
+
+const CHECK_COLUMN_WIDTH = 14;
+
+export function addHealthCommand(program: Command, session: () => Session): void {
+  program
+    .command('health')
+    .description('check the cluster and say what to do about each problem; exits with 1 if there is one')
+    .action(() => printHealth(session()));
+}
+
+async function printHealth(session: Session): Promise<void> {
+  const { output } = session;
+  const health = await session.whileWaiting('checking all nodes', (client) => client.health());
+  const { problems } = health;
+  const line = (check: string, text: string): void => output.line(printable(check.padEnd(CHECK_COLUMN_WIDTH) + text));
+  if (output.format === 'table') {
+    for (const check of new Set([...HEALTH_CHECKS, ...problems.map((problem) => problem.check)])) {
+      const found = problems.filter((problem) => problem.check === check);
+      if (found.length === 0) line(check, 'ok');
+      for (const { cause, node, message, advice } of found) {
+        line(check, `${cause}${node === '' ? '' : ` on ${node}`}: ${message}`);
+        line('', advice);
+      }
+    }
+  } else {
+    const columns = ['check', 'cause', 'node', 'message', 'advice'] as const;
+    output.list(
+      health,
+      columns,
+      problems.map((problem) => columns.map((column) => problem[column])),
+    );
+  }
+  const count = problems.length === 1 ? 'a problem' : `${problems.length} problems`;
+  if (!health.healthy) throw new CommandRefusedError('unhealthy', `The cluster has ${count}.`);
+}
