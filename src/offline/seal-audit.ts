@@ -2,6 +2,8 @@
 import { type LedgerMachine } from '../group/ledger-machine';
 import { type ClosedPeriod } from '../ledger/accounting/accounting-table';
 import { type PeriodMovements } from '../ledger/accounting/period-movements';
+import { formatMinor } from '../ledger/commands/amounts';
+import { type LedgerView } from '../ledger/reader';
 import { isReservedName } from '../placement/account-placement';
 import { compareNames, isSameSeal, SealTree } from '../proof/period-seal';
 import { type OnFinding } from './finding';
@@ -13,13 +15,13 @@ interface PartitionBooks {
 }
 
 export class SealAudit {
-  private periods: readonly (readonly [ledger: string, periods: readonly ClosedPeriod[]])[] = [];
+  private periods: readonly (readonly [ledger: LedgerView, periods: readonly ClosedPeriod[]])[] = [];
   private readonly partitions = new Map<number, PartitionBooks>();
 
   /** Collects the closed periods and the movements from a group's final state. */
   add(group: number, machine: Pick<LedgerMachine, 'reader' | 'periodMovements'>): void {
     const { reader } = machine;
-    if (group === 0) this.periods = reader.ledgers().map(({ code }) => [code, reader.books(code).periods]);
+    if (group === 0) this.periods = reader.ledgers().map((ledger) => [ledger, reader.books(ledger.code).periods]);
     const isSettling =
       reader.oldestCrossTransfer() !== undefined || reader.incomingTransfers().some(({ status }) => status === 'held');
     this.partitions.set(group, { movements: machine.periodMovements(), isSettling });
@@ -27,15 +29,20 @@ export class SealAudit {
 
   check(file: string, partitionCount: number, report: OnFinding): void {
     const partitions = Array.from({ length: partitionCount }, (_, group) => this.partitions.get(group));
-    for (const [ledger, periods] of this.periods) {
+    for (const [{ code: ledger, scale }, periods] of this.periods) {
       const balances = new Map<string, bigint>();
       for (const [i, period] of periods.entries()) {
         const parts = partitions.map((partition) => partition?.movements.get(ledger)?.[i]);
         for (const [name, change] of parts.flatMap((part) => [...(part ?? [])])) {
           if (partitionCount === 1 || !isReservedName(name)) balances.set(name, (balances.get(name) ?? 0n) + change);
         }
-        if (!period.seal || isSameSeal(sealOf(period, balances), period.seal)) continue;
+        if (!period.seal) continue;
         const sealDescription = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
+        const sum = period.seal.totals.reduce((total, part) => total + part, 0n);
+        // This is not damage: every copy of the log has the same seal, and `restore` refuses damaged data.
+        if (sum !== 0n)
+          report({ kind: 'note', file, position: 0, what: `${sealDescription} ${imbalanceText(sum, scale)}` });
+        if (isSameSeal(sealOf(period, balances), period.seal)) continue;
         // This node may have received the seal before it received the last transfers of another partition.
         const mayBeBehind = parts.includes(undefined) || partitions.some((partition) => partition?.isSettling);
         const description = mayBeBehind
@@ -45,6 +52,14 @@ export class SealAudit {
       }
     }
   }
+}
+
+function imbalanceText(sum: bigint, scale: number): string {
+  return (
+    `does not balance: its closing balances sum to ${formatMinor(sum, scale)} instead of zero. Before rules version 5, ` +
+    'a close could fall between the two sides of a transfer between partitions. Current balances are not affected. ' +
+    'A seal cannot change, so close a later period to get one that includes both sides.'
+  );
 }
 
 function sealOf(period: ClosedPeriod, balances: ReadonlyMap<string, bigint>): SealTree['seal'] {

@@ -33,3 +33,17 @@ test('a seal of the balances in the log passes, and any other one is damage', ()
 test('a node that lacks a partition cannot confirm a seal, and says so', () => {
   expect(findings(21n, 2)).toMatchObject([{ kind: 'note', what: expect.stringContaining('not confirmed') }]);
 });
+
+test('a seal that has only one side of a transfer is reported, although it matches the log', () => {
+  const tree = new SealTree({ salt, chart: undefined });
+  tree.add('bank', -7n);
+  const [payer, payee] = [LedgerUnderTest.withAccounts('in-transit:0:1:USD'), LedgerUnderTest.withAccounts()];
+  payer.do(transfer({ id: 'sale', from: 'bank', to: 'in-transit:0:1:USD', amount: 7n, effectiveTime: 99 }));
+  for (const partition of [payer, payee]) partition.do({ kind: 'close_period', ledger: 'USD', before: 100, salt });
+  payer.do({ kind: 'seal_period', ledger: 'USD', before: 100, ...tree.seal });
+  const audit = new SealAudit();
+  [payer, payee].forEach(({ state }, group) => audit.add(group, state));
+  const found: Finding[] = [];
+  audit.check('log', 2, (finding) => found.push(finding));
+  expect(found).toMatchObject([{ kind: 'note', what: expect.stringMatching(/USD .* does not balance.* -0\.07 /) }]);
+});
