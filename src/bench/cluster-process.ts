@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly zones?: readonly string[];
   /** Uses TLS everywhere, and creates a certificate for the client `root`. */
   readonly tls?: boolean;
+  /** The `ledger-node` program of another build, to start the nodes with. */
+  readonly program?: string;
   /** Milliseconds until the cluster must be complete; 120 s by default. */
   readonly startTimeoutMs?: number;
 }
@@ -66,6 +68,7 @@ export class ClusterProcess {
     const certificates = options.tls ? await CertificateFolder.open(join(folder, 'certs')) : undefined;
     const credentials = certificates ? await createRootCredentials(certificates) : {};
     const nodes = await createNodes(folder, options, credentials, certificates);
+    for (const node of nodes) node.program = options.program ?? node.program;
     const cluster = new ClusterProcess(folder, nodes, options.startTimeoutMs ?? START_TIMEOUT_MS, credentials);
     try {
       // Start the first node alone. The others could not join before the cluster exists, and would have to wait for a

@@ -5,7 +5,7 @@ import { type CredentialOptions } from '../client';
 import { httpGet } from './http-get';
 
 /** The path of the `ledger-node` program. It resolves correctly from both src/bench and dist/bench. */
-const PROGRAM_PATH = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
+export const PROGRAM_PATH = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 /** Interval between two checks of a condition. */
 const POLL_INTERVAL_MS = 25;
 /**
@@ -39,6 +39,8 @@ process.once('exit', () => {
  * can be restarted. The node's output goes to a file next to the data directory.
  */
 export class NodeProcess {
+  /** The program that the next start runs. Changing it upgrades the node. */
+  program = PROGRAM_PATH;
   private child: ChildProcess | undefined;
   private exitPromise: Promise<ExitStatus> = Promise.resolve({ code: null, signal: null });
   private wasStartedBefore = false;
@@ -71,9 +73,9 @@ export class NodeProcess {
   /** Starts the process without waiting for it; see `untilReady`. */
   start(): void {
     if (this.child) throw new Error(`${this.name} is already running: stop it before you start it again.`);
-    if (!existsSync(PROGRAM_PATH)) throw new Error(`${PROGRAM_PATH} is missing: run "npm run build" first.`);
+    if (!existsSync(this.program)) throw new Error(`${this.program} is missing: run "npm run build" first.`);
     const output = openSync(this.logFile, 'a');
-    const child = spawn(process.execPath, [PROGRAM_PATH, ...this.commandLine()], {
+    const child = spawn(process.execPath, [this.program, ...this.commandLine()], {
       env: withoutNodeSettings(process.env),
       stdio: ['ignore', output, output],
     });

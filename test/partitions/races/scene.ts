@@ -10,7 +10,6 @@ export function transfers(...items: object[]): Call {
 }
 
 export class Scene {
-  readonly ledger: string;
   /** An account without limits. */
   readonly bank: string;
   /** These accounts can spend 100 at first, and some have a maximum. */
@@ -34,8 +33,8 @@ export class Scene {
   constructor(
     readonly random: SeededRandom,
     private readonly number: number,
+    readonly ledger = `L${number}`,
   ) {
-    const ledger = (this.ledger = `L${number}`);
     this.bank = this.name('bank');
     this.accounts = [...'abcd'].slice(0, this.pick([2, 3, 3, 4])).map((letter) => this.name(letter));
     this.unopened = this.name('new');
