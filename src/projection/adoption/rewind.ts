@@ -9,6 +9,7 @@ import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { batchTimeSql } from '../schema/shifted-records';
 import { type FetchedBatch } from '../source';
 import { type LogSearch } from './log-search';
 
@@ -65,7 +66,7 @@ const CHANGES_BALANCES_SQL = `(CASE
   WHEN t.result = 'ok'
     THEN NOT (replace(t.kind, 'arrival_', '') IN ('pending', 'adjust') AND t.amount_held IS NOT NULL
               AND EXISTS (SELECT FROM ledger.crossings c
-                           WHERE c.id = t.id AND c.ended_offset = t.log_offset AND c.began_at < t.time AND NOT c.is_hidden))
+                           WHERE c.id = t.id AND c.ended_offset = t.log_offset AND c.began_at < c.ended_at AND NOT c.is_hidden))
   WHEN t.kind = 'crossing' THEN coalesce(t.amount_held, t.amount_released, t.amount_moved) > 0
   ELSE EXISTS (SELECT FROM ledger.crossings c
                  JOIN ledger.transfers s ON s.partition = c.partition AND s.log_offset = c.start_offset
@@ -101,7 +102,7 @@ function datedTotalsSql(offset: number): string {
               FROM ledger.transfers t
              CROSS JOIN LATERAL (VALUES (t.debit_account, t.amount_moved, 0), (t.credit_account, 0, t.amount_moved))
                    s (account, debit, credit)
-             CROSS JOIN LATERAL (VALUES (true, t.effective_time), (false, t.time)) b (by_effective, moment)
+             CROSS JOIN LATERAL (VALUES (true, t.effective_time), (false, ${batchTimeSql('t')})) b (by_effective, moment)
              CROSS JOIN generate_series(0, 2) level
              WHERE t.log_offset > ${offset} AND t.effective_time IS NOT NULL AND t.amount_moved > 0
              GROUP BY 1, 2, 3, 4) u
@@ -162,6 +163,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.charts WHERE log_offset > ${offset};
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
+    DELETE FROM ledger.shifted_records WHERE last_offset > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};
     DELETE FROM ledger.crossings WHERE began_at > ${time};
     DELETE FROM ledger.balances b USING ledger.accounts a WHERE a.handle = b.account AND a.opened_offset > ${offset};

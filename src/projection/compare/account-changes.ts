@@ -68,7 +68,7 @@ export class AccountChanges {
     const unknownAccountText = handle !== 0 ? null : formatAccountRef(accountRef);
     const values = [
       String(context.group),
-      context.time,
+      context.timeOf(outcome),
       resultName(result),
       numberOrNull(handle),
       unknownAccountText,

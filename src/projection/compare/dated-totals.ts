@@ -1,6 +1,7 @@
 /** Compares `ledger.dated_totals` with sums recomputed from the transfers. */
 import { type LedgerReader } from '../../ledger/reader';
 import { type Queries } from '../database';
+import { batchTimeSql } from '../schema/shifted-records';
 import { type Differences } from './differences';
 
 /** Number of accounts that are compared per query. */
@@ -9,11 +10,11 @@ const BUCKETS = ['moment', 'hour', 'day'];
 
 const MISMATCHES_SQL = `
   WITH parties AS (
-    SELECT debit_account AS account, amount_moved AS debit, 0 AS credit, effective_time, time FROM ledger.transfers
+    SELECT debit_account AS account, amount_moved AS debit, 0 AS credit, effective_time, ${batchTimeSql('t')} AS time FROM ledger.transfers t
      WHERE effective_time IS NOT NULL AND result = 'ok' AND amount_moved > 0
        AND debit_account >= $1::text::bigint AND debit_account < $2::text::bigint
     UNION ALL
-    SELECT credit_account, 0, amount_moved, effective_time, time FROM ledger.transfers
+    SELECT credit_account, 0, amount_moved, effective_time, ${batchTimeSql('t')} AS time FROM ledger.transfers t
      WHERE effective_time IS NOT NULL AND result = 'ok' AND amount_moved > 0
        AND credit_account >= $1::text::bigint AND credit_account < $2::text::bigint
   ), sums AS (

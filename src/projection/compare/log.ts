@@ -11,6 +11,7 @@ import { CHART_TABLE, chartRows } from './charts';
 import { LABEL_CHANGE_TABLE, labelChangeRows } from './labels';
 import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
+import { SHIFTED_TABLE, shiftedRows } from './shifted-records';
 import { type ComparedTable, comparedTable, type ExpectedRow, TableComparison } from './table';
 import { bytesText, timeText } from './text';
 import { BackwardTotals, changesBalances } from './totals';
@@ -29,6 +30,7 @@ const TABLES = [
   TRANSFER_TABLE,
   CHANGE_TABLE,
   BATCH_TABLE,
+  SHIFTED_TABLE,
   MALFORMED_TABLE,
   CALLER_TABLE,
   ENDED_SIDE_TABLE,
@@ -100,17 +102,21 @@ export class LogComparison {
     const lastOffset = baseOffset + count - 1;
     this.lastBatch = { index, lastOffset, time, hash: Buffer.from(hash) };
     if (count === 0) return;
-    const context = { group: this.group, time: timeText(time) };
+    const batchTime = timeText(time);
+    const context: RecordContext = {
+      group: this.group,
+      timeOf: ({ timestamp }) => (timestamp === time ? batchTime : timeText(timestamp)),
+    };
     const events = decidedRecords(records, header, outcomes);
-    const at = [String(this.group), context.time];
-    const steps = events.map((event) => this.steps.next(event, context.time));
+    const steps = events.map((event) => this.steps.next(event, batchTime));
     const expectRows = (table: ComparedTable, rows: ExpectedRow[]): Promise<void> =>
       this.tables.get(table)!.expect(rows);
     await expectRows(TRANSFER_TABLE, this.transferRows(events, steps, context, reader));
     await expectRows(CHANGE_TABLE, changes.rows(events, reader, context));
     await expectRows(BATCH_TABLE, [
-      { offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] },
+      { offset: lastOffset, values: [String(this.group), String(baseOffset), batchTime] },
     ]);
+    await expectRows(SHIFTED_TABLE, shiftedRows(events, header));
     const callers = [...this.callerRows(records, baseOffset), ...this.stepCallerRows(events, steps)];
     await expectRows(
       CALLER_TABLE,
@@ -124,7 +130,10 @@ export class LogComparison {
     await expectRows(LABEL_CHANGE_TABLE, labelChangeRows(events));
     const malformedRows = events
       .filter(isMalformed)
-      .map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] }));
+      .map(({ bytes, offset, outcome }) => ({
+        offset,
+        values: [String(this.group), context.timeOf(outcome), bytesText(bytes)],
+      }));
     await expectRows(MALFORMED_TABLE, malformedRows);
   }
 

@@ -34,6 +34,7 @@ const PARTITIONED_TABLES = [
   'holds',
   'account_changes',
   'batches',
+  'shifted_records',
   'callers',
   'malformed_records',
   'checkpoint',

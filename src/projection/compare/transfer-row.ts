@@ -48,8 +48,8 @@ const MAX_AMOUNT_LENGTH = 128;
 /** The group and timestamp of a record. */
 export interface RecordContext {
   readonly group: number;
-  /** The timestamp of the record's batch, as Postgres prints it. */
-  readonly time: string;
+  /** Returns the timestamp of an outcome, as Postgres prints it. */
+  readonly timeOf: (outcome: OutcomeRow) => string;
 }
 
 /**
@@ -60,7 +60,7 @@ export interface RecordContext {
 export function transferColumns(
   { offset, outcome }: DecidedRecord,
   transfer: AnyTransfer | 'expiry',
-  { group, time }: RecordContext,
+  { group, timeOf }: RecordContext,
   reader: LedgerReader,
   totals: readonly [SideTotals | undefined, SideTotals | undefined],
   step?: StepRow,
@@ -73,7 +73,7 @@ export function transferColumns(
     transfer === 'expiry' ? formatMinor(outcome.amount, scale) : requestedAmount(transfer.amount, ledger, outcome);
   return [
     String(group),
-    time,
+    timeOf(outcome),
     ...identityColumns(transfer, outcome.result, () => spendsId(transfer, offset, outcome, reader), step?.role),
     debit,
     credit,

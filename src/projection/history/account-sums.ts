@@ -30,7 +30,7 @@ export function selectedAccountsSql(
   if (pattern !== undefined || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
   if (name !== undefined) conditions.push(`name = ${values.text(name)}`);
   if (afterName !== undefined) conditions.push(`name > ${values.text(afterName)}`);
-  if (onlyOpen && end) conditions.push(`opened_offset <= ${end.offset}`);
+  if (onlyOpen && end) conditions.push(isOpenSql(end));
   if (groups) {
     conditions.push(
       `(name_group = ANY (${integersSql(groups.mixedGroups)}) OR name_group > ${values.integer(groups.lastKnown)})`,
@@ -58,10 +58,9 @@ export function accountSumsSql(
     depth === 0
       ? `''`
       : `CASE WHEN ${SEPARATOR_COUNT_SQL} < ${depth} THEN name ELSE ${segmentsSql.join(` || ':' || `)} END`;
-  const totalsBeforeSql = method === 'lookup' ? totalsLookupSql : totalsScanSql;
-  const startTotals = start ? totalsBeforeSql(start, 's') : { debits: '0', credits: '0', join: '' };
+  const startTotals = start ? correctedTotalsSql(start, 's', method) : { debits: '0', credits: '0', join: '' };
   const endTotals = end
-    ? totalsBeforeSql(end, 'e')
+    ? correctedTotalsSql(end, 'e', method)
     : { debits: 'a.debits_posted', credits: 'a.credits_posted', join: '' };
   return `
     SELECT (CASE WHEN ${inTransitCondition} THEN name ELSE ${depth === undefined ? 'name' : prefix} END) COLLATE "C" AS node,
@@ -70,6 +69,12 @@ export function accountSumsSql(
            ${endTotals.debits} - ${startTotals.debits} AS debits, ${endTotals.credits} - ${startTotals.credits} AS credits
       FROM selected a ${startTotals.join} ${endTotals.join}
      ${query.withPostings ? `WHERE ${endTotals.debits} + ${endTotals.credits} > 0` : ''}`;
+}
+
+function isOpenSql({ offset, corrections }: RangeEnd): string {
+  const atOffsetSql = `opened_offset <= ${offset}`;
+  if (corrections === undefined) return atOffsetSql;
+  return `(${atOffsetSql}) <> (handle IN (SELECT x.account FROM ${corrections} x WHERE x.opened <> 0))`;
 }
 
 function isInTransitSql({ inTransitPrefix }: SumsQuery, values: Parameters): string {
@@ -81,6 +86,16 @@ interface PastTotalsSql {
   readonly debits: string;
   readonly credits: string;
   readonly join: string;
+}
+
+function correctedTotalsSql(end: RangeEnd, alias: string, method: PastBalanceMethod): PastTotalsSql {
+  const totals = method === 'lookup' ? totalsLookupSql(end, alias) : totalsScanSql(end, alias);
+  if (end.corrections === undefined) return totals;
+  return {
+    debits: `(${totals.debits} + coalesce(${alias}_shifted.debits, 0))`,
+    credits: `(${totals.credits} + coalesce(${alias}_shifted.credits, 0))`,
+    join: `${totals.join} LEFT JOIN ${end.corrections} ${alias}_shifted ON ${alias}_shifted.account = a.handle`,
+  };
 }
 
 /**

@@ -10,7 +10,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
+import { cutSql, timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
 
 /** An offset that is greater than the offset of any record. */
 export const MAX_OFFSET = Number.MAX_SAFE_INTEGER;
@@ -20,31 +20,36 @@ const ACCOUNT_JOINS = `
   LEFT JOIN ledger.ledgers l ON l.code = a.ledger`;
 const TOTAL_COLUMNS = `b.debits_posted::text, b.credits_posted::text, b.debits_pending::text, b.credits_pending::text`;
 /**
- * Joins the first account change after the offset. That change's `min_balance_before` is the lower limit that applied
- * at the offset. If there is no later change, the current limit also applied at the offset.
+ * Joins the first account change after the position. That change's `min_balance_before` is the lower limit that applied
+ * at the position. If there is no later change, the current limit also applied at the position.
  */
 const MIN_BALANCE_JOIN = `
   LEFT JOIN LATERAL (
     SELECT true AS changed, h.min_balance_before FROM ledger.account_changes h
-     WHERE h.account = a.handle AND h.log_offset > p.at_offset AND h.result = 'ok' AND p.at_offset >= 0
+     WHERE h.account = a.handle AND h.result = 'ok' AND p.at_offset >= 0
+       AND h.log_offset > least(p.at_offset, (SELECT min(first_offset) - 1 FROM ledger.shifted_across(p.moment)))
+       AND (p.moment IS NULL OR h.log_offset > p.visible OR (h.time, h.log_offset) > (p.moment, $4::text::bigint))
      ORDER BY h.log_offset LIMIT 1) k ON true`;
 
 /**
- * The balance by posting order. Parameters: $1 partition, $2 account, $3 time or null, $4 offset or null, $5 the last
- * visible offset, or null for everything that has been projected.
+ * The balance by posting order. Parameters: $1 partition, $2 account, $3 time or null, $4 the last offset (among the
+ * records at that time, if there is one), $5 the last visible offset, or null for everything that has been projected.
  */
 const BALANCE_BY_POSTING: HistoryStatement = {
   name: 'history balance by posting',
   sql: `
-SELECT c.raft_index::text, c.log_offset::text AS reflected, p.at_offset::text, a.opened_offset::text, l.scale::text,
+SELECT c.raft_index::text, c.log_offset::text AS reflected, greatest(p.at_offset, b.as_of_offset)::text AS at_offset, l.scale::text,
+       (coalesce(a.opened_at <= p.moment, a.opened_offset <= p.at_offset)
+        OR b.debits_posted + b.credits_posted + b.debits_pending + b.credits_pending > 0)::text AS is_open,
        ${TOTAL_COLUMNS}, (CASE WHEN k.changed THEN k.min_balance_before ELSE a.min_balance END)::text AS min_balance
   FROM ledger.checkpoint c
  CROSS JOIN LATERAL (
-    SELECT least(coalesce($5::text::bigint, c.log_offset),
-                 CASE WHEN $3::text IS NULL THEN $4::text::bigint
-                      ELSE ${offsetAtSql(timestampSql('$3'), 'c.partition')} END) AS at_offset) p
+    SELECT m.*, least(m.visible, CASE WHEN m.moment IS NULL THEN $4::text::bigint
+                                      ELSE ${cutSql('m.moment', '$4::text::bigint', 'c.partition')} END) AS at_offset
+      FROM (SELECT ${timestampSql('$3')} AS moment, coalesce($5::text::bigint, c.log_offset) AS visible) m
+    OFFSET 0) p
   ${ACCOUNT_JOINS}
-  LEFT JOIN LATERAL ledger.balance_at_offset(a.handle, p.at_offset) b ON true
+ CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, $4::text::bigint, p.at_offset, p.visible, false) b
   ${MIN_BALANCE_JOIN}
  WHERE c.partition = $1::text::integer`,
 };
@@ -92,10 +97,10 @@ function timeAtSql(offset: string): string {
 const BALANCE_BY_EFFECTIVE_TIME: HistoryStatement = {
   name: 'history balance by effect',
   sql: `
-SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS at_offset, a.opened_offset::text,
-       l.scale::text,
-       (coalesce(b.debits_posted, 0) + counted.debits - recorded.debits + debit.debits)::text AS debits_posted,
-       (coalesce(b.credits_posted, 0) + counted.credits - recorded.credits + credit.credits)::text AS credits_posted
+SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS at_offset,
+       (a.opened_offset <= p.reflected)::text AS is_open, l.scale::text,
+       (b.debits_posted + counted.debits - recorded.debits + debit.debits)::text AS debits_posted,
+       (b.credits_posted + counted.credits - recorded.credits + credit.credits)::text AS credits_posted
   FROM ledger.checkpoint c
  CROSS JOIN LATERAL (
     SELECT m.*, least(m.reflected, greatest(m.whole, least(${offsetAtSql('m.moment', 'c.partition')}, $4::text::bigint))) AS undated
@@ -104,7 +109,7 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS
     OFFSET 0) p
  CROSS JOIN LATERAL (SELECT ${timeAtSql('p.whole')} AS whole_time, ${timeAtSql('p.reflected')} AS reflected_time OFFSET 0) h
   ${ACCOUNT_JOINS}
-  LEFT JOIN LATERAL ledger.balance_at_offset(a.handle, p.undated) b ON true
+ CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, $4::text::bigint, p.undated, p.reflected, true) b
  CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, true, p.moment - interval '1 microsecond') counted
  CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, false, h.whole_time) recorded
   ${correctionSql('debit')}
@@ -131,11 +136,11 @@ export async function balanceByPosting(
   database: HistoryDatabase,
   group: number,
   account: number,
-  at: { readonly offset: number } | { readonly time: number },
+  at: { readonly offset: number } | { readonly time: number } | ListCursor,
   visibleOffset?: number,
 ): Promise<HistoricalBalance | undefined> {
   const time = 'time' in at ? String(at.time) : null;
-  const offset = 'offset' in at ? String(at.offset) : null;
+  const offset = String('offset' in at ? at.offset : MAX_OFFSET);
   const parameters = [
     String(group),
     String(account),
@@ -194,7 +199,6 @@ export async function queryBalance(
 function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   const offset = parseSafeInteger(row['at_offset']);
-  const openedOffset = row['opened_offset'] ?? null;
   const minorUnitsOf = (column: string): bigint => parseMinorUnits(row[column], scale);
   const posted = minorUnitsOf('credits_posted') - minorUnitsOf('debits_posted');
   const hasLimit = byPosting && (row['min_balance'] ?? null) !== null;
@@ -204,7 +208,7 @@ function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
     offset,
     scale,
     posted,
-    isOpen: openedOffset !== null && parseSafeInteger(openedOffset) <= offset,
+    isOpen: row['is_open'] === 'true',
     balance: {
       debitsPosted: formatAmount(minorUnitsOf('debits_posted')),
       creditsPosted: formatAmount(minorUnitsOf('credits_posted')),

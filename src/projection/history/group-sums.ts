@@ -52,7 +52,13 @@ function countsSql(query: SumsQuery, end: RangeEnd | undefined, groupNumbersSql:
     `${openedCountsSql} AND span < ${spanSql}`,
     `SELECT ${nameGroupSql('handle')}, count(*) FROM ledger.accounts
       WHERE opened_offset BETWEEN ${spanSql} * ${OFFSETS_PER_SPAN} AND ${end.offset}`,
+    ...correctionsSql(end, 'sum(opened)'),
   ];
+}
+
+/** Returns the query, if one is needed, for some columns of the corrections for shifted records. */
+function correctionsSql({ corrections }: RangeEnd, columns: string): string[] {
+  return corrections === undefined ? [] : [`SELECT ${nameGroupSql('x.account')}, ${columns} FROM ${corrections} x`];
 }
 
 /**
@@ -73,12 +79,14 @@ function totalsBeforeSql(end: RangeEnd | undefined, groupNumbersSql: string, par
     `SELECT ${nameGroupSql('p.account')}, ${sumColumnsSql} FROM (${postingsSql(condition)}) p GROUP BY account`;
   const spanSql = `(${end.offset} + 1) / ${OFFSETS_PER_SPAN}`;
   const spanCondition = `t.partition = ${partition} AND t.log_offset BETWEEN ${spanSql} * ${OFFSETS_PER_SPAN} AND ${end.offset}`;
+  const corrections = correctionsSql(end, 'first_postings, debits, credits');
   if (end.effective === undefined)
-    return `${storedTotalsSql(`span < ${spanSql}`)} UNION ALL ${postingTotalsSql(spanCondition)}`;
+    return [storedTotalsSql(`span < ${spanSql}`), postingTotalsSql(spanCondition), ...corrections].join(' UNION ALL ');
   const hourSql = `(SELECT date_trunc('hour', ${end.effective}, 'UTC'))`;
   return [
     storedTotalsSql(`CASE WHEN is_dated THEN hour < ${hourSql} ELSE span < ${spanSql} END`),
     postingTotalsSql(`${spanCondition} AND t.effective_time IS NULL`),
     postingTotalsSql(`t.effective_time >= ${hourSql} AND t.effective_time < (SELECT ${end.effective})`),
+    ...corrections,
   ].join(' UNION ALL ');
 }

@@ -2,7 +2,7 @@
 import { type AsOf, type ListCursor, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { timestampSql, offsetAtSql, offsetBeforeSql } from './sql-fragments';
+import { cutSql, timestampSql, offsetBeforeSql } from './sql-fragments';
 
 export const CHECKPOINT_QUERY: HistoryStatement = {
   name: 'history reached',
@@ -32,14 +32,17 @@ const RANGE_QUERY: HistoryStatement = {
   sql: `
 SELECT raft_index::text, log_offset::text,
        (CASE WHEN $2::text IS NULL THEN -1
-             ELSE greatest(${offsetBeforeSql(START_TIME_SQL, 'partition')}, least(${offsetAtSql(START_TIME_SQL, 'partition')}, $3::text::bigint))
+             ELSE ${cutSql(START_TIME_SQL, '$3::text::bigint', 'partition')}
         END)::text AS undated,
-       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBeforeSql(END_TIME_SQL, 'partition')} END)::text AS until
+       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBeforeSql(END_TIME_SQL, 'partition')} END)::text AS until,
+       (SELECT s.last_offset FROM ledger.shifted_records s ORDER BY s.partition, s.last_offset LIMIT 1)::text AS first_shifted
   FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
 export interface QueryRange {
   readonly visible: AsOf;
+  /** True if shifted records have to be sorted into the list by their times. The offsets below then do not apply. */
+  readonly sortsShifted: boolean;
   /** The last offset before the range, in posting order. */
   readonly start: number;
   /**
@@ -76,12 +79,19 @@ export async function resolveQueryRange(
     toOffset === undefined ? [] : toOffset - 1,
     row['until'] === null ? [] : parseSafeInteger(row['until']),
   ].flat();
-  const range = { visible, start, until: ends.length === 0 ? undefined : Math.min(...ends) };
-  if (newestFirst) {
+  const hasShifted = row['first_shifted'] !== null && parseSafeInteger(row['first_shifted']) <= visible.offset;
+  const sortsShifted = hasShifted && !needsLogOrder(query);
+  const range = { visible, sortsShifted, start, until: ends.length === 0 ? undefined : Math.min(...ends) };
+  if (newestFirst && !sortsShifted) {
     const last = after ? await lastOffsetBefore(database, group, after.place, by) : Infinity;
     return { ...range, undatedCursor: Math.min(last, range.until ?? Infinity, visible.offset) + 1 };
   }
   return { ...range, undatedCursor: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
+}
+
+/** Whether the list is limited by offsets, or continues from a position that has no time. */
+function needsLogOrder({ after, by, fromOffset, toOffset }: PastTransfersQuery): boolean {
+  return by === 'posting' && (fromOffset !== undefined || toOffset !== undefined || after?.place.time === 0);
 }
 
 /** Returns the last offset before a list position, among the transfers without an explicit effective time. */

@@ -11,6 +11,8 @@ export interface RangeEnd {
   readonly offset: string;
   /** The exclusive limit for explicit effective times; undefined for a query by posting time. */
   readonly effective: string | undefined;
+  /** A relation with the corrections for shifted records; undefined if the range ends at an offset. */
+  readonly corrections?: string;
 }
 
 /** The two ends of a range. An end is undefined if the range is open on that side. */
@@ -24,7 +26,8 @@ export function rangeEnds({ from, to, lastOffset, by }: SumsQuery, partition: nu
     if (micros === undefined) return undefined;
     const momentSql = values.time(micros);
     const offset = `(SELECT ${offsetBeforeSql(momentSql, String(partition))})`;
-    return { offset, effective: by === 'effective' ? momentSql : undefined };
+    const corrections = `ledger.corrections_before(${momentSql}, ${offset}, ${by === 'effective'})`;
+    return { offset, corrections, effective: by === 'effective' ? momentSql : undefined };
   };
   const end = lastOffset === undefined ? at(to) : { offset: values.integer(lastOffset), effective: undefined };
   return { start: at(from), end };

@@ -40,6 +40,11 @@ export function offsetBeforeSql(moment: string, group: string): string {
   );
 }
 
+/** Returns SQL for the last offset up to a list position, if every record is placed at the time of its batch. */
+export function cutSql(moment: string, offset: string, group: string): string {
+  return `greatest(${offsetBeforeSql(moment, group)}, least(${offsetAtSql(moment, group)}, ${offset}))`;
+}
+
 /**
  * Returns an SQL array literal of integers. A literal is used because a parameter that is cast from text would be
  * parsed again for each row.

@@ -5,13 +5,12 @@ import {
   type PastTransfersResult,
   type PastTransfersQuery,
 } from '../../ledger/history';
-import { type TextRow } from '../database';
 import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalBalance } from './balance-query';
 import { type QueryRange, resolveQueryRange } from './query-range';
 import { type HistoryDatabase } from './history-database';
 import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
-import { areLabelsCommon, listPositionOf, type IndexScan, readWindow } from './transfer-windows';
+import { areLabelsCommon, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
 
 /**
  * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
@@ -31,7 +30,7 @@ const MAX_WINDOWS_FOR_SCOPE = 8;
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class ScanCursor {
-  private rows: TextRow[] = [];
+  private rows: ListedRow[] = [];
   private scanLimit: number;
   private windowCount = 0;
   /** The position up to which the scan has read, or undefined once the scan has finished. */
@@ -46,22 +45,23 @@ class ScanCursor {
   ) {
     this.scanLimit = Math.max(INITIAL_WINDOW_ROWS, query.limit + 1);
     const { after, by, fromTime, newestFirst = false, toTime } = query;
+    const isByTime = scan.hasEffectiveTime || scan.sortsShifted;
     if (newestFirst) {
       const end = toTime === undefined ? { time: INFINITE_TIME, offset: MAX_OFFSET } : { time: toTime, offset: -1 };
-      this.scanPosition = scan.hasEffectiveTime
+      this.scanPosition = isByTime
         ? (after?.place ?? end)
         : { time: by === 'posting' ? 0 : INFINITE_TIME, offset: undated };
-      this.bounds = { until: scan.hasEffectiveTime ? fromTime : start, visible: visible.offset };
+      this.bounds = { until: isByTime ? fromTime : start, visible: visible.offset };
     } else {
       const rangeStart = { time: fromTime ?? 0, offset: -1 };
-      this.scanPosition = scan.hasEffectiveTime ? (after?.place ?? rangeStart) : { time: 0, offset: undated };
-      this.bounds = { until: scan.hasEffectiveTime ? toTime : until, visible: visible.offset };
+      this.scanPosition = isByTime ? (after?.place ?? rangeStart) : { time: 0, offset: undated };
+      this.bounds = { until: isByTime ? toTime : until, visible: visible.offset };
     }
   }
 
   private readonly bounds: { readonly until: number | undefined; readonly visible: number };
 
-  get head(): TextRow | undefined {
+  get head(): ListedRow | undefined {
     return this.rows[0];
   }
 
@@ -116,7 +116,7 @@ export async function queryTransfers(
   const range = await resolveQueryRange(database, group, query);
   if (!range) return undefined;
   const usesLabelIndex = query.labels !== undefined && !(await areLabelsCommon(database, query.labels));
-  const scans = planScans(query, usesLabelIndex);
+  const scans = planScans(query, range, usesLabelIndex);
   const sources = scans.map((scan) => new ScanCursor(database, group, scan, query, range));
   const rangeBalances = await readRangeBalances(database, group, query, range);
   const page = new Page(query, rangeBalances?.runningBalance);
@@ -167,10 +167,10 @@ class Page {
     return this.transfers.length >= this.query.limit || this.bytes >= MAX_PAGE_BYTES;
   }
 
-  add(row: TextRow): void {
+  add({ row, position }: ListedRow): void {
     const { account, by, newestFirst } = this.query;
     const transfer = transferOf(row);
-    this.last = listPositionOf(row, by);
+    this.last = position;
     this.bytes += ESTIMATED_ROW_BYTES + transfer.metadata.length;
     if (account === undefined) {
       this.transfers.push(transfer);
@@ -180,13 +180,13 @@ class Page {
     if (this.runningBalance !== undefined && !newestFirst) this.runningBalance += effect.change;
     this.transfers.push({
       ...transfer,
-      entry: entryOf(effect, by === 'posting' ? effect.posted : this.runningBalance),
+      entry: entryOf(effect, this.runningBalance ?? (by === 'posting' ? effect.posted : undefined)),
     });
     if (this.runningBalance !== undefined && newestFirst) this.runningBalance -= effect.change;
   }
 }
 
-function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexScan[] {
+function planScans(query: PastTransfersQuery, range: QueryRange, usesLabelIndex: boolean): IndexScan[] {
   const { account, by, ids, newestFirst = false, side } = query;
   const sides = (['debit', 'credit'] as const).filter((name) => side === undefined || side === name);
   const onlyIndex = query.refusedPayee ? 'refusedPayee' : ids ? 'ids' : usesLabelIndex ? 'labels' : undefined;
@@ -196,6 +196,7 @@ function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexSca
     effectiveTimeVariants.map((hasEffectiveTime) => ({
       index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
       hasEffectiveTime,
+      sortsShifted: range.sortsShifted && !hasEffectiveTime,
       newestFirst,
     })),
   );
@@ -213,15 +214,15 @@ function narrowestIndex({ results, kinds }: PastTransfersQuery): IndexScan['inde
  */
 function nextScanToAdvance(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
   const head = scanWithNextRow(sources, query)?.head;
-  const upperBound = head && listPositionOf(head, query.by);
+  const upperBound = head?.position;
   const laggingScans = sources.filter(
-    ({ head: own, horizon }) => !own && horizon && (!upperBound || isBefore(horizon, upperBound, query)),
+    ({ head: own, horizon }) => !own && horizon && (!upperBound || compareInList(horizon, upperBound, query) < 0),
   );
   return firstInListOrder(laggingScans, (source) => source.horizon, query);
 }
 
 function scanWithNextRow(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
-  return firstInListOrder(sources, ({ head }) => head && listPositionOf(head, query.by), query);
+  return firstInListOrder(sources, ({ head }) => head?.position, query);
 }
 
 /** Returns the scan whose position comes first in list order. Scans without a position are ignored. */
@@ -233,14 +234,9 @@ function firstInListOrder(
   let first: { source: ScanCursor; position: ListCursor } | undefined;
   for (const source of sources) {
     const position = positionOf(source);
-    if (position && (!first || isBefore(position, first.position, query))) first = { source, position };
+    if (position && (!first || compareInList(position, first.position, query) < 0)) first = { source, position };
   }
   return first?.source;
-}
-
-function isBefore(a: ListCursor, b: ListCursor, { newestFirst = false }: PastTransfersQuery): boolean {
-  const difference = a.time - b.time || a.offset - b.offset;
-  return newestFirst ? difference > 0 : difference < 0;
 }
 
 interface RangeBalances {
@@ -258,12 +254,12 @@ async function readRangeBalances(
   database: HistoryDatabase,
   group: number,
   query: PastTransfersQuery,
-  { visible, start, until }: QueryRange,
+  { visible, sortsShifted, start, until }: QueryRange,
 ): Promise<RangeBalances | undefined> {
   const { account, after, by, fromTime = 0, newestFirst = false, toTime = INFINITE_TIME } = query;
   if (account === undefined || !includesAllMovements(query)) return undefined;
   const upperBound = visible.offset;
-  if (by === 'posting') {
+  if (by === 'posting' && !sortsShifted) {
     const opening = await balanceByPosting(database, group, account, { offset: start }, upperBound);
     const closing = await balanceByPosting(
       database,
@@ -274,8 +270,9 @@ async function readRangeBalances(
     );
     return opening && closing && { opening, closing, runningBalance: undefined };
   }
+  const balanceAt = by === 'posting' ? balanceByPosting : balanceByEffectiveOrder;
   const at = (place: ListCursor): Promise<HistoricalBalance | undefined> =>
-    balanceByEffectiveOrder(database, group, account, place, upperBound);
+    balanceAt(database, group, account, place, upperBound);
   const opening = await at({ time: fromTime, offset: -1 });
   const last = query.toTime === undefined ? MAX_OFFSET : -1;
   const closing = await at({ time: Math.max(fromTime, toTime), offset: last });

@@ -6,10 +6,11 @@
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
+import { batchTimeSql } from '../schema/shifted-records';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { scopeParameter, transferInScopeSql } from './read-scope';
-import { microsSql, timestampSql } from './sql-fragments';
+import { cutSql, microsSql, offsetBeforeSql, timestampSql } from './sql-fragments';
 import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
 
 /**
@@ -19,7 +20,15 @@ import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
 export interface IndexScan {
   readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
   readonly hasEffectiveTime: boolean;
+  /** True if a scan in offset order returns its rows in order of time; see {@link sortedWindowSql}. */
+  readonly sortsShifted: boolean;
   readonly newestFirst: boolean;
+}
+
+/** A transfer's row, with its position in the list. */
+export interface ListedRow {
+  readonly row: TextRow;
+  readonly position: ListCursor;
 }
 
 const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = {
@@ -73,24 +82,51 @@ function amountSql(): string {
   return `(CASE WHEN t.balancing AND t.result = 'ok' THEN t.amount_moved + coalesce(t.amount_held, 0) ELSE t.amount END)`;
 }
 
-/** Returns the condition for rows after the position ($3, $4), up to $5. */
-function ascendingRangeSql(hasEffectiveTime: boolean): string {
-  return hasEffectiveTime
-    ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) > (${timestampSql('$3')}, $4::text::bigint)
-       AND (t.effective_time, t.log_offset) < (coalesce(${timestampSql('$5')}, timestamptz 'infinity'),
-                                               CASE WHEN $5::text IS NULL THEN ${2n ** 63n - 1n} ELSE -1 END)
-       AND t.log_offset <= $6::text::bigint`
-    : `$3::text IS NOT NULL AND t.log_offset > $4::text::bigint
-       AND t.log_offset <= least($5::text::bigint, $6::text::bigint)`;
+/** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
+function timeRangeSql(time: string, newestFirst: boolean): string {
+  return newestFirst
+    ? `${time} IS NOT NULL AND (${time}, t.log_offset) < (${timestampSql('$3')}, $4::text::bigint)
+       AND ${time} >= coalesce(${timestampSql('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
+    : `${time} IS NOT NULL AND (${time}, t.log_offset) > (${timestampSql('$3')}, $4::text::bigint)
+       AND (${time}, t.log_offset) < (coalesce(${timestampSql('$5')}, timestamptz 'infinity'),
+                                      CASE WHEN $5::text IS NULL THEN ${2n ** 63n - 1n} ELSE -1 END)
+       AND t.log_offset <= $6::text::bigint`;
 }
 
-/** Returns the condition for rows before the position ($3, $4), down to $5. */
-function descendingRangeSql(hasEffectiveTime: boolean): string {
-  return hasEffectiveTime
-    ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) < (${timestampSql('$3')}, $4::text::bigint)
-       AND t.effective_time >= coalesce(${timestampSql('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
-    : `$3::text IS NOT NULL AND t.log_offset < $4::text::bigint
-       AND t.log_offset > $5::text::bigint AND t.log_offset <= $6::text::bigint`;
+/** Returns the condition for the part of the index that lies between the position ($3, $4) and $5. */
+function rangeSql({ hasEffectiveTime, sortsShifted, newestFirst }: IndexScan): string {
+  if (hasEffectiveTime) return timeRangeSql('t.effective_time', newestFirst);
+  const group = '$1::text::integer';
+  const offset = newestFirst ? '$4::text::bigint - 1' : '$4::text::bigint';
+  const from = sortsShifted ? `(SELECT ${cutSql(timestampSql('$3'), offset, group)})` : offset;
+  const to = sortsShifted
+    ? `(SELECT ${offsetBeforeSql(timestampSql('$5'), group)} WHERE $5::text IS NOT NULL)`
+    : '$5::text::bigint';
+  const [low, high] = newestFirst ? [`coalesce(${to}, -1)`, from] : [from, to];
+  return `$3::text IS NOT NULL AND t.log_offset > ${low} AND t.log_offset <= least(${high}, $6::text::bigint)`;
+}
+
+/**
+ * Returns SQL for the rows whose times fall into the window `w`, which was read in offset order and ends at `z` if it
+ * is full. Rows that are shifted out of the window are left to another window. A row that is shifted into the window
+ * must have crossed one of the window's two ends, so only the runs across those ends are read.
+ * @param condition selects the rows that the scan's index covers
+ */
+function sortedWindowSql(condition: string, newestFirst: boolean): string {
+  const isFullSql = 'e.seen = $7::text::bigint';
+  const [start, end] = [timestampSql('$3'), `(CASE WHEN ${isFullSql} THEN z.time ELSE ${timestampSql('$5')} END)`];
+  const upTo = newestFirst ? '>=' : '<=';
+  return `(
+    SELECT t.* FROM (
+      SELECT * FROM w
+      UNION ALL
+      SELECT t.* FROM (SELECT * FROM ledger.shifted_across(${start}) UNION SELECT * FROM ledger.shifted_across(${end})) s,
+             LATERAL (SELECT t.* FROM ledger.transfers t
+                       WHERE t.partition = s.partition AND t.log_offset BETWEEN s.first_offset AND s.last_offset OFFSET 0) t
+       WHERE ${start} ${upTo} s.time AND (s.time ${upTo} ${end}) IS NOT FALSE
+         AND t.log_offset NOT IN (SELECT log_offset FROM w) AND ${condition}) t
+     WHERE ${timeRangeSql('t.time', newestFirst)}
+       AND (NOT ${isFullSql} OR (t.time, t.log_offset) ${upTo} (z.time, z.log_offset)))`;
 }
 
 /**
@@ -112,8 +148,9 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
   return account !== undefined && (index === 'ids' || index === 'labels') ? 'account' : 'none';
 }
 
-function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan, restriction: Restriction): HistoryStatement {
-  const range = newestFirst ? descendingRangeSql(hasEffectiveTime) : ascendingRangeSql(hasEffectiveTime);
+function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
+  const { index, hasEffectiveTime, sortsShifted, newestFirst } = scan;
+  const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
@@ -134,18 +171,23 @@ function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan, restri
       : `${INDEX_CONDITIONS[index]} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
   const filtersSql = isWholeLog ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
   const indexName = restriction === 'none' ? index : `${index} of ${restriction}`;
+  const coveredSql = `${index === 'labels' ? 'true' : INDEX_CONDITIONS[index]} AND ${restrictionSql('t')}`;
+  const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
+  const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
+  const endTimeSql = sortsShifted ? batchTimeSql('w') : hasEffectiveTime ? 'w.effective_time' : 'w.time';
   return {
-    name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
+    name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
   SELECT t.* FROM ledger.transfers t
    WHERE t.partition = $1::text::integer AND ${condition})
-SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
+SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
-  LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) z ON true
+  LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time
+                       FROM (SELECT * FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0) z ON true
   LEFT JOIN LATERAL (
     SELECT ${COLUMNS}, ${EARLIER_LABELS_SQL} AS earlier_labels
-      FROM (SELECT t.* FROM w t WHERE ${filtersSql} ORDER BY ${orderSql('t', newestFirst)} LIMIT $8::text::bigint) t
+      FROM (SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint) t
       ${JOINS}) f ON true`,
   };
 }
@@ -153,7 +195,7 @@ SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'tim
 const STATEMENTS = new Map<string, HistoryStatement>();
 
 function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const key = `${scan.index} ${scan.hasEffectiveTime} ${scan.newestFirst} ${restriction}`;
+  const key = `${scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${restriction}`;
   const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
   STATEMENTS.set(key, statement);
   return statement;
@@ -179,8 +221,8 @@ export interface Bounds {
   readonly after: ListCursor;
   /**
    * The end of the scan, or undefined if it is unbounded.
-   * - Oldest first: the last offset of the range, or for a dated scan its exclusive end time.
-   * - Newest first: the last offset before the range, or for a dated scan its inclusive start time.
+   * - Oldest first: the last offset of the range, or for a scan by time its exclusive end time.
+   * - Newest first: the last offset before the range, or for a scan by time its inclusive start time.
    */
   readonly until: number | undefined;
   /** The last offset that is visible to the query. */
@@ -188,7 +230,7 @@ export interface Bounds {
 }
 
 export interface Window {
-  readonly rows: readonly TextRow[];
+  readonly rows: readonly ListedRow[];
   /** The position up to which the window was scanned, or undefined if the scan reached its end. */
   readonly scannedTo: ListCursor | undefined;
 }
@@ -243,33 +285,24 @@ export async function readWindow(
   ]);
   const first = foundRows[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
-  const rows = foundRows.filter((row) => (row['log_offset'] ?? null) !== null);
-  if (parseSafeInteger(first['seen']) < size.scanLimit)
-    return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, undefined) };
-  const scannedTo = {
-    time: by === 'posting' ? 0 : parseSafeInteger(first['seen_time']),
-    offset: parseSafeInteger(first['seen_offset']),
-    ...(query.scope && { scannedTime: parseSafeInteger(first['seen_time']) }),
-  };
-  return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, scannedTo) };
+  const isLogOrder = by === 'posting' && !scan.sortsShifted;
+  const positionOf = (row: TextRow, time: string, offset: string): ListCursor => ({
+    time: isLogOrder ? 0 : parseSafeInteger(row[time]),
+    offset: parseSafeInteger(row[offset]),
+  });
+  const rows = foundRows
+    .filter((row) => (row['log_offset'] ?? null) !== null)
+    .map((row) => ({ row, position: positionOf(row, scan.hasEffectiveTime ? 'effective_time' : 'time', 'log_offset') }))
+    // The joins do not have to keep the order of the rows.
+    .sort((a, b) => compareInList(a.position, b.position, query));
+  // If the result limit may have cut off matching rows, the window ends at the last row that was returned.
+  if (rows.length >= size.resultLimit) return { rows, scannedTo: rows.at(-1)?.position };
+  if (parseSafeInteger(first['seen']) < size.scanLimit) return { rows, scannedTo: undefined };
+  const scannedTime = query.scope && { scannedTime: parseSafeInteger(first['seen_time']) };
+  return { rows, scannedTo: { ...positionOf(first, 'seen_time', 'seen_offset'), ...scannedTime } };
 }
 
-/**
- * Returns the position at which the window ends. If the result limit may have cut off matching rows, the window ends at
- * the last row that was returned.
- */
-function windowEnd(
-  rows: readonly TextRow[],
-  resultLimit: number,
-  by: PastTransfersQuery['by'],
-  scannedTo: ListCursor | undefined,
-): ListCursor | undefined {
-  const last = rows.at(-1);
-  return rows.length < resultLimit || !last ? scannedTo : listPositionOf(last, by);
-}
-
-/** Returns the position of a row in list order. */
-export function listPositionOf(row: TextRow, by: PastTransfersQuery['by']): ListCursor {
-  const time = by === 'posting' ? 0 : parseSafeInteger(row['effective_time'] ?? row['time']);
-  return { time, offset: parseSafeInteger(row['log_offset']) };
+/** Returns a negative number if `a` comes before `b` in the list. */
+export function compareInList(a: ListCursor, b: ListCursor, { newestFirst = false }: PastTransfersQuery): number {
+  return (a.time - b.time || a.offset - b.offset) * (newestFirst ? -1 : 1);
 }

@@ -24,6 +24,7 @@ import { type AccountCache } from './account-cache';
 import { type CrossTransferCache } from './cross-transfer-cache';
 import { type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
+import { ShiftedRuns } from './shifted-runs';
 import { type FetchedBatch } from '../source';
 import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
@@ -73,6 +74,7 @@ export class ChangeSet {
   private readonly accountRows: AccountRows;
   private readonly transferRows: TransferRows;
   private readonly crossTransferRows: CrossTransferRows;
+  private readonly shiftedRuns: ShiftedRuns;
   private position: TransactionEnd;
   /** Offset of the first record in this change set. */
   readonly firstOffset: number;
@@ -86,6 +88,7 @@ export class ChangeSet {
   ) {
     const { ledgers, accounts } = caches;
     this.rows = new NewRows(boundary);
+    this.shiftedRuns = new ShiftedRuns(this.rows.shifted);
     this.position = { ...from, batchTime: 0 };
     this.firstOffset = from.offset + 1;
     this.holds = new ChangedHolds(group);
@@ -194,6 +197,7 @@ export class ChangeSet {
     batches.int8(baseOffset + count - 1);
     batches.int8(baseOffset);
     batches.timestamptz(time);
+    this.shiftedRuns.endRun();
   }
 
   private assertFollows(header: BatchHeader, outcomes: Buffer): void {
@@ -269,7 +273,13 @@ export class ChangeSet {
    */
   private addPackedRow(header: BatchHeader, ordinal: number, chunk: Chunk, i: number, outcomes: Buffer): boolean {
     if (chunk.width !== PACKED_ROW_BYTES) return false;
-    const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
+    // A packed transfer is always local, so it has the time of its batch.
+    const context = {
+      group: this.group,
+      offset: header.baseOffset + ordinal,
+      time: header.time,
+      batchTime: header.time,
+    };
     return this.transferRows.tryAddPacked(
       chunk.body,
       i * PACKED_ROW_BYTES,
@@ -285,12 +295,14 @@ export class ChangeSet {
    */
   private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, bytes: Buffer, chunk?: Chunk): void {
     const position = ordinal * OUTCOME_ROW_BYTES;
-    const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
+    const offset = header.baseOffset + ordinal;
     if (!isOutcomeRowSet(outcomes, position)) {
-      throw new Error(`The node gave the record at offset ${context.offset} without its outcome.`);
+      throw new Error(`The node gave the record at offset ${offset} without its outcome.`);
     }
     const outcome = decodeOutcomeRow(outcomes, position);
     if (outcome.replayed) return;
+    const context = { group: this.group, offset, time: outcome.timestamp, batchTime: header.time };
+    this.shiftedRuns.add(context);
     if (outcome.result === ResultCode.MALFORMED_RECORD) return this.addMalformed(bytes, context);
     const command = chunk?.width === PACKED_ROW_BYTES ? packedCommand(bytes) : decodeCommand(bytes);
     if (command === undefined) {
@@ -358,7 +370,7 @@ export class ChangeSet {
 
   /** Adds the records of a system batch. System records have no offsets, so no outcomes are stored for them. */
   private addSystemRecords(header: BatchHeader, payload: Buffer): void {
-    const context = { group: this.group, offset: -1, time: header.time };
+    const context = { group: this.group, offset: -1, time: header.time, batchTime: header.time };
     for (const chunk of chunksIfValid(payload)) {
       if (chunk.type !== RecordType.Ledger || chunk.width !== 0) continue;
       for (let i = 0; i < chunk.count; i++) {

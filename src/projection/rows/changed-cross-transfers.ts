@@ -67,9 +67,9 @@ export class ChangedCrossTransfers {
       rows.text(crossTransfer.subject);
       rows.ascii((end ?? initialState).status);
       rows.ascii((end ?? initialState).result);
-      rows.timestamptz(initialState.place.time);
+      rows.timestamptz(initialState.place.batchTime);
       if (end) {
-        rows.timestamptz(end.place.time);
+        rows.timestamptz(end.place.batchTime);
         rows.int8(end.place.offset);
         rows.null();
       } else {
@@ -90,7 +90,7 @@ export class ChangedCrossTransfers {
       const { side, from, start } = crossTransfer;
       return this.startedCrossTransfers.has(key)
         ? []
-        : [[side, from, start, end.status, end.result, end.place.time, end.place.offset, end.hiddenChanges ?? 0]];
+        : [[side, from, start, end.status, end.result, end.place.batchTime, end.place.offset, end.hiddenChanges ?? 0]];
     });
   }
 }

@@ -33,7 +33,7 @@ export class DatedTotals {
   /**
    * Adds a transfer to the totals. Both times are in microseconds since the Unix epoch.
    * @param effective the transfer's effective time
-   * @param posted the transfer's posting time
+   * @param posted the time of the transfer's batch, so that a sum up to a time is also a sum up to an offset
    */
   addTransfer(payer: CachedAccount, payee: CachedAccount, amount: Quantity, effective: number, posted: number): void {
     for (const [time, byEffective] of [

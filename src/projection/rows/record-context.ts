@@ -4,6 +4,8 @@ export interface RecordContext {
   readonly group: number;
   /** The record's offset, or -1 for a system record, which has no offset. */
   readonly offset: number;
-  /** The timestamp of the record's batch, in microseconds since the Unix epoch. */
+  /** The timestamp of the record's request, in microseconds since the Unix epoch. */
   readonly time: number;
+  /** The time of the record's batch. It differs from `time` only for a cross-partition request. */
+  readonly batchTime: number;
 }

@@ -140,6 +140,7 @@ export const COLUMNS = {
     'closed',
   ],
   batches: ['partition', 'last_offset', 'first_offset', 'time'],
+  shifted_records: ['partition', 'last_offset', 'first_offset', 'time', 'batch_time'],
   callers: ['partition', 'last_offset', 'first_offset', 'subject'],
   charts: ['log_offset', 'ledger', 'command'],
   malformed_records: ['partition', 'log_offset', 'time', 'bytes'],
@@ -207,6 +208,7 @@ export class NewRows {
   readonly holds = rowsOf('holds');
   readonly changes = rowsOf('account_changes');
   readonly batches = rowsOf('batches');
+  readonly shifted = rowsOf('shifted_records');
   readonly callers = rowsOf('callers');
   readonly charts = rowsOf('charts');
   readonly malformed = rowsOf('malformed_records');
@@ -234,6 +236,7 @@ export class NewRows {
       tableOf('holds', this.holds),
       tableOf('account_changes', this.changes),
       tableOf('batches', this.batches),
+      tableOf('shifted_records', this.shifted),
       tableOf('callers', this.callers),
       tableOf('charts', this.charts),
       tableOf('malformed_records', this.malformed),

@@ -290,7 +290,7 @@ export class TransferRows {
     context: RecordContext,
     effectiveTime?: number,
   ): void {
-    const { offset, time } = context;
+    const { offset, batchTime } = context;
     if (!payer || !payee)
       throw new Error(`The record at offset ${offset} succeeded, but its outcome lacks one of the two accounts.`);
     const { changed, groups } = this.dependencies;
@@ -300,7 +300,7 @@ export class TransferRows {
     payer.applyDebit(effect, offset);
     payee.applyCredit(effect, offset);
     if (effectiveTime === undefined || effect.moved === 0) return;
-    this.dependencies.datedTotals.addTransfer(payer, payee, effect.moved, effectiveTime, time);
+    this.dependencies.datedTotals.addTransfer(payer, payee, effect.moved, effectiveTime, batchTime);
   }
 
   /**

@@ -13,6 +13,7 @@ import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
 import { VIEWS_SQL } from './views';
 import { LABELS_MIGRATION } from './labels';
 import { NAME_GROUPS_MIGRATION } from './name-groups';
+import { SHIFTED_RECORDS_MIGRATION } from './shifted-records';
 
 interface SchemaStep {
   readonly name: string;
@@ -179,6 +180,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'totals of name groups', sql: NAME_GROUPS_MIGRATION },
     { name: 'versions without temporary holds', sql: HIDDEN_CHANGES_MIGRATION },
     { name: 'balances without temporary holds', sql: HIDDEN_SIDES_MIGRATION },
+    { name: 'one time for a request in all partitions', sql: SHIFTED_RECORDS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

@@ -6,6 +6,7 @@
 import { type Database, type Transaction } from '../database';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
+import { balanceAtMomentSql, effectiveBalanceSql } from './shifted-records';
 
 /**
  * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.
@@ -32,6 +33,7 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   account_changes: ['account'],
   dated_totals: ['account'],
   batches: [],
+  shifted_records: [],
   callers: [],
   malformed_records: [],
   crossings: [],
@@ -206,24 +208,10 @@ LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
 $function$;
 CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totalsTableTypeSql}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
-  ${joinPartitionSql(
-    (schema, i) =>
-      `SELECT b.* FROM ${schema}.accounts a, ${balanceAtMomentSql(schema, i)} b WHERE a.name = account_name`,
-    '\n  UNION ALL ',
-  )}
+  ${joinPartitionSql(balanceAtMomentSql, '\n  UNION ALL ')}
 $function$;
 CREATE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) RETURNS numeric
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
-  ${joinPartitionSql(
-    (schema, i) => `
-  SELECT coalesce((SELECT b.posted FROM ${balanceAtMomentSql(schema, i)} b), 0)
-         + ${schema}.dated_sum(a.handle, true, moment) - ${schema}.dated_sum(a.handle, false, moment)
-    FROM ${schema}.accounts a WHERE a.name = account_name`,
-    '\n  UNION ALL ',
-  )}
+  ${joinPartitionSql(effectiveBalanceSql, '\n  UNION ALL ')}
 $function$;`;
-}
-
-function balanceAtMomentSql(schema: string, partition: number): string {
-  return `${schema}.balance_at_offset(a.handle, ${schema}.offset_at(moment, ${partition}))`;
 }

@@ -97,7 +97,7 @@ function merge(
 }
 
 function placeOf(row: PastTransfer, query: PastTransfersQuery): ListCursor {
-  return { time: query.by === 'posting' ? 0 : timeOf(row, query), offset: row.offset };
+  return { time: timeOf(row, query), offset: row.offset };
 }
 
 /**

@@ -102,7 +102,7 @@ function resumedQuery(partition: number, query: PastTransfersQuery): PastTransfe
   if (partition === last) {
     return {
       ...firstPageQuery,
-      after: { asOf: UNBOUNDED_POSITION, place: { time: by === 'posting' ? 0 : time, offset } },
+      after: { asOf: UNBOUNDED_POSITION, place: { time, offset } },
     };
   }
   // Whether this partition's transfers with exactly the cursor's time sort after the cursor. If so, they have not been
