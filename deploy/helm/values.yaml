@@ -15,6 +15,8 @@ clusterName: ''
 clusterDomain: cluster.local
 # Additional host names that clients use to reach the nodes, such as that of a load balancer.
 extraHosts: []
+# How long a stopping pod keeps serving, so that Services and load balancers can take it out of rotation first.
+drainSeconds: 5
 
 # Set `secret` or `certManager`; see docs/deployment.md.
 tls:

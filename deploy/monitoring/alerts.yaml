@@ -112,7 +112,7 @@ groups:
           runbook: 'docs/archive.md#what-to-expect'
 
       - alert: LedgerProjectionIsPaused
-        expr: ledger_health_problems{cause="projection_paused"} > 0
+        expr: ledger_health_problems{cause=~"projection_paused|projection_stalled"} > 0
         for: 2m
         labels: { severity: warning }
         annotations:

@@ -85,7 +85,9 @@ export class GroupArchiver {
     if (!this.isLeader) {
       this.uploadedAt = -Infinity;
       this.copiedAt = now();
-      const hasFullSegments = hasRetention && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
+      // A stream may have retention limits of its own.
+      const mayTrim = hasRetention || id >= FIRST_STREAM_GROUP;
+      const hasFullSegments = mayTrim && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
       // Group 0 is always checked, so that a follower reports a missing key before it becomes the leader.
       return (hasFullSegments || id === 0) && now() - this.checkedAt >= intervalMs ? ['head'] : [];
     }

@@ -21,6 +21,8 @@ import {
   type DryRunInput,
   type LedgerInput,
   type JoinOptions,
+  type ConsumerStart,
+  type StreamRetention,
   type ListOptions,
   type PathOptions,
   type SagaOptions,
@@ -439,12 +441,24 @@ export const resetConsumerOptions = optionsOf<ReadOptions & { readonly partition
   ...COMMON_OPTION_FIELDS,
   partition: uint32,
 });
-export const resetTarget = plain<'earliest' | 'latest' | number>(
-  '"earliest", "latest" or an offset',
-  (to) => to === 'earliest' || to === 'latest' || offset(to) === undefined,
+const RETENTION_FIELDS: Fields<StreamRetention> = { retentionBytes: offset, retentionMs: offset };
+export const streamRetention = objectOf<StreamRetention>('retention limits', RETENTION_FIELDS);
+export const createStreamOptions = optionsOf<ReadOptions & StreamRetention>({
+  ...COMMON_OPTION_FIELDS,
+  ...RETENTION_FIELDS,
+});
+const startTime = objectOf<{ readonly time: number }>('a time', { time }, { required: ['time'] });
+const startName = plain('"earliest", "latest" or { time }', (to) => to === 'earliest' || to === 'latest');
+const resetNameOrOffset = plain(
+  '"earliest", "latest", { time } or an offset',
+  (to) => startName(to) === undefined || offset(to) === undefined,
 );
+const consumerStart: Shape<ConsumerStart> = (to) => (typeof to === 'object' ? startTime : startName)(to);
+export const resetTarget: Shape<ConsumerStart | number> = (to) =>
+  (typeof to === 'object' ? startTime : resetNameOrOffset)(to);
 export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
   ...COMMON_OPTION_FIELDS,
+  start: consumerStart,
   processingTimeoutMs: plain<number>(
     'a whole number of milliseconds from one second to one day',
     (given) => typeof given === 'number' && isProcessingTimeout(given),

@@ -106,6 +106,7 @@ import {
   type SqlOptions,
   type StatusOptions,
   type StreamDescription,
+  type StreamRetention,
   type StreamView,
   type Timed,
   type TransactionInput,
@@ -785,19 +786,27 @@ export class LedgerClient {
    * @example
    * await client.createStream('orders', 4);
    */
-  async createStream(name: string, partitions = 1, options: CallOptions = {}): Promise<StreamView> {
+  async createStream(name: string, partitions = 1, options: CallOptions & StreamRetention = {}): Promise<StreamView> {
+    const { retentionBytes = 0, retentionMs = 0, ...limits } = this.timed(args.createStreamOptions, options);
     const request = {
       name: checked(args.name, name, 'name'),
       partitions: checked(args.partition, partitions, 'partitions'),
+      retention_bytes: retentionBytes,
+      retention_ms: retentionMs,
     };
     const { stream } = await this.writeToLeader(
       'idempotent',
       LOG_SERVICE.CreateStream,
       request,
-      options,
+      limits,
       SAFE_RETRY_ADVICE,
     );
-    return streamView(stream!);
+    const view = streamView(stream!);
+    if ((retentionBytes || retentionMs) && !view.retentionBytes && !view.retentionMs) {
+      const message = 'An older server has created the stream without its limits. Upgrade all nodes, then set them.';
+      throw new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message);
+    }
+    return view;
   }
 
   /**

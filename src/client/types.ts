@@ -705,7 +705,15 @@ export interface LogRange {
   readonly nextOffset: number;
 }
 
-export interface StreamView {
+/** A stream that has either limit ignores the retention flags of the nodes. */
+export interface StreamRetention {
+  /** The size to which each partition is trimmed, at least 1 MiB. */
+  readonly retentionBytes?: number;
+  /** The age after which records are deleted, at least ten seconds. */
+  readonly retentionMs?: number;
+}
+
+export interface StreamView extends StreamRetention {
   readonly name: string;
   /** Number of partitions. They are numbered from 0. */
   readonly partitions: number;
@@ -781,7 +789,12 @@ export interface StreamConsumeOptions extends ConsumeOptions {
   readonly from?: number;
 }
 
+/** The first retained record, the next record, or the first at or after a time in microseconds since the Unix epoch. */
+export type ConsumerStart = 'earliest' | 'latest' | { readonly time: number };
+
 export interface JoinOptions extends CallOptions {
+  /** Where the consumer starts if it does not exist yet. Default: `earliest`. */
+  readonly start?: ConsumerStart;
   /** Called with the full list of this member's partitions whenever the assignment changes. */
   readonly onAssigned?: (partitions: readonly AssignedPartition[]) => void;
   /**

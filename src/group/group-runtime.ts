@@ -1,3 +1,4 @@
+import type { StreamRetention } from '../ledger/metadata/stream-retention';
 import type { KeyObject } from 'node:crypto';
 import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
@@ -86,6 +87,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly resumeTraces?: ResumeTraces | undefined;
   /** A size limit that is shared by the proposal queues of several groups on this node. */
   readonly sharedQueue?: SharedQueue | undefined;
+  /** Returns the limits that replace the node's retention flags for this group, if there are any. */
+  readonly ownRetention?: (() => StreamRetention | undefined) | undefined;
   /**
    * Schedules the replica's periodic work. The groups of a node should share one IntervalTimers, so that all their ticks
    * wake the process once. Defaults to the environment's scheduler.
@@ -467,6 +470,7 @@ export class GroupRuntime {
       unread,
       appliedIndex: () => this.replica.appliedIndex,
       retentionAge: config.retentionAge,
+      ownRetention: this.options.ownRetention,
       space: this.space,
       // The node has a single reserve file, which group 0 maintains.
       ...(this.id === 0 && { ensureReserveFile: () => ensureReserveFile(data.files, config.dataDir) }),

@@ -409,6 +409,13 @@ export interface ConsumerChange {
   readonly consumer: string;
   /** The stream's name. Empty for the default stream. */
   readonly stream: string;
-  /** The consumer's new positions in some partitions, or `delete` to delete the consumer. */
-  readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | 'delete';
+  /** The consumer's new positions in some partitions, its first positions, or `delete` to delete the consumer. */
+  readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | FirstPositions | 'delete';
+}
+
+/** Where a consumer starts. They are ignored if the consumer exists. */
+export interface FirstPositions {
+  readonly start: readonly Omit<AssignedPartition, 'epoch'>[];
+  /** When the stream was created. The offsets mean nothing in a later stream of the same name. */
+  readonly createdAt: number;
 }

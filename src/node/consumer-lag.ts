@@ -1,4 +1,5 @@
 import type { GroupRuntime } from '../group/group-runtime';
+import { firstUnprocessed } from '../ledger/metadata/position-table';
 import type { CatalogReader, LedgerReader } from '../ledger/reader';
 
 /** The lag of a named consumer, summed over those partitions of the stream that this node leads. */
@@ -33,13 +34,13 @@ export function consumerLags(
     if (consumers.length === 0) continue;
     const ledPartitions = groups.map(groupOf).map((partition) => (partition?.isLed === true ? partition : undefined));
     if (ledPartitions.every((partition) => partition === undefined)) continue;
-    for (const { consumer, offsets } of consumers) {
+    for (const positions of consumers) {
       let records = 0;
       for (const [i, partition] of ledPartitions.entries()) {
         if (!partition) continue;
-        records += Math.max(0, partition.nextOffset - Math.max(offsets[i] ?? 0, partition.firstOffset));
+        records += Math.max(0, partition.nextOffset - firstUnprocessed(positions, i, partition.firstOffset));
       }
-      lags.push({ stream, consumer, records });
+      lags.push({ stream, consumer: positions.consumer, records });
     }
   }
   return lags;

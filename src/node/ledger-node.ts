@@ -47,6 +47,7 @@ import { openRpcPort, type RpcPort } from './rpc-port';
 import { StartupError } from '../platform/startup-error';
 import { IntervalTimers } from '../platform/interval-timers';
 import { maintenanceTimers } from '../platform/maintenance-timers';
+import { sleep } from '../platform/waiting';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
@@ -111,6 +112,7 @@ export class LedgerNode {
   private rpcAddr = '';
   private httpAddr: string | undefined;
   private pageUrl: string | undefined;
+  private servers: { readonly grpc: GrpcServer; readonly http: HttpServer | undefined } | undefined;
   private stopping = false;
   private readonly stopRequest = new AbortController();
   private starting: Promise<void> | undefined;
@@ -214,6 +216,7 @@ export class LedgerNode {
     this.backend.state.startServing();
     this.backend.state.catchUpPartitions().catch(this.fatal);
     grpc.setServing(true);
+    this.servers = { grpc, http };
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);
     this.startProjection(data);
@@ -244,6 +247,17 @@ export class LedgerNode {
    */
   async leaveGroups(): Promise<void> {
     await this.groups?.leave(LEAVE_TIMEOUT_MS);
+  }
+
+  /**
+   * Fails the readiness checks but keeps serving for `--drain-period`, because a load balancer needs time to notice.
+   * @param signal ends the period early
+   */
+  async drain(signal: AbortSignal): Promise<void> {
+    const { drainPeriod } = this.config;
+    this.servers?.grpc.setServing(false);
+    this.servers?.http?.drain();
+    if (this.servers && drainPeriod && !signal.aborted) await sleep(drainPeriod, signal);
   }
 
   /** Hands over leadership, finishes pending calls, and closes everything. Never rejects. */
@@ -473,6 +487,7 @@ export class LedgerNode {
       livePeers: () => cluster.livePeers(data.nodeId),
       topology: () => this.topology?.observe(),
       retentionBytes: this.config.retentionBytes,
+      isCatalogStale: () => this.backend.state.isReplaying,
       alive: () => cluster.alive().add(data.nodeId),
       canHostStreams: ({ name }) => !cluster.isNonVoter(name),
       assertRunning: () => void this.backend.state.running(),
@@ -606,6 +621,7 @@ export class LedgerNode {
       ledgerPartitions: data.partitions,
       groups: () => [first, ...(this.groups?.all() ?? [])],
       certificateExpiries: () => certificates.ends(),
+      projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
     this.health = new ClusterHealth(node, rpc.transport);
   }

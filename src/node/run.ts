@@ -79,9 +79,8 @@ async function stopWhenRemoved(node: LedgerNode, log: ReturnType<typeof nodeLogg
 
 function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
   return new Promise((resolve) => {
-    const stop = (signal: NodeJS.Signals): void => {
+    const stop = (): void => {
       if (node.isStopping) return;
-      log.info({ signal }, 'stopping');
       const stopTimer = setTimeout(() => {
         log.error('the stop took too long; the next start will recover the rest');
         log.flush();
@@ -93,10 +92,19 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
         resolve(0);
       });
     };
-    process.on('SIGTERM', stop);
-    process.on('SIGINT', stop);
+    const skipDrain = new AbortController();
+    let draining: Promise<void> | undefined;
+    const onSignal = (signal: NodeJS.Signals): void => {
+      // Service managers send SIGTERM. The other signals come from a person, who should not have to wait.
+      if (signal !== 'SIGTERM') skipDrain.abort();
+      if (draining || node.isStopping) return;
+      log.info({ signal }, 'stopping');
+      draining = node.drain(skipDrain.signal).then(stop);
+    };
+    process.on('SIGTERM', onSignal);
+    process.on('SIGINT', onSignal);
     // A terminal sends SIGHUP when it closes. Handle SIGHUP only if there is a terminal, because a handler would undo
     // the effect of nohup.
-    if (process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY) process.on('SIGHUP', stop);
+    if (process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY) process.on('SIGHUP', onSignal);
   });
 }

@@ -564,14 +564,20 @@ export interface CreateLedgersResponseOut {
   position?: ReadPositionOut | null;
 }
 
-export interface CreateStream {
+export interface CreateStream<N = string> {
   name: string;
   partitions: number;
+  retention_bytes: N;
+  retention_ms: N;
+  is_update: boolean;
 }
 
 export interface CreateStreamOut {
   name?: string;
   partitions?: number;
+  retention_bytes?: Int64;
+  retention_ms?: Int64;
+  is_update?: boolean;
 }
 
 export interface CreateTransfersRequest<N = string> {
@@ -1417,7 +1423,7 @@ export interface LogRecord<N = string> {
   set_access_policy?: SetAccessPolicy | null;
   outcome: Outcome<N> | null;
   seen: SeenOffset<N>[];
-  create_stream?: CreateStream | null;
+  create_stream?: CreateStream<N> | null;
   delete_stream?: DeleteStream | null;
   place_group?: PlaceGroup | null;
   commit_positions?: CommitPositions<N> | null;

@@ -399,6 +399,26 @@ export interface ServerOut {
   is_leader?: boolean;
 }
 
+export interface SetStreamRetentionRequest<N = string> {
+  name: string;
+  retention_bytes: N;
+  retention_ms: N;
+}
+
+export interface SetStreamRetentionRequestOut {
+  name?: string;
+  retention_bytes?: Int64;
+  retention_ms?: Int64;
+}
+
+export interface SetStreamRetentionResponse<N = string> {
+  stream: Stream<N> | null;
+}
+
+export interface SetStreamRetentionResponseOut {
+  stream?: StreamOut | null;
+}
+
 export interface Stream<N = string> {
   name: string;
   partitions: number;
@@ -480,6 +500,7 @@ export interface LogDefinition extends ServiceDefinition {
   ResetConsumer: MethodDefinition<ResetConsumerRequestOut, ResetConsumerResponse>;
   ResumeWebhook: MethodDefinition<ResumeWebhookRequestOut, ResumeWebhookResponse>;
   RotateWebhookSecret: MethodDefinition<RotateWebhookSecretRequestOut, RotateWebhookSecretResponse>;
+  SetStreamRetention: MethodDefinition<SetStreamRetentionRequestOut, SetStreamRetentionResponse>;
 }
 
 export interface Messages {
@@ -520,6 +541,8 @@ export interface Messages {
   'log.v1.RotateWebhookSecretRequest': MessageTypeDefinition<RotateWebhookSecretRequestOut, RotateWebhookSecretRequest>;
   'log.v1.RotateWebhookSecretResponse': MessageTypeDefinition<RotateWebhookSecretResponseOut, RotateWebhookSecretResponse>;
   'log.v1.Server': MessageTypeDefinition<ServerOut, Server>;
+  'log.v1.SetStreamRetentionRequest': MessageTypeDefinition<SetStreamRetentionRequestOut, SetStreamRetentionRequest>;
+  'log.v1.SetStreamRetentionResponse': MessageTypeDefinition<SetStreamRetentionResponseOut, SetStreamRetentionResponse>;
   'log.v1.Stream': MessageTypeDefinition<StreamOut, Stream>;
   'log.v1.StreamPartition': MessageTypeDefinition<StreamPartitionOut, StreamPartition>;
   'log.v1.Webhook': MessageTypeDefinition<WebhookOut, Webhook>;

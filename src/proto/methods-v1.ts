@@ -65,4 +65,5 @@ export interface UnaryMethods {
   ResetConsumer: { request: log.ResetConsumerRequest; complete: log.ResetConsumerResponse<log.Int64>; partial: log.ResetConsumerResponseOut };
   ResumeWebhook: { request: log.ResumeWebhookRequest; complete: log.ResumeWebhookResponse; partial: log.ResumeWebhookResponseOut };
   RotateWebhookSecret: { request: log.RotateWebhookSecretRequest; complete: log.RotateWebhookSecretResponse; partial: log.RotateWebhookSecretResponseOut };
+  SetStreamRetention: { request: log.SetStreamRetentionRequest; complete: log.SetStreamRetentionResponse<log.Int64>; partial: log.SetStreamRetentionResponseOut };
 }

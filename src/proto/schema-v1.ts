@@ -16,6 +16,7 @@ export const SCHEMA: object = {
                 ConsumeStream: {"requestType":"ConsumeRequest","responseType":"ConsumeResponse","responseStream":true},
                 GetServers: {"requestType":"GetServersRequest","responseType":"GetServersResponse"},
                 CreateStream: {"requestType":"CreateStreamRequest","responseType":"CreateStreamResponse"},
+                SetStreamRetention: {"requestType":"SetStreamRetentionRequest","responseType":"SetStreamRetentionResponse"},
                 ListStreams: {"requestType":"ListStreamsRequest","responseType":"ListStreamsResponse"},
                 DescribeStream: {"requestType":"DescribeStreamRequest","responseType":"DescribeStreamResponse"},
                 DeleteStream: {"requestType":"DeleteStreamRequest","responseType":"DeleteStreamResponse"},
@@ -128,6 +129,18 @@ export const SCHEMA: object = {
               },
             },
             CreateStreamResponse: {
+              fields: {
+                stream: {"type":"Stream","id":1},
+              },
+            },
+            SetStreamRetentionRequest: {
+              fields: {
+                name: {"type":"string","id":1},
+                retention_bytes: {"type":"uint64","id":2},
+                retention_ms: {"type":"uint64","id":3},
+              },
+            },
+            SetStreamRetentionResponse: {
               fields: {
                 stream: {"type":"Stream","id":1},
               },
@@ -1358,6 +1371,9 @@ export const SCHEMA: object = {
               fields: {
                 name: {"type":"string","id":1},
                 partitions: {"type":"uint32","id":2},
+                retention_bytes: {"type":"uint64","id":3},
+                retention_ms: {"type":"uint64","id":4},
+                is_update: {"type":"bool","id":5},
               },
             },
             DeleteStream: {

@@ -40,7 +40,10 @@ const POSITIONS_SCHEMA = z.array(OFFSET_SCHEMA.extend({ epoch: z.int() }));
 const CHANGE_SCHEMA = z.object({
   consumer: z.string(),
   stream: z.string(),
-  to: z.literal('delete').or(z.array(OFFSET_SCHEMA)),
+  to: z
+    .literal('delete')
+    .or(z.array(OFFSET_SCHEMA))
+    .or(z.object({ start: z.array(OFFSET_SCHEMA), createdAt: z.int() })),
 });
 const HEARTBEAT_SCHEMA = z.object({
   consumer: z.string(),

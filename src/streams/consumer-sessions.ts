@@ -1,5 +1,5 @@
 import { NodeError } from '../errors/node-error';
-import { type ConsumerChange } from '../group/node-port';
+import { type ConsumerChange, type FirstPositions } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';
 import { type ResultCode } from '../ledger/commands/result-codes';
 import { type CatalogReader } from '../ledger/reader';
@@ -112,9 +112,10 @@ export class ConsumerSessions {
     return this.buildResponse(heartbeat, assignor);
   }
 
-  /** Resets or deletes a consumer that has no members. Rejects like `heartbeat`. */
+  /** Creates a consumer, or resets or deletes one that has no members. Rejects like `heartbeat`. */
   async change({ consumer, stream, to }: ConsumerChange): Promise<void> {
     await this.ensureLeadership();
+    if (to !== 'delete' && 'start' in to) return this.create({ consumer, stream, createdAt: to.createdAt }, to);
     const name = { consumer, stream, createdAt: 0 };
     const session = this.sessionOf(name);
     try {
@@ -133,6 +134,20 @@ export class ConsumerSessions {
     } finally {
       this.dropIfIdle(name, session);
     }
+  }
+
+  private async create(name: ConsumerName, { start }: FirstPositions): Promise<void> {
+    const { consumer, stream } = name;
+    if (this.options.catalog().consumer(consumer, stream)) return;
+    if (!this.sessions.has(keyOf(name))) this.requirePositionsFor(name);
+    const session = this.sessionOf(name);
+    // With epoch 0, the state machine ignores a position if a member has been assigned the partition in the meantime.
+    const positions = start.map((position) => ({ ...position, epoch: 0 }));
+    const result = await this.writer
+      .write({ kind: 'commit_positions', consumer, stream, positions }, session.term)
+      .finally(() => this.dropIfIdle(name, session));
+    if (result !== MetadataResult.OK && result !== MetadataResult.STALE_EPOCH)
+      throw notCommittedError(result, consumer, stream);
   }
 
   private dropIfIdle(name: ConsumerName, session: Session): void {

@@ -25,7 +25,7 @@ spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets environment variables for every Service in the namespace.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: {{ add 30 (.Values.drainSeconds | default 0) }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 999
@@ -81,6 +81,9 @@ spec:
             - --rpc-addr=0.0.0.0:8300
             - --advertise-rpc-addr=$(NODE_NAME).{{ include "ledger.peerDomain" . }}:8300
             - --http-addr=0.0.0.0:8000
+            {{- with .Values.drainSeconds }}
+            - --drain-period={{ . }}s
+            {{- end }}
             - {{ concat (include "ledger.serviceHosts" . | list) (.Values.extraHosts | default list) | join "," | printf "--http-allowed-hosts=%s" | quote }}
             {{- include "ledger.tlsFlags" . | nindent 12 }}
             {{- if or .Values.database.url (kindIs "bool" .Values.database.url) }}

@@ -14,6 +14,7 @@ import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid } from '../../service/errors';
 import { recordFeed } from '../../service/follow/record-feed';
+import { startConsumer } from '../../service/streams/consumers';
 import { lostRecordsError } from '../../service/streams/lost-records';
 import { MemberProgress } from '../../streams/member-progress';
 import { serveStream } from './calls/subscription-stream';
@@ -98,6 +99,9 @@ class ConsumerCall {
         );
       }
       const timeoutMs = processingTimeoutOf(request);
+      const time = request.start_time === undefined ? undefined : Number(request.start_time);
+      const context = { access: api.accessOf(call), budget: api.stepBudget(call) };
+      await startConsumer(api.node, api.partitions, { consumer, stream, start: request.start, time }, context);
       member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
       const joined = { member, progress: new MemberProgress({ confirmsAssignments, now: () => api.time.now() }) };
       checkTimer = setInterval(() => this.checkProgress(joined, timeoutMs), CHECK_INTERVAL_MS);
@@ -229,6 +233,7 @@ class ConsumerCall {
       this.feeds.set(assignment, { nextOffset: startOffsets[i]!, stop: new AbortController() });
     }
     await this.write({
+      supports_start: true,
       assignment_number: this.assignmentNumber,
       assigned: assignedPartitions.map((assignment) => ({
         partition: assignment.partition,

@@ -1,10 +1,12 @@
 /** The methods of `log.v1.Log` that manage streams and their consumers. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
+import { type StreamRetention } from '../../ledger/metadata/stream-retention';
 import {
   type ConsumerPosition as PositionMessage,
   type DescribeStreamResponse,
   type Int64,
+  type SetStreamRetentionRequest,
   type Stream,
 } from '../../proto/log-v1';
 import { deleteConsumer, resetConsumer } from '../../service/streams/consumers';
@@ -14,6 +16,7 @@ import {
   deleteStream,
   describeStream,
   listStreams,
+  setStreamRetention,
   type StreamView,
 } from '../../service/streams/streams';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
@@ -22,21 +25,50 @@ import { offsetOf } from './record-codec';
 export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
   const { node, partitions } = api;
   return api.unaryMethods({
-    CreateStream: async (request, context) => ({ stream: streamToWire(await createStream(node, request, context)) }),
+    async CreateStream(request, context) {
+      const stream = { name: request.name, partitions: request.partitions, ...retentionOf(request) };
+      return { stream: streamToWire(await createStream(node, stream, context)) };
+    },
+    SetStreamRetention: async (request, context) => ({
+      stream: streamToWire(await setStreamRetention(node, request.name, retentionOf(request), context)),
+    }),
     ListStreams: async (_request, context) => ({ streams: (await listStreams(node, context)).map(streamToWire) }),
     DescribeStream: async ({ name }, context) =>
       describeStreamResponse(await describeStream(node, partitions, name, context)),
     DeleteStream: ({ name }, context) => deleteStream(node, name, context).then(() => ({})),
-    async ResetConsumer({ consumer, stream, partition, to, offset }, context) {
-      const reset = { consumer, stream, partition, to, offset: offset === undefined ? undefined : offsetOf(offset) };
+    async ResetConsumer({ consumer, stream, partition, to, offset, time }, context) {
+      const reset = {
+        consumer,
+        stream,
+        partition,
+        to,
+        offset: offset === undefined ? undefined : offsetOf(offset),
+        time: time === undefined ? undefined : Number(time),
+      };
       return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionToWire) };
     },
     DeleteConsumer: (request, context) => deleteConsumer(node, request, context).then(() => ({})),
   } satisfies UnaryHandlers);
 }
 
-function streamToWire({ name, partitions, createdAt }: CatalogStream): Stream<Int64> {
-  return { name, partitions: partitions.length, created_at: createdAt, retention_bytes: 0, retention_ms: 0 };
+function retentionOf(request: SetStreamRetentionRequest): StreamRetention {
+  return { retentionBytes: Number(request.retention_bytes), retentionMs: Number(request.retention_ms) };
+}
+
+function streamToWire({
+  name,
+  partitions,
+  createdAt,
+  retentionBytes = 0,
+  retentionMs = 0,
+}: CatalogStream): Stream<Int64> {
+  return {
+    name,
+    partitions: partitions.length,
+    created_at: createdAt,
+    retention_bytes: retentionBytes,
+    retention_ms: retentionMs,
+  };
 }
 
 function describeStreamResponse({ stream, partitions, positions }: StreamView): DescribeStreamResponse<Int64> {

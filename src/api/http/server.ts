@@ -89,6 +89,8 @@ export interface HttpServerOptions {
 export interface HttpServer {
   /** Resolves to the bound address. Rejects if the server cannot listen. */
   listen(): Promise<AddressInfo>;
+  /** Makes `/readyz` fail, and closes each connection after its next response. Requests are still served. */
+  drain(): void;
   /** Lets requests finish. Connections still open after `graceMs` milliseconds are closed forcibly. */
   close(graceMs: number): Promise<void>;
 }
@@ -116,6 +118,7 @@ export function createHttpServer(node: Backend, options: HttpServerOptions): Htt
   const stopHandshakes = options.tls && addTls(server, options.tls);
   return {
     listen: () => listen(server, options),
+    drain: () => void (api.isDraining = true),
     close: (graceMs) => {
       api.close();
       stopHandshakes?.();
@@ -129,6 +132,7 @@ type LeasedReply<T = EventReply | StreamedReply> = T & { readonly lease: Lease; 
 
 class HttpApi {
   readonly sockets: ClientSockets;
+  isDraining = false;
   private readonly limiter: Limiter;
   private readonly stopController = new AbortController();
   private readonly guard: RequestGuard;
@@ -154,7 +158,15 @@ class HttpApi {
     metrics.start();
     const quota = options.refusalQuota ?? new RefusalQuota();
     const transfers = new TransferWrites(node.ledger, limits, quota, new TransferCoalescer(node.ledger));
-    this.services = { node, limits, partitions, transfers, cors: this.cors, metrics, isStopping: () => this.stopping };
+    this.services = {
+      node,
+      limits,
+      partitions,
+      transfers,
+      cors: this.cors,
+      metrics,
+      isStopping: () => this.isDraining,
+    };
   }
 
   get stopping(): boolean {
@@ -163,6 +175,7 @@ class HttpApi {
 
   /** Refuses new writes and ends event streams. */
   close(): void {
+    this.isDraining = true;
     this.stopController.abort();
     this.services.metrics.stop();
   }
@@ -238,7 +251,7 @@ class HttpApi {
 
   private respond(reply: Reply, limitedRequest: LimitedRequest): void {
     const { request, response } = limitedRequest;
-    if (this.stopping || (limitedRequest.isBodyConsumed && !request.complete))
+    if (this.isDraining || (limitedRequest.isBodyConsumed && !request.complete))
       response.setHeader('Connection', 'close');
     if (!limitedRequest.isBodyConsumed && limitedRequest.bodyBytes !== 0) {
       // Closing the connection while the body is still arriving could discard the error response before the caller

@@ -10,6 +10,7 @@ const MAX_WAITING_RECORDS = 4_000;
 const MAX_WAITING_BYTES = 32 << 20;
 
 export interface Assignment {
+  readonly supportsStart: boolean;
   /** The number to confirm, or 0 if the server does not take confirmations. */
   readonly number: number;
   readonly partitions: readonly AssignedPartition[];
@@ -80,11 +81,12 @@ export class ConsumerInbox {
     this.call.resume();
   }
 
-  private receive({ record, partition, assigned, assignment_number: number }: JoinConsumerResponse): void {
+  private receive(response: JoinConsumerResponse): void {
+    const { record, partition, assigned, assignment_number: number } = response;
     if (record === null) {
       const partitions = assigned.map((each) => ({ partition: each.partition, nextOffset: Number(each.next_offset) }));
       const kept = new Set(partitions.map((each) => each.partition));
-      this.assignment = { number, partitions };
+      this.assignment = { supportsStart: response.supports_start, number, partitions };
       this.records = this.records.filter((each) => kept.has(each.partition));
       this.bytes = this.records.reduce((sum, { value }) => sum + value.length, 0);
     } else {

@@ -8,6 +8,7 @@ import { clientDefinition } from '../../proto/load';
 import { type Int64, type JoinConsumerRequest, type JoinConsumerResponse } from '../../proto/log-v1';
 import { DEFAULT_PROCESSING_TIMEOUT_MS, MAX_PROCESSING_TIMEOUT_MS } from '../../proto/processing-timeout';
 import { type Timers } from '../environment';
+import { LedgerError } from '../errors';
 import { resumableStream, type ResumeOptions, streamError } from './resumable-stream';
 import { ConsumerInbox } from './consumer-inbox';
 import { type ConsumedRecord, type JoinOptions } from '../types';
@@ -33,7 +34,7 @@ export interface ConsumerName {
   readonly stream: string;
 }
 
-type MemberOptions = Pick<JoinOptions, 'onAssigned' | 'onStalled' | 'processingTimeoutMs'>;
+type MemberOptions = Pick<JoinOptions, 'onAssigned' | 'onStalled' | 'processingTimeoutMs' | 'start'>;
 
 /** Like `consumerBatches`, but yields one record at a time. */
 export async function* consumerStream(
@@ -52,7 +53,7 @@ export async function* consumerStream(
 export function consumerBatches(
   name: ConsumerName,
   resumeOptions: ResumeOptions,
-  { onAssigned, onStalled, processingTimeoutMs }: MemberOptions,
+  { onAssigned, onStalled, processingTimeoutMs, start = 'earliest' }: MemberOptions,
   maxRecords: number,
 ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
   const { environment, signal } = resumeOptions;
@@ -60,7 +61,12 @@ export function consumerBatches(
   return resumableStream(resumeOptions, async function* (_open, connection, markHealthy) {
     const call = connection.openTypedDuplex(LOG_SERVICE.JoinConsumer);
     call.once('metadata', markHealthy);
-    call.write({ ...name, confirms_assignments: true, processing_timeout_ms: processingTimeoutMs ?? defaultTimeoutMs });
+    call.write({
+      ...name,
+      ...(typeof start === 'string' ? { start } : { start_time: start.time }),
+      confirms_assignments: true,
+      processing_timeout_ms: processingTimeoutMs ?? defaultTimeoutMs,
+    });
     call.on('error', (error) => {
       const { reason, message } = streamError(error, connection);
       if (reason !== 'CONSUMER_STALLED') return;
@@ -87,6 +93,7 @@ export function consumerBatches(
         if (inbox.hasEnded) throw streamError(inbox.error, connection);
         const assignment = inbox.takeAssignment();
         if (assignment) {
+          if (start !== 'earliest' && !assignment.supportsStart) throw startIgnoredError(name.consumer);
           onAssigned?.(assignment.partitions);
           progress.confirm(assignment.number);
         }
@@ -106,6 +113,11 @@ export function consumerBatches(
       await progress.end();
     }
   });
+}
+
+function startIgnoredError(consumer: string): LedgerError {
+  const message = `An older server has ignored "start". If "${consumer}" is new, reset it. Then join without "start".`;
+  return new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message);
 }
 
 /** Periodically reports to the server which records have been processed. */

@@ -11,6 +11,7 @@ import {
   type CallOptions,
   type ConsumedRecord,
   type ConsumerPosition,
+  type ConsumerStart,
   type JoinOptions,
   type LogRange,
   type RecordPlace,
@@ -18,6 +19,7 @@ import {
   type StreamConsumeOptions,
   type StreamDescription,
   type StreamProduceOptions,
+  type StreamRetention,
   type StreamValue,
   type StreamView,
   type Timed,
@@ -122,15 +124,15 @@ export class LogStream {
   }
 
   /**
-   * Moves a named consumer to the first retained record, to the next record to be written, or to an offset. Resolves to
-   * the new positions. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   * Moves a named consumer to the first retained record, to the next record to be written, to a time or to an offset.
+   * Resolves to the new positions. Rejects with CONSUMER_ACTIVE while the consumer has members.
    *
    * @example
    * await client.stream('orders').resetConsumer('billing', 'earliest');
    */
   async resetConsumer(
     consumer: string,
-    to: 'earliest' | 'latest' | number,
+    to: ConsumerStart | number,
     options: ResetConsumerOptions = {},
   ): Promise<ConsumerPosition[]> {
     const { partition, ...limits } = this.client.timed(args.resetConsumerOptions, options);
@@ -138,12 +140,25 @@ export class LogStream {
     const request = {
       consumer: checked(args.name, consumer, 'consumer'),
       stream: this.name,
-      ...(typeof to === 'number' ? { offset: to } : { to }),
+      ...(typeof to === 'number' ? { offset: to } : typeof to === 'string' ? { to } : { time: to.time }),
       ...(partition !== undefined && { partition }),
     };
     const plan = { ...limits, target: 'leader', kind: 'idempotent' } as const;
     const { positions } = await this.client.caller.unary(plan, LOG_SERVICE.ResetConsumer, request);
     return positions.map(positionView);
+  }
+
+  /**
+   * Replaces both retention limits of the stream. With `{}`, the retention flags of the nodes apply again.
+   *
+   * @example
+   * await client.stream('orders').setRetention({ retentionMs: 7 * 86_400_000 });
+   */
+  async setRetention(retention: StreamRetention, options: CallOptions = {}): Promise<StreamView> {
+    const { retentionBytes = 0, retentionMs = 0 } = checked(args.streamRetention, retention, 'retention');
+    const plan = { ...this.client.timed(args.callOptions, options), target: 'leader', kind: 'idempotent' } as const;
+    const request = { name: this.name, retention_bytes: retentionBytes, retention_ms: retentionMs };
+    return streamView((await this.client.caller.unary(plan, LOG_SERVICE.SetStreamRetention, request)).stream!);
   }
 
   /**
@@ -185,8 +200,15 @@ export function streamDescription(response: DescribeStreamResponse): StreamDescr
   };
 }
 
-export function streamView({ name, partitions, created_at }: Stream): StreamView {
-  return { name, partitions, createdAt: Number(created_at) };
+export function streamView({ name, partitions, created_at, retention_bytes, retention_ms }: Stream): StreamView {
+  const [retentionBytes, retentionMs] = [Number(retention_bytes), Number(retention_ms)];
+  return {
+    name,
+    partitions,
+    createdAt: Number(created_at),
+    ...(retentionBytes > 0 && { retentionBytes }),
+    ...(retentionMs > 0 && { retentionMs }),
+  };
 }
 
 function positionView({ consumer, partition, next_offset, lag }: PositionMessage): ConsumerPosition {

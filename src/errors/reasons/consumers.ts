@@ -32,9 +32,10 @@ export const CONSUMER_REASONS = {
     'A processing timeout must be between one second and one day.',
     FIX_REQUEST_ADVICE,
   ],
+  START_INVALID: ['INVALID_ARGUMENT', 'A consumer starts at `earliest`, at `latest` or at a time.', FIX_REQUEST_ADVICE],
   RESET_INVALID: [
     'INVALID_ARGUMENT',
-    'A consumer can only be reset to `earliest`, to `latest`, or to an offset in one partition.',
+    'A consumer can only be reset to `earliest`, to `latest`, to a time, or to an offset in one partition.',
     FIX_REQUEST_ADVICE,
   ],
   TOO_MANY_CONSUMERS: [

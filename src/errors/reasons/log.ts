@@ -22,9 +22,10 @@ export const LOG_REASONS = {
   ],
   RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', FIX_REQUEST_ADVICE],
   STREAM_NOT_FOUND: ['NOT_FOUND', 'There is no stream with this name.', 'See `ledger stream list`.'],
+  RETENTION_INVALID: ['INVALID_ARGUMENT', 'A retention limit is out of range.', 'Give at least 1 MiB or ten seconds.'],
   STREAM_EXISTS: [
     'ALREADY_EXISTS',
-    'A stream with this name already exists and has a different number of partitions.',
+    'A stream with this name already exists and has other partitions or retention limits.',
     'Use the existing stream, or choose another name.',
   ],
   STREAM_NAME_INVALID: [

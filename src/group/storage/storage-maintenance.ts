@@ -1,4 +1,5 @@
 import type { FreeSpaceMonitor } from '../../platform/disk-space';
+import { hasOwnRetention, type StreamRetention } from '../../ledger/metadata/stream-retention';
 import type { LogScrub } from '../../log/log-scrub';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { AgeRetention } from '../../raft/replica/age-retention';
@@ -15,6 +16,8 @@ interface StorageMaintenanceOptions {
   readonly appliedIndex: () => number;
   /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
   readonly retentionAge?: number | undefined;
+  /** Returns the limits that replace the node's retention flags for this group, if there are any. */
+  readonly ownRetention?: (() => StreamRetention | undefined) | undefined;
   /** The parts of the log that retention must keep because a reader still needs them. */
   readonly unread?: UnreadLog | undefined;
   /** Returns the current log time, see Replica.logMicros. */
@@ -38,7 +41,6 @@ const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
  * failed on a full disk.
  */
 export class StorageMaintenance {
-  private readonly ageRetention: AgeRetention | undefined;
   private readonly scrub: LogScrub;
   private retentionRun: Promise<void> | undefined;
   private reserveFileCreation: Promise<void> | undefined;
@@ -47,20 +49,7 @@ export class StorageMaintenance {
   private lastBatchCount = 0;
 
   constructor(private readonly options: StorageMaintenanceOptions) {
-    const { log, snapshots: store, snapshotter, appliedIndex, retentionAge, unread, events } = options;
-    const takeSnapshot = (): Promise<number> => snapshotter.take();
-    const isLogHeld = (): boolean => snapshotter.isLogHeld;
-    if (retentionAge !== undefined) {
-      this.ageRetention = new AgeRetention({
-        log,
-        store,
-        takeSnapshot,
-        appliedIndex,
-        age: retentionAge * 1_000,
-        isHeld: isLogHeld,
-        unread,
-      });
-    }
+    const { log, events } = options;
     this.scrub = log.scrub(
       () => this.isBusy(),
       (error) => events.warn({ err: error }, 'the scrub could not read a segment; continuing with the next one'),
@@ -78,7 +67,7 @@ export class StorageMaintenance {
     this.timerCancellers = [
       scheduler.every(SCRUB_INTERVAL_MS, () => this.scrub.tick()),
       scheduler.every(SNAPSHOT_RETRY_INTERVAL_MS, () => snapshotter.runMaintenance()),
-      scheduler.every(RETENTION_INTERVAL_MS, () => this.enforceAgeRetention()),
+      scheduler.every(RETENTION_INTERVAL_MS, () => this.enforceRetention()),
       scheduler.every(RESERVE_FILE_INTERVAL_MS, () => this.createReserveFile()),
       scheduler.every(DIRECTORY_CHECK_INTERVAL_MS, () => this.options.log.checkFileStillExists()),
     ];
@@ -92,10 +81,21 @@ export class StorageMaintenance {
     await this.reserveFileCreation;
   }
 
-  private enforceAgeRetention(): void {
-    const { logMicros, events } = this.options;
-    if (!this.ageRetention || this.retentionRun) return;
-    this.retentionRun = this.ageRetention
+  private enforceRetention(): void {
+    const { log, snapshots: store, snapshotter, appliedIndex, unread, logMicros, events } = this.options;
+    const limits = this.options.ownRetention?.() ?? { retentionMs: this.options.retentionAge };
+    if (!hasOwnRetention(limits) || this.retentionRun) return;
+    const retention = new AgeRetention({
+      log,
+      store,
+      takeSnapshot: () => snapshotter.take(),
+      appliedIndex,
+      age: (limits.retentionMs ?? Infinity) * 1_000,
+      maxBytes: limits.retentionBytes,
+      isHeld: () => snapshotter.isLogHeld,
+      unread,
+    });
+    this.retentionRun = retention
       .enforce(logMicros())
       .catch((error: unknown) => {
         events.warn({ err: error }, 'old segments were not dropped; trying again');

@@ -2,13 +2,14 @@
  * In a snapshot, the catalog is one protobuf message that is split into frames at field boundaries:
  * ```
  * 1 number of the next group
- * 2 stream  { 1 name, 2 created at, 3 first group, 4 number of partitions }
+ * 2 stream  { 1 name, 2 created at, 3 first group, 4 number of partitions, 5 retention bytes, 6 retention ms }
  * 3 group   { 1 number, 2 stream, 3 partition, 4 a member (repeated), 5 whether these are the bootstrap members }
  * ```
  */
 import { bool, messageCodec, text, texts, uint } from '../commands/message-codec';
 import { WireReader, WireWriter } from '../commands/wire';
 import { type CatalogPartition, type CatalogTable, type StreamEntry } from './catalog-table';
+import { retentionLimit } from './metadata-codecs';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 
 const FRAME_BYTES = 64 << 10;
@@ -20,6 +21,8 @@ const STREAM_CODEC = messageCodec<StreamEntry>({
   createdAt: uint(2),
   firstGroup: uint(3),
   partitions: uint(4),
+  retentionBytes: retentionLimit(5),
+  retentionMs: retentionLimit(6),
 });
 
 const GROUP_CODEC = messageCodec<CatalogPartition>({

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type CreateStreamCommand, type DeleteStreamCommand, type PlaceGroupCommand } from '../commands/commands';
+import { type DeleteStreamCommand, type PlaceGroupCommand } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { FIRST_STREAM_GROUP } from './catalog-table';
 import { type Tables } from '../tables/tables';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
+import { hasOwnRetention, STREAM_RETENTION_VERSION, type StreamCommand } from './stream-retention';
 
 export const MAX_STREAMS = 10_000;
 export const MAX_STREAM_PARTITIONS = 1_024;
@@ -14,17 +15,25 @@ const NODE_ID_MAX_BYTES = 128;
 
 /** Creates a stream. The command is idempotent, so it can be retried if its outcome is unknown. */
 export function createStream(
-  { name, partitions }: CreateStreamCommand,
-  { catalog }: Tables,
+  command: StreamCommand,
+  { catalog, rulesVersion }: Tables,
   time: number,
 ): MetadataDecision {
+  const { name, partitions, retentionBytes, retentionMs, isUpdate } = command;
+  if ((isUpdate || hasOwnRetention(command)) && rulesVersion < STREAM_RETENTION_VERSION)
+    return MetadataResult.MALFORMED;
+  if (isUpdate) return catalog.setRetention(name, command) ? MetadataResult.OK : MetadataResult.UNKNOWN_NAME;
   if (!isStreamName(name) || !(partitions >= 1 && partitions <= MAX_STREAM_PARTITIONS)) return MetadataResult.MALFORMED;
   const existing = catalog.stream(name);
-  if (existing?.partitions.length === partitions) return 'replayed';
+  // A program that creates its stream at every start keeps working after an operator has given the stream limits.
+  const isSameRetention =
+    !hasOwnRetention(command) || (existing?.retentionBytes === retentionBytes && existing?.retentionMs === retentionMs);
+  if (existing?.partitions.length === partitions && isSameRetention) return 'replayed';
   if (existing) return MetadataResult.NAME_TAKEN;
   if (catalog.streamCount >= MAX_STREAMS || catalog.groupCount + partitions > MAX_GROUPS)
     return MetadataResult.TOO_MANY;
   catalog.create(name, partitions, time);
+  catalog.setRetention(name, command);
   return MetadataResult.OK;
 }
 

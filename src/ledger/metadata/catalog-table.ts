@@ -1,3 +1,5 @@
+import { type StreamRetention } from './stream-retention';
+
 /**
  * The first group number for streams. Lower numbers are reserved for ledger partitions, whose numbers are fixed when
  * the cluster is created.
@@ -25,7 +27,7 @@ export interface CatalogPartition {
   readonly isBootstrap: boolean;
 }
 
-export interface CatalogStream {
+export interface CatalogStream extends StreamRetention {
   readonly name: string;
   /** The stream's partitions in order, beginning with partition 0. */
   readonly partitions: readonly CatalogPartition[];
@@ -33,7 +35,7 @@ export interface CatalogStream {
   readonly createdAt: number;
 }
 
-export interface StreamEntry {
+export interface StreamEntry extends StreamRetention {
   readonly name: string;
   readonly createdAt: number;
   readonly firstGroup: number;
@@ -100,6 +102,13 @@ export class CatalogTable {
     }
   }
 
+  /** Replaces the limits of a stream. Returns false if there is no such stream. */
+  setRetention(name: string, { retentionBytes, retentionMs }: StreamRetention): boolean {
+    const entry = this.byName.get(name);
+    if (entry) this.restoreStream({ ...entry, retentionBytes, retentionMs });
+    return entry !== undefined;
+  }
+
   delete(name: string): void {
     const entry = this.byName.get(name);
     if (!entry) return;
@@ -125,8 +134,8 @@ export class CatalogTable {
     return [...this.byName.values()];
   }
 
-  private viewOf({ name, createdAt, firstGroup, partitions }: StreamEntry): CatalogStream {
+  private viewOf({ firstGroup, partitions, ...rest }: StreamEntry): CatalogStream {
     const groups = Array.from({ length: partitions }, (_, i) => this.byGroup.get(firstGroup + i) as CatalogPartition);
-    return { name, createdAt, partitions: groups };
+    return { ...rest, partitions: groups };
   }
 }

@@ -2,11 +2,13 @@
 import type { PartitionPosition } from '../commands/commands';
 import {
   blob,
+  bool,
   commandCodec,
   convertedField,
   decodeOffsets,
   encodeOffsets,
   messageCodec,
+  type MessageField,
   messageListField,
   safeUint,
   text,
@@ -16,11 +18,28 @@ import {
 
 const POSITION_CODEC = messageCodec<PartitionPosition>({ partition: uint(1), epoch: uint(2), nextOffset: uint(3) });
 
+/** A retention limit, which is stored as 0 if there is none. */
+export function retentionLimit(number: number): MessageField<number | undefined> {
+  return convertedField(
+    safeUint(number),
+    (limit) => limit ?? 0,
+    (stored) => stored || undefined,
+  );
+}
+
+const STREAM_FIELDS = {
+  name: text(1),
+  partitions: uint(2),
+  retentionBytes: retentionLimit(3),
+  retentionMs: retentionLimit(4),
+  isUpdate: convertedField<boolean, boolean | undefined>(bool(5), Boolean, (stored) => stored || undefined),
+};
+
 export const METADATA_CODECS = [
   commandCodec('create_access_key', 8, { name: text(1), hash: blob(2), createdBy: text(3) }),
   commandCodec('revoke_access_key', 9, { name: text(1) }),
   commandCodec('set_access_policy', 10, { policy: text(1) }),
-  commandCodec('create_stream', 20, { name: text(1), partitions: uint(2) }),
+  commandCodec('create_stream', 20, STREAM_FIELDS),
   commandCodec('delete_stream', 21, { name: text(1) }),
   commandCodec('place_group', 22, { group: uint(1), members: texts(2) }),
   commandCodec('commit_positions', 23, {

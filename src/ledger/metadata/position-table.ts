@@ -12,6 +12,19 @@ export interface ConsumerPositions {
   readonly offsets: Float64Array;
 }
 
+/**
+ * Returns the offset of the first record that a consumer has yet to process, even if retention has deleted it.
+ * @param firstOffset the first retained record, at which a partition that was never assigned starts
+ */
+export function firstUnprocessed(
+  { epochs, offsets }: ConsumerPositions,
+  partition: number,
+  firstOffset: number,
+): number {
+  const offset = offsets[partition] ?? 0;
+  return offset === 0 && !epochs[partition] ? firstOffset : offset;
+}
+
 /** The positions of consumers. This table is empty in every group except group 0. */
 export class PositionTable {
   private readonly byStream = new Map<string, Map<string, ConsumerPositions>>();

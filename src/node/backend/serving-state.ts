@@ -213,6 +213,11 @@ export class ServingState implements PartitionSource {
     return this.caughtUpState?.deref() === this.reader(FIRST_GROUP);
   }
 
+  /** Whether group 0 may still lack entries that were committed before this node started. */
+  get isReplaying(): boolean {
+    return this.caughtUpState === undefined;
+  }
+
   /** The term in which this node leads group 0, or 0 if this node is not the leader. */
   leaderTerm(): number {
     const replica = this.parts?.first.replica;

@@ -172,6 +172,7 @@ const OPTIONS_SCHEMA = z.object({
   archiveKeyFile: optionalText,
   archiveRenamedTo: z.string().refine(isClusterName, CLUSTER_NAME_RULE).optional(),
   catchUpBytes: sizeSchema,
+  drainPeriod: boundedSchema(parseDuration, 0, 600_000, 'milliseconds').optional(),
   dedupAge: boundedSchema(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
   /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
   refusalQuota: schemaFromParser(parseQuota),

@@ -61,6 +61,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('partitions', 'N', 'partitions of the ledger, fixed at bootstrap', { default: '1' }),
   valueOption('partition-replicas', '3|all', 'nodes that hold each partition, set at bootstrap (default: all)'),
   switchOption('placement-keys', 'place accounts by the part of their names in braces, fixed at bootstrap'),
+  valueOption('drain-period', 'DURATION', 'after SIGTERM, fail /readyz but keep serving for this long (default: 0s)'),
   valueOption('segment-bytes', 'SIZE', 'size of a log segment', { default: '64MiB' }),
   valueOption('retention-bytes', 'SIZE', 'drop the oldest snapshotted segments beyond this size (default: keep all)'),
   valueOption('retention-age', 'DURATION', 'drop snapshotted segments older than this (default: keep all)'),

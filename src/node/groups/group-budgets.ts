@@ -42,15 +42,17 @@ export class GroupBudgets {
     return this.logBytes;
   }
 
-  /** Recomputes the budgets. Called once a second. */
-  divide(groups: readonly BudgetedGroup[]): void {
+  /** Recomputes the budgets. Called once a second. Groups with their own retention do not share the disk budget. */
+  divide(groups: readonly BudgetedGroup[], hasOwnRetention: (group: number) => boolean = () => false): void {
     const batches = new Map(groups.map(({ id, log }) => [id, log.stats().batches]));
     const busyGroups = new Set(groups.filter(({ id }) => batches.get(id) !== this.previousBatchCounts.get(id)));
     this.previousBatchCounts = batches;
     const idleBytes = Math.min(IDLE_CACHE_BYTES, CACHE_BYTES / groups.length);
     for (const group of groups) group.log.limitCache(busyGroups.has(group) ? CACHE_BYTES / busyGroups.size : idleBytes);
     if (this.retentionBytes === undefined) return;
-    const sizes = groups.map(({ log }) => log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0));
+    const sizes = groups
+      .filter(({ id }) => !hasOwnRetention(id))
+      .map(({ log }) => log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0));
     this.logBytes = fairShare(sizes, this.retentionBytes);
   }
 }

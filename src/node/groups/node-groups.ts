@@ -3,6 +3,7 @@ import { RemoteGroup, type RemoteGroupOptions } from '../../group/peers/remote-g
 import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
 import { REPLICAS } from '../../ledger/metadata/replication';
+import type { StreamRetention } from '../../ledger/metadata/stream-retention';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import { localPosition, type MemberPosition } from '../../group/peers/member-position';
 import { NodeError } from '../../errors/node-error';
@@ -19,6 +20,7 @@ import { CatalogWatch } from './catalog-watch';
 import { GroupBudgets, IDLE_CACHE_BYTES } from './group-budgets';
 import { GroupPlacer } from './group-placer';
 import { GroupNotifier } from './group-notifier';
+import { GroupRetention } from './group-retention';
 import { GroupSet } from './group-set';
 import { HeldPartitions } from './held-partitions';
 import { LedGroups } from './led-groups';
@@ -39,6 +41,8 @@ interface NodeGroupsOptions {
   readonly canHostStreams: (server: Server) => boolean;
   /** Size limit for the logs of all groups other than group 0 together, or undefined for no limit. */
   readonly retentionBytes: number | undefined;
+  /** Whether the catalog may still lack changes from before this node started. */
+  readonly isCatalogStale?: () => boolean;
   /** Throws a NodeError if this node is not serving calls. */
   readonly assertRunning: () => void;
   /** The empty state that is used for a group that this node does not host. */
@@ -65,6 +69,7 @@ export class NodeGroups {
   private readonly maintenanceTimers: IntervalTimers;
   private readonly notifier: GroupNotifier<GroupRuntime>;
   private readonly budgets: GroupBudgets;
+  private readonly retention = new GroupRetention();
   private members: readonly Server[] = [];
   private readonly ports = new Map<number, RemoteGroup>();
 
@@ -347,7 +352,7 @@ export class NodeGroups {
     this.groupSet.reconcile();
     const { catalog } = this.options.first.machine.reader;
     for (const group of this.ports.keys()) if (!catalog.group(group)) this.ports.delete(group);
-    this.budgets.divide([...this.groupSet.all()]);
+    this.budgets.divide([...this.groupSet.all()], (group) => this.ownRetention(group) !== undefined);
     void this.placer.step();
     void this.ledGroups.step();
     const members = new Map<NodeId, Server>();
@@ -365,9 +370,15 @@ export class NodeGroups {
     this.members = [...members.values()];
   }
 
+  private ownRetention(group: number): StreamRetention | undefined {
+    const { first, isCatalogStale } = this.options;
+    return this.retention.of(group, isCatalogStale?.() ? undefined : first.machine.reader.catalog);
+  }
+
   private async open(group: number): Promise<GroupRuntime> {
     const options = this.options.optionsOf(group);
     const { budgets } = this;
+    const ownRetention = (): StreamRetention | undefined => this.ownRetention(group);
     const openedGroup = await GroupRuntime.open({
       ...options,
       livePeers: () => this.peersInGroup(group),
@@ -378,9 +389,10 @@ export class NodeGroups {
         ...options.config,
         cacheBytes: IDLE_CACHE_BYTES,
         get retentionBytes() {
-          return budgets.groupLogBytes;
+          return ownRetention() ? undefined : budgets.groupLogBytes;
         },
       },
+      ownRetention,
       sharedQueue: budgets.queue,
       events: eventsOf(group, options.events),
       disk: this.options.first.space,

@@ -1,5 +1,6 @@
 /** Checks of named consumers and webhooks. Each problem is reported only by the leader of the group concerned. */
 import type { GroupRuntime } from '../../group/group-runtime';
+import { firstUnprocessed } from '../../ledger/metadata/position-table';
 import { WebhookState } from '../../ledger/metadata/webhook-table';
 import { skipLostRecordsAdvice } from '../../service/streams/lost-records';
 import { PAUSED_BY_OPERATOR } from '../../service/streams/webhooks';
@@ -27,10 +28,9 @@ export function* checkConsumers(groups: readonly GroupRuntime[]): Iterable<Findi
   for (const group of groups.filter(({ replica }) => replica.isLeader)) {
     const { stream, partition } = catalog.group(group.id) ?? { stream: '', partition: group.id };
     const place = `partition ${partition} of ${stream === '' ? 'the ledger' : `the stream "${stream}"`}`;
-    for (const { consumer, offsets, epochs } of catalog.consumers(stream)) {
-      const offset = offsets[partition];
-      // A partition that was never assigned starts at its first retained record.
-      if (offset === undefined || (offset === 0 && epochs[partition] === 0)) continue;
+    for (const positions of catalog.consumers(stream)) {
+      const { consumer } = positions;
+      const offset = firstUnprocessed(positions, partition, group.records.firstOffset);
       const lost = group.records.firstOffset - offset;
       const lag = group.machine.nextOffset - offset;
       if (lost > 0) {

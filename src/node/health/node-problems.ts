@@ -14,6 +14,7 @@ export interface CheckedNode {
   readonly ledgerPartitions: number;
   /** The groups on this node, beginning with group 0. */
   readonly groups: () => readonly GroupRuntime[];
+  readonly projectionStalledMs: () => number;
   readonly certificateExpiries: () => readonly CertificateExpiry[];
 }
 
@@ -30,7 +31,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     replicas: [...checkReadiness(cluster), ...checkReplicas(groups, ledgerPartitions)],
     disks: checkDisk(groups, config.segmentBytes),
     memory: checkMemory(memoryUse()),
-    projection: checkProjection(status.projection, status.projectionLagRecords),
+    projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),
     consumers: checkConsumers(groups),
     certificates: checkCertificates(node.certificateExpiries(), Date.now()),

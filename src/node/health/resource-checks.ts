@@ -13,6 +13,7 @@ import type { Finding } from './finding';
 const LOW_DISK_FACTOR = 4;
 const MAX_MEMORY_SHARE = 0.85;
 const MAX_PROJECTION_LAG_RECORDS = 100_000;
+const MAX_PROJECTION_STALL_MS = 30_000;
 const MAX_ARCHIVE_LAG_MS = 120_000;
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 
@@ -77,7 +78,7 @@ export function* checkMemory({ heap, heapLimit, resident, limit }: MemoryUse): I
   }
 }
 
-export function* checkProjection(state: string, lagRecords: number): Iterable<Finding> {
+export function* checkProjection(state: string, lagRecords: number, stalledMs: number): Iterable<Finding> {
   if (state.startsWith('paused') && !state.endsWith(STANDBY_REASON)) {
     yield {
       cause: 'projection_paused',
@@ -89,6 +90,13 @@ export function* checkProjection(state: string, lagRecords: number): Iterable<Fi
       cause: 'projection_behind',
       message: `The projection is ${lagRecords} records behind.`,
       advice: 'If the lag does not fall, check the load and the locks of Postgres.',
+    };
+  } else if (lagRecords > 0 && stalledMs > MAX_PROJECTION_STALL_MS) {
+    yield {
+      cause: 'projection_stalled',
+      message: `The projection has not advanced for ${Math.floor(stalledMs / 1_000)} s, although records are waiting.`,
+      advice:
+        'Check that Postgres responds and that no session locks its tables. If it is shared, check the node that writes.',
     };
   }
 }

@@ -10,6 +10,8 @@ interface AgeRetentionOptions {
   readonly appliedIndex: () => number;
   /** The retention age in microseconds. Segments whose newest entry is older than this are dropped. */
   readonly age: number;
+  /** A size limit for the closed segments. The last segment does not count, because it may still be empty. */
+  readonly maxBytes?: number | undefined;
   /** Whether a backup is reading the log from its beginning. Nothing is dropped while this is true. */
   readonly isHeld: () => boolean;
   /** The part of the log that readers still need. Retention keeps this part longer than the rest. */
@@ -24,7 +26,7 @@ export const SEGMENTS_PER_AGE = 8;
 
 /**
  * Drops each segment that a snapshot covers and whose newest entry has exceeded the retention age, measured in log
- * time.
+ * time, or that is beyond the size limit.
  *
  * If the log is idle, its last segment is closed after an eighth of the retention age, and a snapshot is taken if
  * needed. Normally two snapshots are kept. An idle log would keep the older one forever, so that one is removed once
@@ -38,11 +40,12 @@ export class AgeRetention {
    * @param now the current log time
    */
   async enforce(now: number): Promise<void> {
-    const { log, store, age, appliedIndex, takeSnapshot, unread } = this.options;
+    const { log, store, age, appliedIndex, takeSnapshot, unread, maxBytes = Infinity } = this.options;
     await log.rollBefore(now - age / SEGMENTS_PER_AGE);
-    const lastIndexToDrop = lastExpiredIndex(log.segmentViews(), (lastIndex) => {
-      if (unread?.isUnarchived(lastIndex)) return -Infinity;
-      return now - (unread?.has(lastIndex) ? age * UNREAD_RETENTION_FACTOR : age);
+    const lastIndexToDrop = lastExpiredIndex(log.segmentViews(), ({ lastIndex, lastTime }, laterBytes) => {
+      if (unread?.isUnarchived(lastIndex)) return false;
+      const factor = unread?.has(lastIndex) ? UNREAD_RETENTION_FACTOR : 1;
+      return lastTime < now - age * factor || laterBytes >= maxBytes * factor;
     });
     if (lastIndexToDrop === 0 || lastIndexToDrop > appliedIndex()) return;
     if ((store.newest?.meta.index ?? 0) < lastIndexToDrop) await takeSnapshot();
@@ -60,14 +63,19 @@ export class AgeRetention {
 /**
  * Finds the consecutive expired segments at the start of the log, and returns the index of their last entry. Returns 0
  * if the first segment has not expired. The last segment is always kept.
- * @param limit returns the cutoff time for the segment that ends at `lastIndex`. A segment has expired if its newest
- * entry is older than that time.
+ * @param hasExpired is also given the size of the closed segments that follow the segment
  */
-function lastExpiredIndex(segments: readonly SegmentView[], limit: (lastIndex: number) => number): number {
+function lastExpiredIndex(
+  segments: readonly SegmentView[],
+  hasExpired: (segment: SegmentView, laterBytes: number) => boolean,
+): number {
+  const closed = segments.slice(0, -1);
+  let laterBytes = closed.reduce((sum, { bytes }) => sum + bytes, 0);
   let lastIndexToDrop = 0;
-  for (const { lastIndex, lastTime } of segments.slice(0, -1)) {
-    if (lastTime >= limit(lastIndex)) break;
-    lastIndexToDrop = lastIndex;
+  for (const segment of closed) {
+    laterBytes -= segment.bytes;
+    if (!hasExpired(segment, laterBytes)) break;
+    lastIndexToDrop = segment.lastIndex;
   }
   return lastIndexToDrop;
 }

@@ -55,6 +55,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/ConsumeStream': needsOnListedObjects('the stream', 'consume'),
   'log.v1.Log/GetServers': NEEDS_CREDENTIALS,
   'log.v1.Log/CreateStream': CHANGE_STREAM,
+  'log.v1.Log/SetStreamRetention': CHANGE_STREAM,
   'log.v1.Log/ListStreams': LIST_STREAMS,
   'log.v1.Log/DescribeStream': LIST_STREAMS,
   'log.v1.Log/DeleteStream': CHANGE_STREAM,

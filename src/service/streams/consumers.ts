@@ -1,8 +1,9 @@
-/** Resets and deletes named consumers, for all APIs. */
+/** Starts, resets and deletes named consumers, for all APIs. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { NodeError } from '../../errors/node-error';
 import { type ConsumerChange } from '../../group/node-port';
 import { isStreamName } from '../../ledger/commands/identifiers';
+import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { consumerOfWebhook, isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { CONSUMER_ADMIN_VERSION } from '../../ledger/tables/tables';
 import { WebhookState } from '../../ledger/metadata/webhook-table';
@@ -10,13 +11,17 @@ import { streamObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { invalid, notFound } from '../errors';
+import { catchUp } from '../ledger/reads';
 import { offsetOutOfRange } from './log-range';
+import { offsetAtTime } from './offset-at-time';
 import { type Partitions } from './partitions';
-import { type ConsumerPosition, describeStream, type PartitionView } from './streams';
+import { type ConsumerPosition, describeStream, type PartitionView, queryPartitions } from './streams';
 import { requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
 
 const WEBHOOK_STOP_POLL_MS = 100;
+/** Every node that knows this rules version can store the start of a new consumer when it leads. */
+const CONSUMER_START_VERSION = 5;
 
 export interface ConsumerName {
   readonly consumer: string;
@@ -27,9 +32,55 @@ export interface ConsumerName {
 export interface ConsumerReset extends ConsumerName {
   /** The partition to reset. Undefined for all partitions. */
   readonly partition: number | undefined;
-  /** The new position: `earliest` or `latest`; empty if `offset` is given. */
+  /** The new position: `earliest` or `latest`; empty if `offset` or `time` is given. */
   readonly to: string;
   readonly offset: number | undefined;
+  /** Microseconds since the Unix epoch. */
+  readonly time: number | undefined;
+}
+
+export interface ConsumerStart extends ConsumerName, Pick<ConsumerReset, 'time'> {
+  /** `earliest` or `latest`; empty for the earliest record, or if `time` is given. */
+  readonly start: string;
+}
+
+/**
+ * Stores where a consumer starts, unless it exists. All partitions get their positions at once, so that a partition
+ * that is assigned later does not skip the records written since.
+ */
+export async function startConsumer(
+  node: Backend,
+  partitions: Partitions,
+  { consumer, stream, start, time }: ConsumerStart,
+  context: Pick<CallContext, 'access' | 'budget'>,
+): Promise<void> {
+  if (start !== '' && (time !== undefined || !isEndName(start)))
+    throw invalid('start', 'START_INVALID', 'Give either "start", which is earliest or latest, or a start time.');
+  if (start !== 'latest' && time === undefined) return;
+  checkNames({ consumer, stream });
+  checkTime('start_time', time);
+  const { budget } = context;
+  await catchUp(node.ledger, budget);
+  if (node.ledger.reader.catalog.consumer(consumer, stream)) return;
+  requireRulesVersion(node, CONSUMER_START_VERSION, 'where to start a consumer');
+  const view = await describeStream(node, partitions, stream, context);
+  const offsets = await queryPartitions(view.partitions, async ({ partition, group, nextOffset }) => ({
+    partition,
+    nextOffset: time === undefined ? nextOffset : await offsetAtTime(node.streams.group(group), time, budget),
+  }));
+  await node.streams.changeConsumer(
+    { consumer, stream, to: { start: offsets, createdAt: view.stream.createdAt } },
+    budget.workMs,
+  );
+}
+
+function isEndName(text: string): boolean {
+  return text === 'earliest' || text === 'latest';
+}
+
+function checkTime(field: string, time: number | undefined): void {
+  if (time === undefined || isPlausibleMicros(time)) return;
+  throw invalid(field, 'MOMENT_INVALID', `${field}: ${time} is not a time in microseconds since the Unix epoch.`);
 }
 
 /** Moves a named consumer, and resolves to its new positions. */
@@ -39,16 +90,22 @@ export async function resetConsumer(
   reset: ConsumerReset,
   context: CallContext,
 ): Promise<readonly ConsumerPosition[]> {
-  const { consumer, stream, to, offset } = reset;
+  const { consumer, stream, to, offset, time } = reset;
   await checkRequest(reset, context);
-  if (offset === undefined ? to !== 'earliest' && to !== 'latest' : to !== '') {
-    throw invalid('to', 'RESET_INVALID', 'Give either "to", which is earliest or latest, or an offset.');
+  const targets = [to || undefined, offset, time].filter((target) => target !== undefined);
+  if (targets.length !== 1 || (to !== '' && !isEndName(to))) {
+    throw invalid('to', 'RESET_INVALID', 'Give either "to", which is earliest or latest, or an offset, or a time.');
   }
+  checkTime('time', time);
   const { partitions: all } = await describeStream(node, partitions, stream, context);
-  const positions = partitionsToReset(all, reset).map((view) => {
-    const nextOffset = offset ?? (to === 'earliest' ? view.firstOffset : view.nextOffset);
-    if (nextOffset < view.firstOffset || nextOffset > view.nextOffset) throw offsetOutOfRange(nextOffset, view);
-    return { consumer, partition: view.partition, nextOffset, lag: view.nextOffset - nextOffset };
+  const positions = await queryPartitions(partitionsToReset(all, reset), async (view) => {
+    if (offset !== undefined && (offset < view.firstOffset || offset > view.nextOffset))
+      throw offsetOutOfRange(offset, view);
+    const nextOffset =
+      time === undefined
+        ? (offset ?? (to === 'earliest' ? view.firstOffset : view.nextOffset))
+        : await offsetAtTime(node.streams.group(view.group), time, context.budget);
+    return { consumer, partition: view.partition, nextOffset, lag: Math.max(0, view.nextOffset - nextOffset) };
   });
   const offsets = positions.map(({ partition, nextOffset }) => ({ partition, nextOffset }));
   await submitChange(node, { consumer, stream, to: offsets }, context);
@@ -71,6 +128,10 @@ export async function deleteConsumer(node: Backend, name: ConsumerName, context:
 async function checkRequest({ consumer, stream }: ConsumerName, { access, budget }: CallContext): Promise<void> {
   await access.confirm(budget.workMs);
   access.authorize('admin', streamObject(stream));
+  checkNames({ consumer, stream });
+}
+
+function checkNames({ consumer, stream }: ConsumerName): void {
   const rule = 'a name of 1 to 128 letters, digits, ".", "_" and "-".';
   if (stream !== '' && !isStreamName(stream)) throw invalid('stream', 'STREAM_NAME_INVALID', `A stream has ${rule}`);
   if (!isStreamName(consumer)) throw invalid('consumer', 'CONSUMER_NAME_INVALID', `A consumer has ${rule}`);

@@ -3,6 +3,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { isStreamName } from '../../ledger/commands/identifiers';
 import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/metadata/catalog-rules';
 import { type CatalogPartition, type CatalogStream } from '../../ledger/metadata/catalog-table';
+import { firstUnprocessed } from '../../ledger/metadata/position-table';
+import {
+  hasOwnRetention,
+  STREAM_RETENTION_VERSION,
+  type StreamCommand,
+  type StreamRetention,
+} from '../../ledger/metadata/stream-retention';
 import { STREAMS_VERSION } from '../../ledger/tables/tables';
 import { NodeError } from '../../errors/node-error';
 import { compareText } from '../../platform/values';
@@ -22,6 +29,9 @@ import { MetadataResult } from '../../ledger/metadata/metadata-result';
 const READY_POLL_MS = 20;
 /** Maximum number of partitions that are queried concurrently. */
 const MAX_CONCURRENT_QUERIES = 32;
+const MIN_RETENTION_BYTES = 1 << 20;
+const MIN_RETENTION_MS = 10_000;
+const MAX_RETENTION_MS = 100_000 * 86_400_000;
 
 export interface PartitionView {
   readonly partition: number;
@@ -61,7 +71,7 @@ const VISIBILITY_ACTIONS: readonly Action[] = ['consume', 'produce', 'admin'];
  */
 export async function createStream(
   node: Backend,
-  { name, partitions }: { readonly name: string; readonly partitions: number },
+  { name, partitions, ...limits }: StreamRetention & { readonly name: string; readonly partitions: number },
   context: CallContext,
 ): Promise<CatalogStream> {
   const deadline = performance.now() + context.budget.workMs;
@@ -80,11 +90,16 @@ export async function createStream(
     throw invalid('partitions', 'PARTITIONS_INVALID', message);
   }
   requireRulesVersion(node, STREAMS_VERSION, 'streams');
-  const command = { kind: 'create_stream', name, partitions: partitions || 1 } as const;
+  const retention = checkedRetention(limits);
+  if (hasOwnRetention(retention)) requireRulesVersion(node, STREAM_RETENTION_VERSION, 'the retention of streams');
+  const command: StreamCommand = { kind: 'create_stream', name, partitions: partitions || 1, ...retention };
   const { result } = await withPartitionCapacity(node, command, () => changeSystem(node, command, context));
   if (result === MetadataResult.NAME_TAKEN) {
     const count = node.ledger.reader.catalog.stream(name)?.partitions.length ?? 0;
-    const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
+    const message =
+      count === command.partitions
+        ? `There is a stream "${name}" with other retention limits. Change them with "ledger stream set-retention".`
+        : `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
     throw new ApiError('STREAM_EXISTS', message);
   }
   if (result === MetadataResult.TOO_MANY) {
@@ -96,6 +111,42 @@ export async function createStream(
   if (!stream) throw streamNotFound(name);
   await waitUntilReady(node, stream, deadline);
   return stream;
+}
+
+/** Replaces both retention limits of a stream. Without a limit, the stream follows the flags of the nodes again. */
+export async function setStreamRetention(
+  node: Backend,
+  name: string,
+  limits: StreamRetention,
+  context: CallContext,
+): Promise<CatalogStream> {
+  context.access.authorize('admin', streamObject(name));
+  checkName(name);
+  const command: StreamCommand = {
+    kind: 'create_stream',
+    name,
+    partitions: 0,
+    isUpdate: true,
+    ...checkedRetention(limits),
+  };
+  requireRulesVersion(node, STREAM_RETENTION_VERSION, 'the retention of streams');
+  const { result } = await changeSystem(node, command, context);
+  const stream = node.ledger.reader.catalog.stream(name);
+  if (result !== MetadataResult.OK || !stream) throw streamNotFound(name);
+  return stream;
+}
+
+/** Validates the limits of a request, in which 0 means no limit. */
+function checkedRetention({ retentionBytes, retentionMs }: StreamRetention): StreamRetention {
+  const checked = (field: string, limit: number | undefined, min: number, max: number): number | undefined => {
+    if (!limit) return undefined;
+    if (limit >= min && limit <= max) return limit;
+    throw invalid(field, 'RETENTION_INVALID', `${field} is ${limit}, but it must be between ${min} and ${max}.`);
+  };
+  return {
+    retentionBytes: checked('retention_bytes', retentionBytes, MIN_RETENTION_BYTES, Number.MAX_SAFE_INTEGER),
+    retentionMs: checked('retention_ms', retentionMs, MIN_RETENTION_MS, MAX_RETENTION_MS),
+  };
 }
 
 /**
@@ -151,12 +202,21 @@ export async function describeStream(
   if (name !== '') checkName(name);
   const stream = name === '' ? defaultStream(node) : await partitions.stream(name, budget);
   const names = new Map(node.cluster.members().map((member) => [member.nodeId, member.name]));
-  const views: PartitionView[] = [];
-  for (let at = 0; at < stream.partitions.length; at += MAX_CONCURRENT_QUERIES) {
-    const batch = stream.partitions.slice(at, at + MAX_CONCURRENT_QUERIES);
-    views.push(...(await Promise.all(batch.map((partition) => describePartition(node, partition, names, budget)))));
-  }
+  const views = await queryPartitions(stream.partitions, (partition) =>
+    describePartition(node, partition, names, budget),
+  );
   return { stream, partitions: views, positions: consumerPositions(node, name, views) };
+}
+
+/** Runs a query for each partition, a limited number at a time. */
+export async function queryPartitions<P, T>(
+  partitions: readonly P[],
+  query: (partition: P) => Promise<T>,
+): Promise<T[]> {
+  const results: T[] = [];
+  for (let at = 0; at < partitions.length; at += MAX_CONCURRENT_QUERIES)
+    results.push(...(await Promise.all(partitions.slice(at, at + MAX_CONCURRENT_QUERIES).map(query))));
+  return results;
 }
 
 /** Describes the default stream, which consists of the ledger's logs and is replicated on every member. */
@@ -176,10 +236,10 @@ function consumerPositions(node: Backend, stream: string, partitions: readonly P
   const consumers = [...node.ledger.reader.catalog.consumers(stream)].sort((a, b) =>
     a.consumer < b.consumer ? -1 : 1,
   );
-  return consumers.flatMap(({ consumer, offsets }) =>
+  return consumers.flatMap((positions) =>
     partitions.map(({ partition, firstOffset, nextOffset: end }) => {
-      const nextOffset = offsets[partition] ?? 0;
-      return { consumer, partition, nextOffset, lag: Math.max(0, end - Math.max(nextOffset, firstOffset)) };
+      const lag = Math.max(0, end - firstUnprocessed(positions, partition, firstOffset));
+      return { consumer: positions.consumer, partition, nextOffset: positions.offsets[partition] ?? 0, lag };
     }),
   );
 }

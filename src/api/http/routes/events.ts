@@ -6,12 +6,14 @@ import { recordFeed } from '../../../service/follow/record-feed';
 import { RecordFilter } from '../../../service/follow/record-filter';
 import { streamObject } from '../../../security/permissions/objects';
 import { offsetOutOfRange } from '../../../service/streams/log-range';
+import { offsetAtTime } from '../../../service/streams/offset-at-time';
 import { type Limits } from '../../../group/limits';
 import { type Consistency, type GroupPort } from '../../../group/node-port';
 import { type Partitions } from '../../../service/streams/partitions';
 import { readableAccount } from '../../../service/ledger/readable';
 import { atLeast, portOfAccount, readAt } from '../../../service/ledger/reads';
 import { type EventReply, type EventStream } from '../event-stream';
+import { parseTime } from '../history-query';
 import { recordJson } from '../record-json';
 import { type Backend } from '../../../service/backend';
 import { namedBalanceJson } from '../account-json';
@@ -44,6 +46,7 @@ export const EVENT_ROUTES = [
     permission: needsOnListedObjects('the stream', 'consume'),
     query: {
       from: Integer.optional().describe('The first offset. If omitted, only new records are sent.'),
+      from_time: optionalText('Instead of `from`: begin with the first retained record at or after this time.'),
       stream: optionalText("The stream to read; the ledger's log if omitted."),
       ...PARTITION_PARAMETER,
       type: optionalList('Only these types of record: 0 for values, 1 for ledger records.'),
@@ -129,8 +132,13 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
   return { follow };
 }
 
-/** Returns the `from` parameter, or by default the end of the log. */
+/** Returns the offset that `from` or `from_time` selects, or by default the end of the log. */
 async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Promise<number> {
+  const time = parseTime(query.get('from_time'), 'from_time');
+  if (time !== undefined) {
+    if (query.has('from')) throw invalid('from_time', 'START_INVALID', 'Give either "from" or "from_time".');
+    return offsetAtTime(port, time, budget);
+  }
   return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(budget.workMs);
 }
 

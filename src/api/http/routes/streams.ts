@@ -10,18 +10,26 @@ import {
   describeStream,
   listStreams,
   type PartitionView,
+  setStreamRetention,
 } from '../../../service/streams/streams';
 import * as field from '../fields';
+import { parseTime } from '../history-query';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { type Route, route } from '../route';
 import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
+
+const RETENTION_FIELDS = {
+  retention_bytes: field.wholeNumber.optional().describe('Size to which each partition is trimmed; at least 1 MiB.'),
+  retention_ms: field.wholeNumber.optional().describe('Age after which records are deleted; at least ten seconds.'),
+};
 
 const StreamRequest = requestBody(
   'StreamRequest',
   {
     name: field.unboundedText().default('').describe('1 to 128 letters, digits, `.`, `_` and `-`.'),
     partitions: field.wholeNumber.default(1).meta({ minimum: 1, maximum: 1024 }),
+    ...RETENTION_FIELDS,
   },
   { required: ['name'], example: { name: 'orders', partitions: 4 } },
 );
@@ -32,8 +40,9 @@ const ResetRequest = requestBody(
     to: field
       .unboundedText()
       .default('')
-      .meta({ enum: ['earliest', 'latest'], description: 'Give this or `offset`.' }),
+      .meta({ enum: ['earliest', 'latest'], description: 'Give this, `offset` or `time`.' }),
     offset: field.wholeNumber.optional().describe('The next record to read.'),
+    time: field.text('2024-05-31T12:00:00Z').optional().describe('Go to the first record at or after this time.'),
     partition: field.wholeNumber.optional().describe('All partitions if omitted.'),
   },
   { example: { to: 'earliest' } },
@@ -43,6 +52,8 @@ const STREAM_VIEW = view<CatalogStream>()({
   name: [Text, (stream) => stream.name],
   partitions: [Integer.describe('Number of partitions, which count from 0.'), (stream) => stream.partitions.length],
   created_at: [Microseconds, (stream) => stream.createdAt],
+  retention_bytes: [Integer.optional(), (stream) => stream.retentionBytes],
+  retention_ms: [Integer.optional(), (stream) => stream.retentionMs],
 });
 
 const PARTITION_VIEW = view<PartitionView>()({
@@ -61,6 +72,7 @@ const CONSUMER_POSITION_VIEW = view<ConsumerPosition>()({
   next_offset: [Integer.describe('All records before it have been processed.'), ({ nextOffset }) => nextOffset],
 });
 
+const StreamSchema = namedSchema('Stream', z.object(STREAM_VIEW.shape));
 export const StreamsSchema = namedSchema('Streams', z.object({ streams: z.array(z.object(STREAM_VIEW.shape)) }));
 const PositionsSchema = z.array(z.object(CONSUMER_POSITION_VIEW.shape));
 export const StreamDescriptionSchema = namedSchema(
@@ -78,10 +90,26 @@ export const STREAM_ROUTES = [
     permission: CHANGE_STREAM,
     body: StreamRequest,
     responses: {
-      201: ['The stream.', namedSchema('Stream', z.object(STREAM_VIEW.shape))],
-      409: 'The stream exists with a different number of partitions.',
+      201: ['The stream.', StreamSchema],
+      409: 'The stream exists with a different number of partitions or other limits.',
     },
-    handle: async (request, { node }) => ok(STREAM_VIEW.json(await createStream(node, request.body, request)), 201),
+    async handle(request, { node }) {
+      const { name, partitions, retention_bytes: retentionBytes, retention_ms: retentionMs } = request.body;
+      const stream = await createStream(node, { name, partitions, retentionBytes, retentionMs }, request);
+      return ok(STREAM_VIEW.json(stream), 201);
+    },
+  }),
+  route('POST /api/v1/streams/{name}/retention', {
+    id: 'setStreamRetention',
+    summary: 'Replace both retention limits of a stream; without a limit, the flags of the nodes apply',
+    permission: CHANGE_STREAM,
+    body: requestBody('RetentionRequest', RETENTION_FIELDS, { example: { retention_ms: 604_800_000 } }),
+    responses: { 200: ['The stream.', StreamSchema], 404: 'There is no such stream.' },
+    async handle(request, { node }) {
+      const { retention_bytes: retentionBytes, retention_ms: retentionMs } = request.body;
+      const stream = await setStreamRetention(node, request.params.name, { retentionBytes, retentionMs }, request);
+      return ok(STREAM_VIEW.json(stream));
+    },
   }),
   route('GET /api/v1/streams', {
     id: 'listStreams',
@@ -151,7 +179,8 @@ function consumerRoutes(
       responses: { 200: ['The new positions.', ResetPositionsSchema], ...errors },
       async handle(request, { node, partitions }) {
         const { to, offset, partition } = request.body;
-        const reset = { ...consumerAndStreamOf(request.params), to, offset, partition };
+        const time = parseTime(request.body.time ?? null, 'time');
+        const reset = { ...consumerAndStreamOf(request.params), to, offset, time, partition };
         return ok({
           positions: (await resetConsumer(node, partitions, reset, request)).map(CONSUMER_POSITION_VIEW.json),
         });

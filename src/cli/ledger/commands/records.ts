@@ -3,6 +3,7 @@ import { type Command } from 'commander';
 import {
   type AssignedPartition,
   type ConsumeOptions,
+  type ConsumerStart,
   decodeLedgerRecord,
   type LedgerClient,
   type RecordView,
@@ -13,6 +14,7 @@ import { definedFields } from '../../../platform/values';
 import { wholeNumberParser } from '../arguments';
 import { LEDGER_RECORD_TYPE, recordJson } from '../../record-json';
 import { ConsumerEndWatcher } from '../consumer-end-watcher';
+import { startOption } from '../consumer-start';
 import { linesOf } from '../line-splitter';
 import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Session } from '../session';
@@ -38,6 +40,7 @@ interface ConsumeFlags extends RecordFilterFlags {
   /** Name of the consumer to join. */
   readonly group?: string;
   readonly processingTimeout?: number;
+  readonly start?: ConsumerStart;
   readonly from?: number;
   readonly follow: boolean;
 }
@@ -76,6 +79,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
       'first offset (default: the oldest retained offset)',
       wholeNumberParser('--from', 0, 2 ** 53 - 1),
     )
+    .addOption(startOption())
     .option('--follow', 'keep waiting for new records until Ctrl-C', false);
   addFilterOptions(command)
     .option(
@@ -86,6 +90,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .action((options: ConsumeFlags) => {
       if (options.group !== undefined) return consumeInGroup(session(), options.group, options);
       if (options.processingTimeout !== undefined) throw new UsageError('--processing-timeout: name a --group too');
+      if (options.start !== undefined) throw new UsageError('--start: name a --group too');
       const isDefaultLog = options.stream === undefined && options.partition === undefined;
       return (isDefaultLog ? consume : consumeNamedStream)(session(), options);
     });
@@ -183,7 +188,11 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
     const endWatcher = follow ? undefined : await ConsumerEndWatcher.find(group, () => client.describeStream(name));
     const signal = endWatcher ? AbortSignal.any([terminal.signal, endWatcher.signal]) : terminal.signal;
     const onAssigned = (partitions: readonly AssignedPartition[]): void => endWatcher?.onAssigned(partitions);
-    const joinOptions = { signal, onAssigned, ...definedFields({ processingTimeoutMs: options.processingTimeout }) };
+    const joinOptions = {
+      signal,
+      onAssigned,
+      ...definedFields({ processingTimeoutMs: options.processingTimeout, start: options.start }),
+    };
     const read = async (): Promise<void> => {
       let count = 0;
       for await (const record of client.stream(name).join(group, joinOptions)) {

@@ -1,7 +1,9 @@
 /** The `relay` command: forwards the records of a stream to Kafka or NATS. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
+import { type ConsumerStart } from '../../../client';
 import { withTrustAnchors } from '../../../platform/trust-anchors';
+import { startOption } from '../consumer-start';
 import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
 import { relay } from '../relay/relay';
@@ -18,6 +20,7 @@ interface RelayFlags {
   readonly subject?: string;
   readonly group: string;
   readonly stream?: string;
+  readonly start?: ConsumerStart;
   readonly processingTimeout?: number;
   readonly toCa?: string;
   readonly toCert?: string;
@@ -46,6 +49,7 @@ export function addRelayCommand(program: Command, session: () => Session): void 
       'other relays of the group take over if a batch is not accepted for this long (default: 1m)',
       parseProcessingTimeout,
     )
+    .addOption(startOption())
     .option('--to-ca <file|system>', 'CA certificate of the brokers; enables TLS')
     .option('--to-cert <file>', 'client certificate to present to the brokers')
     .option('--to-key <file>', 'private key for --to-cert')
@@ -62,7 +66,12 @@ export function addRelayCommand(program: Command, session: () => Session): void 
 async function run(session: Session, flags: RelayFlags): Promise<void> {
   const { output, terminal } = session;
   const { signal } = terminal;
-  const { group, stream, processingTimeout: processingTimeoutMs = DEFAULT_BATCH_TIMEOUT_MS } = flags;
+  const {
+    group,
+    stream,
+    start = 'earliest',
+    processingTimeout: processingTimeoutMs = DEFAULT_BATCH_TIMEOUT_MS,
+  } = flags;
   const connectToBroker = brokerConnectorFor(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
   const { progress } = session;
   let sentCount = 0;
@@ -72,7 +81,8 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
     const broker = await connectToBroker();
     try {
       await relay({
-        join: (onStalled) => client.stream(stream).joinInBatches(group, { signal, processingTimeoutMs, onStalled }),
+        join: (onStalled) =>
+          client.stream(stream).joinInBatches(group, { signal, start, processingTimeoutMs, onStalled }),
         broker,
         stream: stream ?? '',
         signal,

@@ -1,7 +1,10 @@
-/** The `stream` subcommands: create, list, describe, delete, reset-consumer and delete-consumer. */
+/** The `stream` subcommands: create, list, describe, set-retention, delete, reset-consumer and delete-consumer. */
 import { type Command } from 'commander';
-import { type StreamDescription } from '../../../client';
-import { wholeNumberParser } from '../arguments';
+import { type ConsumerStart, type StreamDescription, type StreamRetention, type StreamView } from '../../../client';
+import { parseSize } from '../../../node/config/units';
+import { definedFields } from '../../../platform/values';
+import { durationMs, wholeNumberParser } from '../arguments';
+import { readStart } from '../consumer-start';
 import { type Output, timeText } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -10,8 +13,17 @@ interface ConsumerFlags {
   readonly stream?: string;
 }
 
+interface RetentionFlags {
+  readonly retentionBytes?: number;
+  readonly retentionAge?: number;
+}
+
+interface CreateFlags extends RetentionFlags {
+  readonly partitions: number;
+}
+
 interface ResetFlags extends ConsumerFlags {
-  readonly to: 'earliest' | 'latest' | number;
+  readonly to: ConsumerStart | number;
   readonly partition?: number;
 }
 
@@ -19,8 +31,7 @@ export function addStreamCommands(program: Command, session: () => Session): voi
   const stream = program
     .command('stream')
     .description('manage streams: separate logs, each with one or more partitions');
-  stream
-    .command('create')
+  addRetentionOptions(stream.command('create'))
     .description('create a stream; repeating the command has no effect')
     .argument('<name>', '1 to 128 letters, digits, ".", "_" and "-"')
     .option(
@@ -29,7 +40,14 @@ export function addStreamCommands(program: Command, session: () => Session): voi
       wholeNumberParser('--partitions', 1, 1024),
       1,
     )
-    .action((name: string, { partitions }: { partitions: number }) => create(session(), name, partitions));
+    .action((name: string, flags: CreateFlags) => create(session(), name, flags));
+  addRetentionOptions(stream.command('set-retention'))
+    .description('replace both retention limits of a stream')
+    .argument('<name>', 'stream name')
+    .option('--default', 'follow the retention flags of the nodes again', false)
+    .action((name: string, flags: RetentionFlags & { default: boolean }) =>
+      setRetention(session(), name, retentionOf(flags), flags.default),
+    );
   stream
     .command('list')
     .description('list the streams')
@@ -54,7 +72,11 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     'reset-consumer',
     'reset a consumer that has no members, so that it reads records again or skips them',
   )
-    .requiredOption('--to <position>', 'earliest, latest, or the offset of the next record to read', resetTarget)
+    .requiredOption(
+      '--to <position>',
+      'earliest, latest, a time, or the offset of the next record to read',
+      resetTarget,
+    )
     .option('--partition <number>', 'only in this partition', wholeNumberParser('--partition', 0, 2 ** 32 - 1))
     .action((consumer: string, flags: ResetFlags) => resetConsumer(session(), consumer, flags));
   consumerCommand('delete-consumer', 'delete a consumer that has no members').action(
@@ -62,10 +84,30 @@ export function addStreamCommands(program: Command, session: () => Session): voi
   );
 }
 
+function addRetentionOptions(command: Command): Command {
+  return command
+    .option('--retention-bytes <size>', 'trim each partition to this size, such as 10GiB', parseSize)
+    .option('--retention-age <duration>', 'delete records that are older, such as 7d', (value) =>
+      durationMs('--retention-age', value, Infinity),
+    );
+}
+
+function retentionOf({ retentionBytes, retentionAge }: RetentionFlags): StreamRetention {
+  if (retentionBytes === 0) throw new UsageError('--retention-bytes: give at least 1MiB, or leave the flag out');
+  return definedFields({ retentionBytes, retentionMs: retentionAge });
+}
+
+/** Returns no row for a stream that follows the flags of the nodes. */
+function retentionRows({ retentionBytes, retentionMs }: StreamRetention): [string, string][] {
+  const limits = [retentionBytes && `${retentionBytes} bytes per partition`, retentionMs && `${retentionMs / 1_000} s`];
+  return limits.some(Boolean) ? [['retention', limits.filter(Boolean).join(', ')]] : [];
+}
+
 function resetTarget(value: string): ResetFlags['to'] {
-  if (value === 'earliest' || value === 'latest') return value;
+  const start = readStart(value);
+  if (start !== undefined) return start;
   if (/^\d{1,15}$/.test(value)) return Number(value);
-  throw new UsageError(`--to: "${value}" is not a position: write earliest, latest or an offset`);
+  throw new UsageError(`--to: "${value}" is not a position: write earliest, latest, a time or an offset`);
 }
 
 async function resetConsumer(session: Session, consumer: string, { stream, to, partition }: ResetFlags): Promise<void> {
@@ -83,12 +125,29 @@ async function deleteConsumer(session: Session, consumer: string, { stream }: Co
   session.output.record({ deleted: consumer }, [['deleted', consumer]]);
 }
 
-async function create(session: Session, name: string, partitions: number): Promise<void> {
-  const stream = await session.withClient((client) => client.createStream(name, partitions));
-  session.output.record(stream, [
+async function create(session: Session, name: string, flags: CreateFlags): Promise<void> {
+  const retention = retentionOf(flags);
+  printStream(session, await session.withClient((client) => client.createStream(name, flags.partitions, retention)));
+}
+
+async function setRetention(
+  session: Session,
+  name: string,
+  limits: StreamRetention,
+  isDefault: boolean,
+): Promise<void> {
+  const hasLimit = Object.keys(limits).length > 0;
+  if (hasLimit === isDefault)
+    throw new UsageError('give --retention-bytes, --retention-age or both, or else --default');
+  printStream(session, await session.withClient((client) => client.stream(name).setRetention(limits)));
+}
+
+function printStream({ output }: Session, stream: StreamView): void {
+  output.record(stream, [
     ['name', stream.name],
     ['partitions', stream.partitions],
     ['created', timeText(stream.createdAt)],
+    ...retentionRows(stream),
   ]);
 }
 
@@ -114,7 +173,9 @@ async function describe(session: Session, name: string | undefined): Promise<voi
       nextOffset,
     ]),
   );
-  if (session.output.format === 'table') printConsumers(session.output, stream);
+  if (session.output.format !== 'table') return;
+  for (const row of retentionRows(stream)) session.output.line(`\n${row.join(': ')}`);
+  printConsumers(session.output, stream);
 }
 
 /** Prints one line for each consumer of the stream. */

@@ -1,0 +1,23 @@
+import { Option } from 'commander';
+import { type ConsumerStart } from '../../client';
+import { readTime } from '../../text/time-text';
+import { UsageError } from './terminal';
+
+/** The `--start` flag of the commands that join a named consumer. */
+export function startOption(): Option {
+  const description =
+    'where a new --group begins: earliest (the default), latest, or a time such as 2024-05-31T12:00:00Z';
+  return new Option('--start <position>', description).argParser((value) => {
+    const start = readStart(value);
+    if (start === undefined)
+      throw new UsageError(`--start: "${value}" is not a position: write earliest, latest or a time`);
+    return start;
+  });
+}
+
+/** Returns undefined for any other text. That includes plain numbers, which would look like offsets. */
+export function readStart(value: string): ConsumerStart | undefined {
+  if (value === 'earliest' || value === 'latest') return value;
+  const time = /^\s*\d+\s*$/.test(value) ? undefined : readTime(value);
+  return typeof time === 'number' ? { time } : undefined;
+}

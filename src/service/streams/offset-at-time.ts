@@ -1,0 +1,28 @@
+import { NodeError } from '../../errors/node-error';
+import { type GroupPort } from '../../group/node-port';
+import { type Budget, withTimeout } from '../deadline';
+
+/**
+ * Returns the offset of the first retained record at or after a time, or the end of the log if there is none. A binary
+ * search works because log time never decreases.
+ * @param time microseconds since the Unix epoch
+ */
+export async function offsetAtTime(log: GroupPort, time: number, { workMs, timeoutMs }: Budget): Promise<number> {
+  const search = async (): Promise<number> => {
+    let high = await log.leaderOffset(workMs);
+    let low = (await log.readRecords(high, 1, workMs)).firstOffset;
+    while (low < high) {
+      const middle = low + Math.floor((high - low) / 2);
+      const {
+        records: [record],
+        firstOffset,
+      } = await log.readRecords(middle, 1, workMs);
+      if (record && record.timestamp >= time) high = middle;
+      else if (record) low = middle + 1;
+      else if (middle < firstOffset) low = firstOffset;
+      else throw new NodeError('NOT_READY', 'A replica of this partition is catching up; try again.');
+    }
+    return low;
+  };
+  return withTimeout(search(), timeoutMs, 'read');
+}

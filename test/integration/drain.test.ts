@@ -1,0 +1,25 @@
+import { LedgerClient } from '../../src/client';
+import { ClusterProcess } from '../support/cluster-process';
+
+test('after SIGTERM a node fails /readyz but serves during --drain-period, which SIGINT ends', async () => {
+  const cluster = await ClusterProcess.start({ nodes: 1, flags: ['--drain-period', '10m'] });
+  try {
+    const node = cluster.node(0);
+    const url = `http://${node.addresses.http}`;
+    const stopped = node.stop();
+    await node.until('/readyz to fail', 60_000, async () => (await fetch(`${url}/readyz`)).status === 503);
+    const write = await fetch(`${url}/api/v1/streams`, { method: 'POST', body: '{"name": "orders"}' });
+    expect([write.status, write.headers.get('connection')]).toEqual([201, 'close']);
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    expect(
+      await client
+        .stream('orders')
+        .produce('late')
+        .finally(() => client.close()),
+    ).toMatchObject({ offset: 0 });
+    process.kill(node.pid!, 'SIGINT');
+    expect(await stopped).toEqual({ code: 0, signal: null });
+  } finally {
+    await cluster.close();
+  }
+});

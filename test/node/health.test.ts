@@ -1,0 +1,62 @@
+import { combineReports, type MemberAnswer } from '../../src/node/health/combine-reports';
+import { checkArchive, checkCertificates, checkMemory, checkProjection } from '../../src/node/health/resource-checks';
+import { StallClock } from '../../src/node/stall-clock';
+import { STANDBY_REASON } from '../../src/projection/source';
+import { clusterProblems } from '../../src/service/cluster/health';
+
+const DAY = 86_400_000;
+const NODES = ['a', 'b', 'c'];
+const causes = (found: Iterable<{ cause: string }>) => [...found].map(({ cause }) => cause).join(' ');
+const memory = (use: object) => checkMemory({ heap: 80, heapLimit: 100, resident: 80, limit: 100, ...use });
+const certificate = (expiresAt: number) => checkCertificates([{ file: 'node.crt', expiresAt }], DAY);
+
+test.each([
+  ['enough memory', '', memory({})],
+  ['a full container', 'memory_low', memory({ resident: 90 })],
+  ['a full heap', 'heap_low', memory({ heap: 90 })],
+  ['a certificate with a month left', '', certificate(30 * DAY)],
+  ['a certificate with a week left', 'certificate_expires', certificate(8 * DAY)],
+  ['an old certificate', 'certificate_expired', certificate(0)],
+  ['a standby projection', '', checkProjection(`paused: ${STANDBY_REASON}`, 5, 0)],
+  [
+    'a standby projection whose writer hangs',
+    'projection_stalled',
+    checkProjection(`paused: ${STANDBY_REASON}`, 5, 60_000),
+  ],
+  ['a late projection', 'projection_behind', checkProjection('running', 200_000, 0)],
+  ['an hourly archive', '', checkArchive({ state: 'running', lagMs: 600_000 }, 3_600_000)],
+  ['a late archive', 'archive_behind', checkArchive({ state: 'running', lagMs: 600_000 }, 30_000)],
+])('%s is reported as "%s"', (_name, expected, found) => expect(causes(found)).toBe(expected));
+
+test.each([
+  ['all follow a leader', 'a a a', ''],
+  ['the followers name a dead leader', 'down a a', 'no_leader node_down'],
+  ['the leader has lost its majority', 'a down down', 'no_leader node_down node_down'],
+  ['an older version leads', 'unchecked a a', 'node_unchecked'],
+  ['no replica answers', 'down down down', 'no_leader node_down node_down node_down'],
+])('the quorum is judged correctly when %s', (_name, leaders, expected) => {
+  const answers = leaders.split(' ').map((leader, i): MemberAnswer => {
+    const report =
+      leader === 'down' || leader === 'unchecked'
+        ? leader
+        : { problems: [], groups: [{ group: 1, leader, voters: NODES }] };
+    return { nodeId: NODES[i]!, name: NODES[i]!, report };
+  });
+  expect(causes(combineReports(answers, new Map([[1, NODES]]), 2))).toBe(expected);
+});
+
+test('a reader is stalled only while records wait and it does not advance', () => {
+  const clock = new StallClock();
+  const stalledAt = (now: number, position: number, lag: number) => {
+    clock.sample(position, lag, now);
+    return clock.stalledMs;
+  };
+  expect([stalledAt(0, 1, 0), stalledAt(50, 1, 2), stalledAt(80, 1, 3), stalledAt(90, 2, 3)]).toEqual([0, 0, 30, 0]);
+});
+
+test("a tenant does not learn the names of another tenant's consumers", async () => {
+  const problem = { check: 'consumers', cause: 'records_lost', node: '', message: 'secret', advice: 'secret' };
+  const context: any = { access: { grants: { allowsAll: () => false } }, budget: {} };
+  const problems = await clusterProblems({ health: async () => [problem, problem] } as any, context);
+  expect([problems.length, JSON.stringify(problems)]).toEqual([1, expect.not.stringContaining('secret')]);
+});
