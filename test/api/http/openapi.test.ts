@@ -100,6 +100,19 @@ test('an optional field is also optional in generated types', () => {
   expect(withDefault).toEqual([]);
 });
 
+async function expectDocumented(method: string, path: string, answer: Response): Promise<void> {
+  const named = document.paths[path]?.[method]?.responses[answer.status];
+  const response = named?.$ref === undefined ? named : document.components.responses[named.$ref.split('/').at(-1)!];
+  const described = response?.content?.['application/json'];
+  expect(described).toBeDefined();
+  const json: unknown = await answer.json();
+  expect(problems(json, described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
+  // A generated Go client decodes every success with the schema of the lowest status.
+  const lowest = answer.ok && document.paths[path]?.[method]?.responses[200]?.content?.['application/json'];
+  if (lowest) expect(problems(json, lowest.schema, `${method} ${path} as 200`)).toEqual([]);
+  if (!answer.ok) expect(document.components.schemas['ErrorCode']!.enum).toContain((json as { code: string }).code);
+}
+
 test("the server's responses match the documented schemas", async () => {
   const id = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
   const payment = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '0.5', request_id: id });
@@ -162,17 +175,7 @@ test("the server's responses match the documented schemas", async () => {
   }
   for (const [method, path, url, body] of asked) {
     const init = body === undefined ? {} : { method: method.toUpperCase(), body };
-    const answer = await fetch(api.url + url, init);
-    const named = document.paths[path]?.[method]?.responses[answer.status];
-    const response = named?.$ref === undefined ? named : document.components.responses[named.$ref.split('/').at(-1)!];
-    const described = response?.content?.['application/json'];
-    expect(described).toBeDefined();
-    const json: unknown = await answer.json();
-    expect(problems(json, described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
-    // A generated Go client decodes every success with the schema of the lowest status.
-    const lowest = answer.ok && document.paths[path]?.[method]?.responses[200]?.content?.['application/json'];
-    if (lowest) expect(problems(json, lowest.schema, `${method} ${path} as 200`)).toEqual([]);
-    if (!answer.ok) expect(document.components.schemas['ErrorCode']!.enum).toContain((json as { code: string }).code);
+    await expectDocumented(method, path, await fetch(api.url + url, init));
   }
 });
 
