@@ -1,0 +1,35 @@
+/** Builds an earlier release from the repository's history, with the dependencies that are installed now. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { transformSync } from '@swc/core';
+
+const ROOT = resolve(__dirname, '../..');
+
+/** @returns why the release cannot be built, or undefined if it can */
+export function missingCommit(commit: string): string | undefined {
+  const { status } = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT });
+  return status === 0 ? undefined : `the git history lacks commit ${commit}`;
+}
+
+/**
+ * Compiles the release without its console and its embedded Postgres, which takes only seconds.
+ * @returns the path of its `ledger-node` program
+ */
+export function buildRelease(commit: string, folder: string): string {
+  const archive = join(folder, 'sources.tar');
+  execFileSync('git', ['archive', '--output', archive, commit, 'src', 'proto', 'package.json'], { cwd: ROOT });
+  execFileSync('tar', ['-xf', archive], { cwd: folder });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  for (const path of readdirSync(join(folder, 'src'), { recursive: true, encoding: 'utf8' })) {
+    if (!path.endsWith('.ts') || path.endsWith('.d.ts') || path.startsWith('console')) continue;
+    const { code } = transformSync(readFileSync(join(folder, 'src', path), 'utf8'), {
+      jsc: { target: 'es2022', parser: { syntax: 'typescript' }, keepClassNames: true },
+      module: { type: 'commonjs' },
+    });
+    const output = join(folder, 'dist', path.replace(/ts$/, 'js'));
+    mkdirSync(dirname(output), { recursive: true });
+    writeFileSync(output, code);
+  }
+  return join(folder, 'dist', 'cli', 'ledger-node.js');
+}
