@@ -6,6 +6,7 @@ import { type EventLog, type Scheduler } from '../platform/environment';
 import { errorText } from '../platform/error-text';
 import { waitAtMost } from '../platform/waiting';
 import { type Archive } from './archive';
+import { ArchiveError } from './archive-error';
 import { type ArchiveGuard } from './archive-guard';
 import { ArchivedHistory, LogObjectCache } from './archived-history';
 import { ArchivedLog } from './archived-log';
@@ -49,6 +50,7 @@ const TICK_MS = 250;
 const MAX_RETRY_DELAY_MS = 5_000;
 /** How often a node looks for an archive that the leader has not begun yet. */
 const ADMISSION_RETRY_MS = 500;
+const ADMISSION_OVERDUE_MS = 60_000;
 /** A mount that hangs returns no error, so a check that takes this long counts as a failure. */
 const CHECK_OVERDUE_MS = 30_000;
 /** Nothing retries a failed read, so the status shows it for this long, unless the same read succeeds. */
@@ -76,6 +78,7 @@ export class NodeArchiver {
   private storedBytes = 0;
   private failures = 0;
   private readonly check = idleJobState();
+  private startedAt = 0;
   private checkStartedAt = 0;
   private readFailure: { readonly place: string; readonly reason: string; readonly at: number } | undefined;
 
@@ -117,6 +120,7 @@ export class NodeArchiver {
   }
 
   start(): void {
+    this.startedAt = this.options.now();
     this.tick();
     this.stopTicking = this.options.scheduler.every(TICK_MS, () => this.tick());
   }
@@ -159,13 +163,13 @@ export class NodeArchiver {
     this.stopTicking?.();
     const laggingGroups = (): ArchivedGroup[] => this.groupsLedAtStop.filter(({ archiver }) => archiver.isBehind);
     await this.finishUploads(laggingGroups(), 'log', (archiver) => archiver.flush());
+    if (laggingGroups().length > 0) {
+      this.options.events.warn({}, 'the newest entries are not archived yet; the next leader uploads them');
+    }
     // After a rollback, an older release would restore only as far as these copies reach.
     await this.finishUploads([...this.groupsLedAtStop], 'copy', (archiver) => archiver.run('copy'));
     this.stopController.abort();
     this.options.archive.close();
-    if (laggingGroups().length > 0) {
-      this.options.events.warn({}, 'the newest entries are not archived yet; the next leader uploads them');
-    }
   }
 
   /** Runs one more job for each group. Resolves when the uploads are done or the time is up. */
@@ -197,10 +201,14 @@ export class NodeArchiver {
 
   /** Followers check the archive too, so that a missing mount is reported before the node has to upload. */
   private async runCheck(): Promise<void> {
-    const { guard, intervalMs, now } = this.options;
+    const { archive, guard, intervalMs, now } = this.options;
     this.checkStartedAt = now();
     try {
       await guard.check();
+      if (!guard.isAdmitted && now() - this.startedAt >= ADMISSION_OVERDUE_MS)
+        throw new ArchiveError(
+          `No leader has begun an archive in ${archive.url}. Give every node the same --archive-url.`,
+        );
       // Reads that failed during the outage say nothing about the archive that has come back.
       if (this.check.failure !== undefined) this.readFailure = undefined;
       this.recordSuccess(undefined, this.check);

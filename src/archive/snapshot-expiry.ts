@@ -37,10 +37,22 @@ export async function planExpiry(log: ArchivedLog, before: number): Promise<Expi
   // The older snapshots are the fallback for a damaged one, so they are deleted only if their successor is intact.
   for (const file of [successor.file, ...successor.attachments])
     for await (const part of store.readFile(file)) void part;
+  await assertNoGap(log, head.first.index, successor.last.index);
   const range = { after: earlierRange?.after ?? base?.last.index ?? 0, before: successor.last.index };
   // If the original base is lost, the range would cover the snapshot that has taken its place.
   if (base && isInRange(base.last.index, range)) throw store.missing(range.after);
   return { log, before, range, snapshots: [...leftovers, ...old] };
+}
+
+/** After a gap in the log, the old snapshots would be the only way to their restore points. */
+async function assertNoGap(log: ArchivedLog, firstIndex: number, lastIndex: number): Promise<void> {
+  let next = firstIndex;
+  for await (const name of log.objects(firstIndex)) {
+    while (next <= Math.min(name.lastIndex, lastIndex))
+      next = (name.firstIndex <= next ? name : await log.objectWith(next)).lastIndex + 1;
+    if (next > lastIndex) return;
+  }
+  throw log.missing(next, lastIndex);
 }
 
 /** Carries out a plan. If it is interrupted, the archive is intact and the next run finishes the work. */

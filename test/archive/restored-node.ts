@@ -1,8 +1,12 @@
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { type Archive } from '../../src/archive/archive';
+import { planRestore } from '../../src/archive/restore-source';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { type CredentialOptions, LedgerClient } from '../../src/client';
 import { runCommand } from '../cli/node-command';
+import { eventually } from '../node/groups/streams';
 
 export const TIMEOUT_MS = 180_000;
 /** With these flags, a node drops its log after a few MiB. */
@@ -59,4 +63,18 @@ export async function fillLog(client: LedgerClient, mebibytes: number): Promise<
 /** Returns the first entry of partition 0 that each node still has on its disk. */
 export async function firstIndexes(client: LedgerClient): Promise<number[]> {
   return (await client.status()).map(({ status }) => status?.groups[0]?.firstIndex ?? 0);
+}
+
+/** Takes a snapshot on a cluster of one node, and waits until a restore of partition 0 would start from it. */
+export async function archiveSnapshot(client: LedgerClient, archive: Archive): Promise<void> {
+  const offset = await client.produce('something new for the snapshot');
+  await client.takeSnapshot();
+  await eventually(
+    'the snapshot in the archive',
+    async () => {
+      await setTimeout(200);
+      return (await planRestore(archive, client.clusterId, undefined))[0].snapshot!.last.nextOffset > offset;
+    },
+    TIMEOUT_MS,
+  );
 }

@@ -5,7 +5,7 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { CreateBucketCommand, PutObjectCommand, PutObjectLockConfigurationCommand, S3Client } from '@aws-sdk/client-s3';
 import { freePorts } from '../../src/bench/free-ports';
 import { missingProgram } from './optional-tests';
 
@@ -48,7 +48,7 @@ export class S3Server {
     return `s3://${BUCKET}/${prefix}?endpoint=${this.endpoint}`;
   }
 
-  private get endpoint(): string {
+  get endpoint(): string {
     return `http://127.0.0.1:${this.ports[0]}`;
   }
 
@@ -89,8 +89,22 @@ export class S3Server {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  private async untilWritable(): Promise<void> {
-    const client = new S3Client({
+  /** Creates a bucket in which Object Lock protects every version of an object for a day. */
+  async createLockedBucket(Bucket: string): Promise<void> {
+    const client = this.connect();
+    const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } } as const;
+    await client.send(new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }));
+    await client.send(
+      new PutObjectLockConfigurationCommand({
+        Bucket,
+        ObjectLockConfiguration: { ObjectLockEnabled: 'Enabled', Rule },
+      }),
+    );
+    client.destroy();
+  }
+
+  private connect(): S3Client {
+    return new S3Client({
       credentials: {
         accessKeyId: S3_ENVIRONMENT.AWS_ACCESS_KEY_ID,
         secretAccessKey: S3_ENVIRONMENT.AWS_SECRET_ACCESS_KEY,
@@ -101,6 +115,10 @@ export class S3Server {
       forcePathStyle: true,
       maxAttempts: 1,
     });
+  }
+
+  private async untilWritable(): Promise<void> {
+    const client = this.connect();
     let failure: unknown;
     for (let attempt = 0; attempt < START_ATTEMPTS && this.child?.exitCode === null; attempt++) {
       // After a restart the bucket exists, so only the second request has to succeed.
