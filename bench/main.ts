@@ -13,6 +13,7 @@ import { measureAccounting } from './accounting';
 import { measureArchive } from './archive/measure';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
+import { CLIENT_LINES, measureClients } from './clients';
 import { runCluster } from './cluster-run';
 import { addComparisonOptions, compare, type ComparisonFlags, wantsComparison } from './comparison/command';
 import { catchUpText, measureCatchUp } from './faults/catch-up';
@@ -79,6 +80,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);
+  addClientsCommand(program, actionFor);
   addComparisonOptions(program);
   program.parse(argv, { from: 'user' });
   if (!chosen) throw usage('nothing to measure; see --help');
@@ -150,6 +152,22 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .option('--no-embedded', 'measure only the server')
     .option('--replay', 'also measure how fast a node replays its log, as `restart` does', false)
     .action(actionFor(projection));
+}
+
+function addClientsCommand(program: Command, actionFor: ActionFactory): void {
+  const run = (flags: Record<'lines' | 'rounds' | 'seconds', string>, signal: AbortSignal): Promise<string> =>
+    measureClients(parseNames('--lines', flags.lines, CLIENT_LINES), {
+      rounds: parseInteger('--rounds', flags.rounds, 1, 100),
+      seconds: parseSeconds('--seconds', flags.seconds),
+      signal,
+    });
+  program
+    .command('clients')
+    .description('rates of the Go and Python clients; needs both languages, and takes about two minutes')
+    .option('--lines <name,...>', 'the calls to measure', CLIENT_LINES.join(','))
+    .option('--rounds <n>', 'rounds, after the warm-up', '5')
+    .option('--seconds <n>', 'seconds per load and round', '1')
+    .action(actionFor(run));
 }
 
 function addArchiveCommand(program: Command, actionFor: ActionFactory): void {

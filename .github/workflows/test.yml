@@ -28,4 +28,15 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: ./scripts/quickstart --exit
+      - if: matrix.options == '--all'
+        uses: actions/setup-python@v6
+        with:
+          python-version: '3.11'
+      - if: matrix.options == '--all'
+        uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache-dependency-path: clients/go/go.sum
+      - if: matrix.options == '--all'
+        run: ./scripts/clients install
       - run: ./scripts/test ${{ matrix.options }}

@@ -1,0 +1,53 @@
+package ledger
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"time"
+)
+
+func TestTokenKeepsTheNewestPositionOfEachPartition(t *testing.T) {
+	var seen seenPositions
+	for _, step := range [][2]string{
+		{"AQABAIQDAAAAAAAA-yNFZ4mrze8", "AQABAIQDAAAAAAAA-yNFZ4mrze8"},
+		{"AQABAAUAAAAAAAAA-yNFZ4mrze8", "AQABAIQDAAAAAAAA-yNFZ4mrze8"},
+		{"AvsjRWeJq83vAAABAAAAAAAAAQAAAAAABw", "AvsjRWeJq83vAAABAAAAAAAAAQAAAAADhA"},
+		{"AwAA", ""},
+	} {
+		if seen.observe(step[0]); seen.token() != step[1] {
+			t.Errorf("after %s, the token is %q instead of %q", step[0], seen.token(), step[1])
+		}
+	}
+}
+
+func TestConnectRefusesInvalidConfigurations(t *testing.T) {
+	for _, config := range []Config{{}, {Addresses: []string{"no-port"}}} {
+		if _, err := Connect(t.Context(), config); !errors.Is(err, ReasonInvalidArgument) {
+			t.Errorf("%v: %v", config, err)
+		}
+	}
+}
+
+func TestConnectToASilentAddressEndsWithItsContext(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	_, err = Connect(ctx, Config{Addresses: []string{listener.Addr().String()}})
+	if !errors.Is(err, ReasonNoCluster) || !errors.Is(err, context.DeadlineExceeded) {
+		t.Error(err)
+	}
+}
+
+func TestErrorsMatchOnlyTheirOwnNames(t *testing.T) {
+	for _, err := range []error{&Refusal{Result: ResultAccountNotFound}, &Error{Reason: "ACCOUNT_NOT_FOUND"}} {
+		if !errors.Is(err, ResultAccountNotFound) || errors.Is(err, ResultOverflow) || errors.Is(err, ReasonNoLeader) {
+			t.Error(err)
+		}
+	}
+}

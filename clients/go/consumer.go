@@ -1,0 +1,189 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"ledger-node/clients/go/logv1"
+)
+
+const (
+	defaultProcessingTimeoutMs = 30_000
+	maxProcessingTimeoutMs     = 86_400_000
+	// leaveTimeout is the time allowed for committing the final positions.
+	leaveTimeout = 3 * time.Second
+	// reportPause lets the positions of many records share one message.
+	reportPause = 10 * time.Millisecond
+	// Reading pauses at this many records. Only an older server, which does not limit what it sends ahead, reaches it.
+	maxWaitingRecords = 4000
+)
+
+// Join makes this program a member of a named consumer, whose members share the partitions of a stream. The request is
+// the first message of JoinConsumer: set Consumer and, except for the ledger's log, Stream. Start or StartTime says
+// where a new consumer begins.
+//
+// A record counts as processed when handle returns nil. Other records are delivered again, so a record can arrive
+// twice but is never skipped. Join rejoins after a lost connection. When the context ends or handle fails, Join commits
+// the positions and returns that error.
+func (c *Client) Join(ctx context.Context, request *logv1.JoinConsumerRequest, handle func(Record) error) error {
+	timeoutMs := uint32(defaultProcessingTimeoutMs)
+	var handlerErr error
+	err := c.resume(ctx, func(l *link) (bool, error) {
+		// The stream outlives the context, so that the member can still report its last record.
+		streamCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		defer cancel()
+		stream, err := logv1.NewLogClient(l).JoinConsumer(streamCtx)
+		if err != nil {
+			return false, err
+		}
+		first := proto.CloneOf(request)
+		first.ConfirmsAssignments, first.ProcessingTimeoutMs = true, cmp.Or(request.ProcessingTimeoutMs, timeoutMs)
+		m := &member{stream: stream, arrived: newSignal(), taken: newSignal(), progressed: newSignal(), done: map[uint32]uint64{}}
+		var calls sync.WaitGroup
+		calls.Go(func() { m.receive(streamCtx, first.Start == "latest" || first.StartTime != nil) })
+		calls.Go(func() { m.report(first) })
+		handlerErr, err = m.process(ctx, handle)
+		defer time.AfterFunc(leaveTimeout, cancel).Stop()
+		calls.Wait()
+		if err != nil && fromGRPC(err).Reason == ReasonConsumerStalled {
+			slog.WarnContext(ctx, fromGRPC(err).Message, "consumer", request.Consumer)
+			// Otherwise, a handler that always needs more than the default would get the same records forever.
+			timeoutMs = min(2*timeoutMs, maxProcessingTimeoutMs)
+		}
+		return isAccepted(stream), err
+	})
+	if handlerErr != nil {
+		return handlerErr
+	}
+	return err
+}
+
+// A member reads responses as they arrive, so that a revocation takes effect before the records sent ahead of it.
+type member struct {
+	stream                     logv1.Log_JoinConsumerClient
+	arrived, taken, progressed signal
+
+	mu                  sync.Mutex
+	records             []Record
+	assigned, confirmed uint32
+	done                map[uint32]uint64
+	isLeaving           bool
+	err                 error
+}
+
+// process calls handle until it fails or the stream or the context ends, and then starts to leave.
+func (m *member) process(ctx context.Context, handle func(Record) error) (handlerErr, streamErr error) {
+	defer m.progress(func() { m.isLeaving, m.records = true, nil })
+	for ctx.Err() == nil {
+		record, err := m.take()
+		if err != nil {
+			return nil, err
+		}
+		if record.Record == nil {
+			select {
+			case <-m.arrived:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		next := record.Offset + 1
+		if err := handle(record); err != nil {
+			return err, nil
+		}
+		m.progress(func() { m.done[record.Partition] = next })
+	}
+	return nil, ctx.Err()
+}
+
+func (m *member) progress(change func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change()
+	m.progressed.notify()
+	m.taken.notify()
+}
+
+// take returns the next record, if there is one. No record is being processed now, so it also confirms the assignment.
+func (m *member) take() (record Record, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.confirmed != m.assigned {
+		m.confirmed = m.assigned
+		m.progressed.notify()
+	}
+	if len(m.records) > 0 {
+		record, m.records[0] = m.records[0], Record{}
+		m.records = m.records[1:]
+	}
+	return record, m.err
+}
+
+func (m *member) receive(ctx context.Context, needsStart bool) {
+	for {
+		response, err := m.stream.Recv()
+		if err == nil && needsStart && response.Record == nil && !response.SupportsStart {
+			err = tooOld("the consumer's start")
+		}
+		m.store(response, err)
+		if err != nil {
+			return
+		}
+		for m.isFull() {
+			select {
+			case <-m.taken:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+func (m *member) isFull() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.records) >= maxWaitingRecords
+}
+
+func (m *member) store(response *logv1.JoinConsumerResponse, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	defer m.arrived.notify()
+	switch {
+	case err != nil || m.isLeaving:
+		m.err = err
+	case response.Record != nil:
+		m.records = append(m.records, Record{response.Record, response.Partition})
+	default:
+		m.assigned = response.AssignmentNumber
+		kept := map[uint32]bool{}
+		for _, position := range response.Assigned {
+			kept[position.Partition] = true
+		}
+		m.records = slices.DeleteFunc(m.records, func(r Record) bool { return !kept[r.Partition] })
+	}
+}
+
+// report sends all requests of the stream. If sending fails, receive gets the error.
+func (m *member) report(request *logv1.JoinConsumerRequest) {
+	for isLast := false; m.stream.Send(request) == nil; {
+		if isLast {
+			_ = m.stream.CloseSend() // It always returns nil.
+			return
+		}
+		time.Sleep(reportPause)
+		<-m.progressed
+		m.mu.Lock()
+		request, isLast = &logv1.JoinConsumerRequest{ConfirmedAssignment: m.confirmed}, m.isLeaving
+		for partition, next := range m.done {
+			request.Done = append(request.Done, &logv1.PartitionPosition{Partition: partition, NextOffset: next})
+		}
+		clear(m.done)
+		m.mu.Unlock()
+	}
+}

@@ -1,0 +1,74 @@
+package ledger
+
+import (
+	"context"
+	"iter"
+
+	"google.golang.org/protobuf/proto"
+
+	"ledger-node/clients/go/ledgerv1"
+)
+
+// GetTransfer returns the transfer with this id.
+func (c *Client) GetTransfer(ctx context.Context, id string, consistency ...*Consistency) (*ledgerv1.TransferView, error) {
+	p := plan{method: ledgerv1.Ledger_GetTransfer_FullMethodName, batched: true}
+	request := &ledgerv1.GetTransferRequest{Id: id, Consistency: lastOf(consistency)}
+	response, err := call[ledgerv1.GetTransferResponse](ctx, c, p, request)
+	return response.GetTransfer(), err
+}
+
+// GetTransaction returns the transfers of a transaction, and how much is on hold, posted and reversed.
+func (c *Client) GetTransaction(ctx context.Context, id string, consistency ...*Consistency) (*ledgerv1.GetTransactionResponse, error) {
+	request := &ledgerv1.GetTransactionRequest{Id: id, Consistency: lastOf(consistency)}
+	return call[ledgerv1.GetTransactionResponse](ctx, c, plan{method: ledgerv1.Ledger_GetTransaction_FullMethodName}, request)
+}
+
+// LabelTransfer sets and deletes labels of a transfer. It is not retried if the outcome is unknown.
+func (c *Client) LabelTransfer(ctx context.Context, request *ledgerv1.LabelTransferRequest) (*ledgerv1.TransferView, error) {
+	response, err := ledgerv1.NewLedgerClient(c.Conn()).LabelTransfer(ctx, request)
+	return response.GetTransfer(), err
+}
+
+// BalanceAt returns a past balance from a node that has a projection.
+func (c *Client) BalanceAt(ctx context.Context, account string, at *ledgerv1.PointInTime, consistency ...*Consistency) (*ledgerv1.Balance, error) {
+	p := plan{method: ledgerv1.Ledger_GetBalance_FullMethodName, batched: true}
+	request := &ledgerv1.GetBalanceRequest{Account: account, At: at, Consistency: lastOf(consistency)}
+	response, err := call[ledgerv1.GetBalanceResponse](ctx, c, p, request)
+	return response.GetBalance(), err
+}
+
+// TransfersPage returns one page of past transfers, with the opening and closing balances of a statement.
+func (c *Client) TransfersPage(ctx context.Context, request *ledgerv1.ListTransfersRequest) (*ledgerv1.ListTransfersResponse, error) {
+	return call[ledgerv1.ListTransfersResponse](ctx, c, plan{method: ledgerv1.Ledger_ListTransfers_FullMethodName}, request)
+}
+
+// Transfers yields the matching transfers of all pages. An error is the last item.
+func (c *Client) Transfers(ctx context.Context, request *ledgerv1.ListTransfersRequest) iter.Seq2[*ledgerv1.ListedTransfer, error] {
+	return pages(request.PageToken, func(token string) ([]*ledgerv1.ListedTransfer, string, error) {
+		next := proto.CloneOf(request)
+		next.PageToken = token
+		page, err := c.TransfersPage(ctx, next)
+		return page.GetTransfers(), page.GetNextPageToken(), err
+	})
+}
+
+// pages continues until there is no token, because a page may be empty although more follow.
+func pages[T any](first string, fetch func(token string) ([]*T, string, error)) iter.Seq2[*T, error] {
+	return func(yield func(*T, error) bool) {
+		for token := first; ; {
+			items, next, err := fetch(token)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, item := range items {
+				if !yield(item, nil) {
+					return
+				}
+			}
+			if token = next; token == "" {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	ledger "ledger-node/clients/go"
+	"ledger-node/clients/go/ledgerv1"
+	"ledger-node/clients/go/logv1"
+)
+
+var errHandler = errors.New("the handler failed")
+
+func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
+	followUp := &ledgerv1.FollowUpRequest{Transaction: r.Of, Id: r.ID, Amount: &r.Amount}
+	switch r.Call {
+	case "createLedger":
+		return nil, c.CreateLedger(ctx, &ledgerv1.LedgerSpec{Code: r.Ledger, Scale: 2})
+	case "open":
+		var specs []*ledgerv1.AccountSpec
+		for _, name := range r.Accounts {
+			specs = append(specs, &ledgerv1.AccountSpec{Name: name, Ledger: r.Ledger, NoMinBalance: r.Unlimited})
+		}
+		return nil, c.OpenAccounts(ctx, specs...)
+	case "closeAccount":
+		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Closed: proto.Bool(true)})
+	case "transfer":
+		transfer := &ledger.Transfer{Id: r.ID, DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Labels: r.labels()}
+		if r.Pending {
+			transfer.Kind = ledgerv1.TransferKind_PENDING
+		}
+		return paid(c.Transfer(ctx, transfer))
+	case "post":
+		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: r.Amount}))
+	case "adjust":
+		return paid(c.Transfer(ctx, &ledger.Transfer{Kind: ledgerv1.TransferKind_ADJUST, PendingId: r.Of, Amount: r.Amount}))
+	case "void":
+		return paid(c.Transfer(ctx, &ledger.Transfer{Kind: ledgerv1.TransferKind_VOID, PendingId: r.Of}))
+	case "reverse":
+		return paid(c.Transfer(ctx, &ledger.Transfer{Reverses: r.Of, Amount: r.Amount}))
+	case "transaction":
+		return paid(c.Transaction(ctx, r.ID,
+			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount},
+			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.Fee, Amount: "1"}))
+	case "send":
+		from := []*ledgerv1.SendSource{{Account: r.From}}
+		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%")}, {Account: r.Fee, Share: proto.String("remaining")}}
+		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: from, To: to, Pending: r.Pending}))
+	case "postTransaction":
+		return paid(c.PostTransaction(ctx, followUp))
+	case "voidTransaction":
+		return paid(c.VoidTransaction(ctx, followUp))
+	case "reverseTransaction":
+		return paid(c.ReverseTransaction(ctx, followUp))
+	case "label":
+		_, err := c.LabelTransfer(ctx, &ledgerv1.LabelTransferRequest{Id: r.ID, Labels: r.labels()})
+		return nil, err
+	case "createStream":
+		stream, err := c.CreateStream(ctx, &logv1.CreateStreamRequest{Name: r.Stream, Partitions: r.Partitions, RetentionMs: r.RetentionMs})
+		return object{"retentionMs": stream.GetRetentionMs()}, err
+	case "produce":
+		record := &logv1.Record{Value: []byte(r.Value), Key: []byte(r.Value)}
+		place, err := c.Produce(ctx, &logv1.ProduceRequest{Stream: r.Stream, Record: record, IdempotencyKey: r.ID})
+		return object{"replayed": place.GetReplayed()}, err
+	}
+	return r.read(ctx, c)
+}
+
+func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
+	switch r.Call {
+	case "balance":
+		var consistency *ledger.Consistency
+		if r.OwnWrites {
+			consistency = ledger.AtLeast(c.ConsistencyToken())
+		}
+		balance, err := c.Balance(ctx, r.Account, consistency)
+		return object{"posted": balance.GetPosted()}, err
+	case "balances":
+		balances, err := c.Balances(ctx, r.Accounts)
+		var posted []string
+		for _, balance := range balances {
+			posted = append(posted, balance.Posted)
+		}
+		return object{"posted": posted}, err
+	case "account":
+		found, err := c.Account(ctx, r.Account)
+		return object{"closed": found.GetAccount().GetClosed()}, err
+	case "getTransfer":
+		transfer, err := c.GetTransfer(ctx, r.ID)
+		return object{"amount": transfer.GetAmount()}, err
+	case "getTransaction":
+		transaction, err := c.GetTransaction(ctx, r.ID)
+		return object{"posted": transaction.GetTotals().GetPosted()}, err
+	case "accounts":
+		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, PageSize: 2})
+		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string { return a.Account.Name })
+	case "statement":
+		transfers := c.Transfers(ctx, &ledgerv1.ListTransfersRequest{Account: r.Account, Labels: r.labels(), PageSize: 2})
+		return emit(r, transfers, func(t *ledgerv1.ListedTransfer) string { return t.Entry.Change })
+	case "watch":
+		return emit(r, c.WatchBalances(ctx, r.Account), func(changed []*ledgerv1.Balance) string { return changed[0].Posted })
+	case "consume":
+		return emit(r, c.Consume(ctx, &logv1.ConsumeRequest{Stream: r.Stream}), textOf)
+	case "join":
+		first := &logv1.JoinConsumerRequest{Consumer: r.Consumer, Stream: r.Stream, Start: r.Start}
+		return nil, c.Join(ctx, first, func(record ledger.Record) error {
+			if r.FailAt != "" && textOf(record) == r.FailAt {
+				return errHandler
+			}
+			time.Sleep(r.DelayMs * time.Millisecond)
+			r.reply("item", textOf(record))
+			return nil
+		})
+	}
+	return nil, fmt.Errorf("there is no call %q", r.Call)
+}
+
+func (r request) labels() (labels []*ledgerv1.Label) {
+	for key, value := range r.Labels {
+		labels = append(labels, &ledgerv1.Label{Key: key, Value: value})
+	}
+	return labels
+}
+
+func textOf(record ledger.Record) string {
+	decoded, err := record.LedgerRecord()
+	if err != nil {
+		panic(err)
+	}
+	if decoded == nil {
+		return string(record.Value)
+	}
+	return decoded.GetOpenAccount().GetName()
+}
+
+func emit[T any](r request, items iter.Seq2[T, error], text func(T) string) (object, error) {
+	for item, err := range items {
+		if err != nil {
+			return nil, err
+		}
+		r.reply("item", text(item))
+	}
+	return nil, nil
+}
+
+func paid(receipt *ledger.Receipt, err error) (object, error) {
+	if err != nil {
+		return nil, err
+	}
+	var moved []string
+	for _, leg := range receipt.Legs {
+		moved = append(moved, leg.AmountMoved)
+	}
+	return object{"replayed": receipt.Replayed, "moved": moved}, nil
+}

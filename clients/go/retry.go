@@ -1,0 +1,211 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
+
+	"ledger-node/clients/go/ledgerv1"
+)
+
+type callKind int
+
+const (
+	read callKind = iota
+	// An idempotent write is safe to repeat.
+	idempotent
+	// A write of this kind is not repeated if it may have been applied.
+	once
+)
+
+// An attempt with less time than this would only turn a definite error into an unknown outcome.
+const minAttempt = 100 * time.Millisecond
+
+type plan struct {
+	method  string
+	kind    callKind
+	batched bool
+	// id identifies the transfer or transaction in errors.
+	id string
+}
+
+// attempts is what a call or a stream remembers of its failures.
+type attempts struct {
+	failures, timeouts int
+	hasRenewedToken    bool
+	mayHaveBeenApplied bool
+	avoid              []*link
+}
+
+// call is like invoke, but allocates the response.
+func call[T any, Response interface {
+	*T
+	proto.Message
+}](ctx context.Context, c *Client, p plan, request proto.Message) (*T, error) {
+	response := new(T)
+	if err := c.invoke(ctx, p, request, Response(response)); err != nil {
+		return nil, err
+	}
+	return response, nil
+}
+
+// invoke makes attempts until one succeeds, the error is permanent or the time is up.
+func (c *Client) invoke(ctx context.Context, p plan, request, response proto.Message) error {
+	var state attempts
+	last := c.retry(ctx, p, &state, request, response)
+	if last == nil {
+		if positioned, ok := response.(interface{ GetPosition() *ledgerv1.ReadPosition }); ok {
+			c.seen.observe(positioned.GetPosition().GetToken())
+		}
+		return nil
+	}
+	err := *last // Several calls may share the original.
+	if state.mayHaveBeenApplied {
+		// The last reason is not wrapped, because a caller who finds it would conclude that nothing was done.
+		err.Code, err.Reason = codes.Unavailable, ReasonOutcomeUnknown
+		err.Message = "It is not known whether this was done. The last error was " + last.Error()
+		if p.id != "" {
+			err.Message += " Send it again with the id " + p.id + ": it is not done twice."
+		}
+	}
+	err.ID = p.id
+	return &err
+}
+
+func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, response proto.Message) *Error {
+	encoded, err := proto.Marshal(request)
+	if err != nil {
+		return invalidArgument("The request cannot be encoded: %w.", err)
+	}
+	deadline, slots := c.deadline(ctx), c.writeSlots
+	if p.kind == read {
+		slots = c.readSlots
+	}
+	if err := acquire(ctx, slots, deadline); err != nil {
+		return err
+	}
+	defer func() { <-slots }()
+	for ctx.Err() == nil {
+		l, err := c.nodes.pick(ctx, deadline, p.kind != read, state.avoid)
+		if err != nil {
+			return err
+		}
+		end := deadline
+		// Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
+		if spare := time.Until(deadline) - c.config.AttemptTimeout<<min(state.timeouts, 8); spare > 0 && p.kind != once {
+			end = deadline.Add(-spare)
+		}
+		if err = attempt(ctx, l, p, end, encoded, request, response); err == nil {
+			if err = undecided(p, response); err == nil {
+				return nil
+			}
+		} else if err.blamesNode() {
+			c.nodes.failed(l)
+		}
+		if p.kind != read && err.mayHaveBeenApplied() {
+			state.mayHaveBeenApplied = true
+		}
+		if p.kind == once && state.mayHaveBeenApplied {
+			return err
+		}
+		if err = c.prepareRetry(ctx, state, l, err, deadline); err != nil {
+			return err
+		}
+	}
+	return contextError(ctx.Err())
+}
+
+// prepareRetry waits until the next attempt is due, or returns the error to give up with.
+func (c *Client) prepareRetry(ctx context.Context, state *attempts, l *link, err *Error, deadline time.Time) *Error {
+	if err.Reason == ReasonCredentialsInvalid && !state.hasRenewedToken {
+		state.hasRenewedToken = true
+		c.nodes.tokens.rejected.Store(true)
+		return nil
+	}
+	if err.Reason == ReasonDeadline || err.Reason == ReasonProjectionBehind {
+		state.timeouts++
+	}
+	// An avoided node is picked only when all usable nodes have been tried.
+	hasTriedAll := slices.Contains(state.avoid, l)
+	if hasTriedAll && err.nodeCannotAnswer() && state.timeouts == 0 {
+		return err
+	}
+	delay := max(backoff(state.failures), err.RetryAfter)
+	if err.Code != codes.ResourceExhausted {
+		if hasTriedAll {
+			state.avoid = nil
+		} else {
+			delay = backoff(state.failures) // The server's delay does not apply to another node.
+		}
+		state.avoid = append(state.avoid, l)
+	}
+	state.failures++
+	if !err.isTemporary() || time.Until(deadline) < delay+minAttempt {
+		return err
+	}
+	if !sleep(ctx, delay) {
+		return contextError(ctx.Err())
+	}
+	return nil
+}
+
+func acquire(ctx context.Context, slots chan struct{}, deadline time.Time) *Error {
+	select {
+	case slots <- struct{}{}:
+		return nil
+	default:
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	select {
+	case slots <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return contextError(ctx.Err())
+	}
+}
+
+func attempt(ctx context.Context, l *link, p plan, end time.Time, encoded []byte, request, response proto.Message) *Error {
+	if p.batched && len(encoded) <= maxBatchedRequestBytes {
+		answer, err := l.batchStream().call(ctx, p.method, encoded, end)
+		if err == nil {
+			if err := proto.Unmarshal(answer, response); err != nil {
+				return malformedAnswer("The server's answer cannot be decoded: %w.", err)
+			}
+			return nil
+		}
+		if err.Reason != ReasonMethodNotBatched {
+			return err
+		}
+	}
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	err := l.Invoke(ctx, p.method, request, response)
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return contextError(ctx.Err())
+	}
+	return fromGRPC(err)
+}
+
+// undecided turns the temporary result of a payment that is waiting for another partition into a temporary error.
+func undecided(p plan, response proto.Message) *Error {
+	if p.id == "" {
+		return nil
+	}
+	item := paymentResult(response)
+	switch Result(item.GetResult()) {
+	case "":
+		return malformedAnswer("The server's answer has no result.")
+	case ResultTransferUnderWay:
+		return newError(codes.Unavailable, ReasonOutcomeUnknown, "%s", item.Message)
+	case ResultPartitionUnavailable:
+		return newError(codes.Unavailable, ReasonNoAnswer, "%s", item.Message)
+	}
+	return nil
+}

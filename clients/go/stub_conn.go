@@ -1,0 +1,22 @@
+package ledger
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+)
+
+type stubConn struct{ client *Client }
+
+func (s stubConn) Invoke(ctx context.Context, method string, request, response any, _ ...grpc.CallOption) error {
+	return s.client.invoke(ctx, plan{method: method, kind: once}, request.(proto.Message), response.(proto.Message))
+}
+
+func (s stubConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, options ...grpc.CallOption) (grpc.ClientStream, error) {
+	l, err := s.client.nodes.pick(ctx, s.client.deadline(ctx), true, nil)
+	if err != nil {
+		return nil, err
+	}
+	return l.NewStream(ctx, desc, method, options...)
+}

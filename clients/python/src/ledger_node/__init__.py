@@ -1,0 +1,51 @@
+"""The Python client of ledger-node.
+
+`Client` blocks, and `AsyncClient` is for asyncio. Both find the leader, batch concurrent calls, retry writes with the
+same id, and resume streams on another node. A call raises `Refused` if the ledger decided against it, and `CallFailed`
+if there was no decision.
+"""
+
+from ._async_client import AsyncClient
+from ._client import Client
+from ._consistency import at_least, stale
+from ._credentials import Tls, token_file
+from ._errors import CallFailed, LedgerError, OutcomeUnknown, Refused
+from ._ids import new_id
+from ._inputs import UNLIMITED, Condition, Destination, Source, Transfer
+from ._names import Reason, Result
+from ._values import Amount
+from ._views import Account, Balance, Hold, Leg, PastTransaction, PastTransfer, Receipt, Record
+from .proto.ledger_pb2 import Consistency
+from .proto.log_pb2 import RecordFilter
+
+__all__ = [
+    "UNLIMITED",
+    "Account",
+    "Amount",
+    "AsyncClient",
+    "Balance",
+    "CallFailed",
+    "Client",
+    "Condition",
+    "Consistency",
+    "Destination",
+    "Hold",
+    "LedgerError",
+    "Leg",
+    "OutcomeUnknown",
+    "PastTransaction",
+    "PastTransfer",
+    "Reason",
+    "Receipt",
+    "Record",
+    "RecordFilter",
+    "Refused",
+    "Result",
+    "Source",
+    "Tls",
+    "Transfer",
+    "at_least",
+    "new_id",
+    "stale",
+    "token_file",
+]

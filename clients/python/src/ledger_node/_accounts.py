@@ -1,0 +1,163 @@
+"""The calls for ledgers, accounts and balances."""
+
+from collections.abc import AsyncGenerator, Iterable, Mapping
+from contextlib import aclosing
+from datetime import datetime
+from typing import Literal
+
+from ._caller import LEDGER, Caller
+from ._consistency import at_least
+from ._errors import require_ok
+from ._inputs import UNLIMITED, Limit, limit_change, limit_text
+from ._values import Amount, label_list, microseconds, names, optional_amount
+from ._views import Account, Balance, account_of, balance_of
+from .proto import ledger_pb2 as pb
+
+
+class AccountCalls:
+    _caller: Caller
+
+    async def create_ledger(
+        self,
+        code: str,
+        *,
+        scale: int,
+        auto_open: bool = False,
+        rounding: Literal["reject", "half_up"] = "reject",
+        default_min_balance: Limit = None,
+        default_max_balance: Amount | None = None,
+    ) -> None:
+        """Creates a ledger whose amounts have `scale` decimal places. It also succeeds if an identical one exists."""
+        spec = pb.LedgerSpec(
+            code=code,
+            scale=scale,
+            auto_open=auto_open,
+            rounding=f"ROUNDING_{rounding.upper()}",
+            default_min_balance=limit_text(default_min_balance),
+            default_no_min_balance=default_min_balance is UNLIMITED,
+            default_max_balance=optional_amount(default_max_balance),
+        )
+        request = pb.CreateLedgersRequest(ledgers=[spec])
+        response = await self._caller.call(LEDGER + "CreateLedgers", request, pb.CreateLedgersResponse, "idempotent")
+        require_ok(response.results[0], code)
+
+    async def open_accounts(
+        self,
+        accounts: Iterable[str],
+        *,
+        ledger: str,
+        min_balance: Limit = None,
+        max_balance: Amount | None = None,
+        labels: Mapping[str, str] | None = None,
+        user_data: int = 0,
+        metadata: bytes = b"",
+    ) -> None:
+        """Opens each account unless an identical one exists. Raises the first refusal, but opens the other accounts."""
+        request = pb.OpenAccountsRequest()
+        for name in names(accounts):
+            request.accounts.add(
+                name=name,
+                ledger=ledger,
+                min_balance=limit_text(min_balance),
+                no_min_balance=min_balance is UNLIMITED,
+                max_balance=optional_amount(max_balance),
+                labels=label_list(labels),
+                user_data=user_data,
+                metadata=metadata,
+            )
+        response = await self._caller.call(LEDGER + "OpenAccounts", request, pb.OpenAccountsResponse, "idempotent")
+        for index, opened in enumerate(response.results):
+            require_ok(opened.result, request.accounts[index].name, index)
+
+    async def update_account(
+        self,
+        account: str,
+        *,
+        min_balance: Limit = None,
+        max_balance: Limit = None,
+        closed: bool | None = None,
+        labels: Mapping[str, str] | None = None,
+        delete_labels: Iterable[str] = (),
+    ) -> None:
+        """Changes the given settings. After a lost response it is not retried, which could undo a later change."""
+        update = pb.AccountUpdate(
+            account=account,
+            min_change=limit_change(min_balance),
+            min_balance=limit_text(min_balance),
+            max_change=limit_change(max_balance),
+            max_balance=limit_text(max_balance),
+            labels=label_list(labels),
+            delete_labels=names(delete_labels),
+        )
+        if closed is not None:
+            update.closed = closed
+        request = pb.UpdateAccountsRequest(accounts=[update])
+        response = await self._caller.call(LEDGER + "UpdateAccounts", request, pb.UpdateAccountsResponse, "once")
+        require_ok(response.results[0], account)
+
+    async def account(self, name: str, *, consistency: pb.Consistency | None = None) -> Account:
+        """Returns an account with its balance."""
+        request = pb.GetAccountRequest(name=name, consistency=consistency)
+        return account_of(await self._caller.call(LEDGER + "GetAccount", request, pb.GetAccountResponse, "read"))
+
+    async def accounts(
+        self,
+        *,
+        ledger: str = "",
+        prefix: str = "",
+        labels: Mapping[str, str] | None = None,
+        page_size: int = 1000,
+        consistency: pb.Consistency | None = None,
+    ) -> AsyncGenerator[Account, None]:
+        """Yields the matching accounts of all pages."""
+        request = pb.ListAccountsRequest(
+            ledger=ledger, name_prefix=prefix, labels=label_list(labels), page_size=page_size, consistency=consistency
+        )
+        while True:
+            page = await self._caller.call(LEDGER + "ListAccounts", request, pb.ListAccountsResponse, "read")
+            for account in page.accounts:
+                yield account_of(account)
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token
+
+    async def balance(
+        self,
+        account: str,
+        *,
+        at: datetime | None = None,
+        by_effective_time: bool = False,
+        consistency: pb.Consistency | None = None,
+    ) -> Balance:
+        """Returns the current balance, or with `at`, a past one from a node that has a projection."""
+        request = pb.GetBalanceRequest(account=account, consistency=consistency)
+        if at is not None or by_effective_time:
+            by = pb.BY_EFFECT if by_effective_time else pb.BY_POSTING
+            request.at.CopyFrom(pb.PointInTime(time=microseconds(at), by=by))
+        response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read")
+        return balance_of(response.balance)
+
+    async def balances(
+        self, accounts: Iterable[str], *, consistency: pb.Consistency | None = None
+    ) -> list[Balance | None]:
+        """Returns several balances from one state, with None for an unknown account."""
+        request = pb.GetBalancesRequest(accounts=names(accounts), consistency=consistency)
+        response = await self._caller.call(LEDGER + "GetBalances", request, pb.GetBalancesResponse, "read")
+        return [balance_of(balance) if balance.ledger else None for balance in response.balances]
+
+    async def watch_balances(self, accounts: Iterable[str]) -> AsyncGenerator[list[Balance], None]:
+        """Yields the balances of the accounts that exist, and then those that have changed.
+
+        A slow reader skips intermediate balances, but never sees an older one after a newer one.
+        """
+        request = pb.WatchBalancesRequest(accounts=names(accounts))
+        known: dict[str, pb.Balance] = {}
+        responses = self._caller.follow(LEDGER + "WatchBalances", request, pb.WatchBalancesResponse)
+        async with aclosing(responses):
+            async for response in responses:
+                request.consistency.CopyFrom(at_least(response.position.token))
+                self._caller.seen.observe(response.position.token)
+                changed = [each for each in response.balances if each.ledger and known.get(each.account) != each]
+                known.update((balance.account, balance) for balance in changed)
+                if changed:
+                    yield [balance_of(balance) for balance in changed]

@@ -1,0 +1,133 @@
+"""The client's errors, and the rules that decide whether a retry can help."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import cast
+
+from google.rpc import error_details_pb2, status_pb2
+from grpc import StatusCode
+from grpc.aio import AioRpcError
+
+from ._names import Reason, Result
+from .proto.ledger_pb2 import ItemResult
+
+_CODES = {code.value[0]: code for code in StatusCode}
+_AMBIGUOUS_CODES = {"CANCELLED", "UNKNOWN", "DEADLINE_EXCEEDED", "ABORTED", "INTERNAL", "DATA_LOSS"}
+
+
+class LedgerError(Exception):
+    """The base class of `Refused` and `CallFailed`."""
+
+
+@dataclass(eq=False)
+class Refused(LedgerError):
+    """The ledger decided against a request."""
+
+    result: Result
+    message: str
+    id: str
+    """The id of the transfer or transaction, the name of the account, or the code of the ledger."""
+    index: int
+    """The position of the refused item in a transaction or list."""
+    replayed: bool
+
+    def __str__(self) -> str:
+        return f"{self.result}: {self.message} ({self.id})"
+
+
+@dataclass(eq=False)
+class CallFailed(LedgerError):
+    """A call got no decision. A write had no effect, unless this is an `OutcomeUnknown`."""
+
+    code: StatusCode
+    reason: Reason
+    message: str
+    details: Mapping[str, str] = field(default_factory=dict)
+    retry_after: float = 0
+    """The delay that the server asked for, in seconds."""
+    from_server: bool = False
+    id: str | None = None
+    """The id of the transfer or transaction, even if the client generated it. Resending with it is safe."""
+
+    def __str__(self) -> str:
+        return f"{self.reason}: {self.message}"
+
+
+class OutcomeUnknown(CallFailed):
+    """A write may or may not have been applied."""
+
+
+def may_have_been_applied(error: CallFailed) -> bool:
+    return error.reason in ("OUTCOME_UNKNOWN", "CONNECTION_LOST") or error.code.name in _AMBIGUOUS_CODES
+
+
+def is_temporary(error: CallFailed) -> bool:
+    # gRPC itself uses RESOURCE_EXHAUSTED for an oversized message, and waiting does not help with that.
+    if error.code == StatusCode.RESOURCE_EXHAUSTED:
+        return error.from_server
+    return error.code in (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED)
+
+
+def node_cannot_answer(error: CallFailed) -> bool:
+    """Whether a healthy node lacks what this call needs."""
+    return error.reason in ("STALE_READ", "NO_PROJECTION", "PROJECTION_PAUSED", "PROJECTION_FAILED")
+
+
+def blames_node(error: CallFailed) -> bool:
+    """Whether other nodes should be preferred after this error."""
+    is_healthy = node_cannot_answer(error) or error.reason == "PROJECTION_BEHIND"
+    return error.code in (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED) and not is_healthy
+
+
+def unavailable(reason: Reason, message: str) -> CallFailed:
+    return CallFailed(StatusCode.UNAVAILABLE, reason, message)
+
+
+def too_old(feature: str) -> CallFailed:
+    return CallFailed(StatusCode.UNIMPLEMENTED, "UNIMPLEMENTED", f"The server ignored {feature}. Upgrade all nodes.")
+
+
+def timed_out() -> CallFailed:
+    return CallFailed(StatusCode.DEADLINE_EXCEEDED, "DEADLINE", "There was no answer in time.")
+
+
+def client_closed() -> CallFailed:
+    return CallFailed(StatusCode.CANCELLED, "CLIENT_CLOSED", "This client is closed; create a new one.")
+
+
+def outcome_unknown(last: CallFailed, id: str | None) -> OutcomeUnknown:
+    advice = f" Send it again with the id {id}: it is not done twice." if id else ""
+    message = f"It is not known whether this was done.{advice} The last error was {last}"
+    return OutcomeUnknown(StatusCode.UNAVAILABLE, "OUTCOME_UNKNOWN", message, id=id)
+
+
+def from_status(encoded: bytes) -> CallFailed:
+    status = status_pb2.Status.FromString(encoded)
+    info, retry = error_details_pb2.ErrorInfo(), error_details_pb2.RetryInfo()
+    for detail in status.details:
+        if not detail.Unpack(info):
+            detail.Unpack(retry)
+    code = _CODES.get(status.code, StatusCode.UNKNOWN)
+    if not info.reason:
+        return _from_transport(code, status.message)
+    delay = retry.retry_delay.ToMilliseconds() / 1000
+    return CallFailed(code, cast(Reason, info.reason), status.message, dict(info.metadata), delay, from_server=True)
+
+
+def from_grpc(error: AioRpcError) -> CallFailed:
+    trailers = error.trailing_metadata()
+    status = trailers.get("grpc-status-details-bin") if trailers else None
+    return from_status(status) if isinstance(status, bytes) else _from_transport(error.code(), error.details() or "")
+
+
+def _from_transport(code: StatusCode, message: str) -> CallFailed:
+    if code == StatusCode.DEADLINE_EXCEEDED:
+        return timed_out()
+    if code == StatusCode.UNAVAILABLE or code.name in _AMBIGUOUS_CODES:
+        return unavailable("CONNECTION_LOST", message)
+    return CallFailed(code, cast(Reason, code.name), message)
+
+
+def require_ok(item: ItemResult, id: str, index: int = 0) -> None:
+    if item.result != "ok":
+        raise Refused(cast(Result, item.result), item.message, id, index, item.replayed)

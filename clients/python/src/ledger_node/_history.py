@@ -1,0 +1,76 @@
+"""The calls for past transfers."""
+
+from collections.abc import AsyncGenerator, Iterable, Mapping
+from datetime import datetime
+
+from ._caller import LEDGER, Caller
+from ._values import Amount, label_list, microseconds, names, optional_amount
+from ._views import PastTransaction, PastTransfer, transaction_of, transfer_of
+from .proto import ledger_pb2 as pb
+
+
+class HistoryCalls:
+    _caller: Caller
+
+    async def get_transfer(self, id: str, *, consistency: pb.Consistency | None = None) -> PastTransfer:
+        """Returns the transfer with this id."""
+        request = pb.GetTransferRequest(id=id, consistency=consistency)
+        response = await self._caller.call(LEDGER + "GetTransfer", request, pb.GetTransferResponse, "read")
+        return transfer_of(response.transfer)
+
+    async def get_transaction(self, id: str, *, consistency: pb.Consistency | None = None) -> PastTransaction:
+        """Returns the transfers of a transaction, and how much is on hold, posted and reversed."""
+        request = pb.GetTransactionRequest(id=id, consistency=consistency)
+        response = await self._caller.call(LEDGER + "GetTransaction", request, pb.GetTransactionResponse, "read")
+        return transaction_of(response)
+
+    async def label_transfer(
+        self, id: str, labels: Mapping[str, str] | None = None, *, delete_labels: Iterable[str] = ()
+    ) -> PastTransfer:
+        """Sets and deletes labels. After a lost response it is not retried, which could undo a later change."""
+        request = pb.LabelTransferRequest(id=id, labels=label_list(labels), delete_labels=names(delete_labels))
+        response = await self._caller.call(LEDGER + "LabelTransfer", request, pb.GetTransferResponse, "once")
+        return transfer_of(response.transfer)
+
+    async def transfers(
+        self,
+        account: str = "",
+        *,
+        ledger: str = "",
+        labels: Mapping[str, str] | None = None,
+        kinds: Iterable[str] = (),
+        results: Iterable[str] = (),
+        codes: Iterable[int] = (),
+        min_amount: Amount | None = None,
+        max_amount: Amount | None = None,
+        since: datetime | None = None,
+        before: datetime | None = None,
+        by_effective_time: bool = False,
+        newest_first: bool = False,
+        page_size: int = 1000,
+        consistency: pb.Consistency | None = None,
+    ) -> AsyncGenerator[PastTransfer, None]:
+        """Yields the matching transfers of all pages, or an account's statement, from a node that has a projection."""
+        request = pb.ListTransfersRequest(
+            account=account,
+            ledger=ledger,
+            labels=label_list(labels),
+            kinds=names(kinds),
+            results=names(results),
+            codes=codes,
+            min_amount=optional_amount(min_amount),
+            max_amount=optional_amount(max_amount),
+            from_time=microseconds(since),
+            to_time=microseconds(before),
+            by=pb.BY_EFFECT if by_effective_time else pb.BY_POSTING,
+            newest_first=newest_first,
+            page_size=page_size,
+            consistency=consistency,
+        )
+        while True:
+            page = await self._caller.call(LEDGER + "ListTransfers", request, pb.ListTransfersResponse, "read")
+            for listed in page.transfers:
+                yield transfer_of(listed.transfer, listed.entry)
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token

@@ -1,0 +1,111 @@
+"""The connection to one node. Nothing else uses grpc.aio, so all other modules see only `CallFailed`."""
+
+import asyncio
+from collections.abc import AsyncIterator, Awaitable
+from typing import TypeVar
+
+import grpc
+from grpc import aio
+
+from ._credentials import Tls, TokenCache, channel_credentials
+from ._errors import from_grpc, unavailable
+from .proto.cluster_pb2 import StatusResponse
+
+T = TypeVar("T")
+
+PROBE_TIMEOUT = 5.0
+_OPTIONS = [
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.keepalive_timeout_ms", 5_000),
+    ("grpc.http2.ping_timeout_ms", 5_000),
+    ("grpc.http2.max_pings_without_data", 0),
+    ("grpc.enable_http_proxy", 0),
+    ("grpc.enable_retries", 0),
+    ("grpc.service_config_disable_resolution", 1),
+    ("grpc.use_local_subchannel_pool", 1),
+    ("grpc.max_receive_message_length", 16 << 20),
+]
+
+
+def _raw(message: bytes) -> bytes:
+    return message
+
+
+async def _translated(operation: Awaitable[T]) -> T:
+    try:
+        return await operation
+    except aio.AioRpcError as error:
+        raise from_grpc(error) from None
+    except asyncio.CancelledError:
+        # gRPC also raises this when the channel is closed, although nobody has cancelled the task.
+        task = asyncio.current_task()
+        if task is None or task.cancelling():
+            raise
+        raise unavailable("CONNECTION_LOST", "The connection was closed.") from None
+
+
+class Stream:
+    def __init__(self, call: "aio.StreamStreamCall[bytes, bytes] | aio.UnaryStreamCall[bytes, bytes]") -> None:
+        self._call = call
+
+    async def is_accepted(self) -> bool:
+        """Whether the node sent headers. It refuses a stream without them."""
+        return bool(await _translated(self._call.initial_metadata()))
+
+    async def read(self) -> bytes:
+        response = await _translated(self._call.read())
+        if not isinstance(response, bytes):
+            raise unavailable("CONNECTION_LOST", "The server ended the stream.")
+        return response
+
+    def cancel(self) -> None:
+        self._call.cancel()
+
+
+class Link:
+    """A link is not used after its connection is lost, because the address may then belong to another cluster."""
+
+    def __init__(self, address: str, tls: Tls | None, tokens: TokenCache) -> None:
+        if tls is None:
+            self._channel = aio.insecure_channel(address, _OPTIONS)
+        else:
+            try:
+                self._channel = aio.secure_channel(address, channel_credentials(tls), _OPTIONS)
+            except OSError as error:
+                raise unavailable("NOT_CONNECTED", f"A TLS file cannot be read: {error}.") from error
+        self._tokens = tokens
+        self._is_lost = False
+        self.name = ""
+        self.cluster_id = ""
+
+    async def handshake(self) -> None:
+        status = StatusResponse.FromString(await self.unary("/cluster.v1.Cluster/Status", b"", PROBE_TIMEOUT))
+        if not status.cluster_id:
+            raise unavailable("NOT_READY", "The node does not belong to a cluster yet.")
+        self.name, self.cluster_id = status.node_name, status.cluster_id
+
+    def is_connected(self) -> bool:
+        # A channel reconnects only for a new call, so it stays idle as long as every call checks this first.
+        self._is_lost = self._is_lost or self._channel.get_state() != grpc.ChannelConnectivity.READY
+        return not self._is_lost
+
+    async def unary(self, method: str, request: bytes, timeout: float) -> bytes:
+        metadata = await self._prepare(timeout)
+        call = self._channel.unary_unary(method, _raw, _raw)(request, timeout=timeout, metadata=metadata)
+        return await _translated(call)
+
+    async def stream(self, method: str, requests: bytes | AsyncIterator[bytes]) -> Stream:
+        metadata = await self._prepare(PROBE_TIMEOUT)
+        if isinstance(requests, bytes):
+            return Stream(self._channel.unary_stream(method, _raw, _raw)(requests, metadata=metadata))
+        return Stream(self._channel.stream_stream(method, _raw, _raw)(requests, metadata=metadata))
+
+    async def close(self) -> None:
+        self._is_lost = True
+        await self._channel.close(None)
+
+    async def _prepare(self, timeout: float) -> tuple[tuple[str, str], ...]:
+        metadata = await self._tokens.metadata(timeout)
+        if self.cluster_id and not self.is_connected():
+            raise unavailable("NOT_CONNECTED", f"The connection to {self.name} was lost.")
+        return metadata

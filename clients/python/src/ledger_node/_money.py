@@ -1,0 +1,188 @@
+"""The calls that move money."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import timedelta
+from typing import Unpack
+
+from ._caller import LEDGER, Caller, payment_result
+from ._errors import require_ok
+from ._ids import derived_ids, id_or_new
+from ._inputs import Condition, Destination, Details, Source, Transfer, add_details, condition_message
+from ._values import Amount, amount_text, label_dict, label_list, milliseconds, optional_amount
+from ._views import Receipt, leg_of, receipt_of
+from .proto import ledger_pb2 as pb
+
+
+class MoneyCalls:
+    _caller: Caller
+
+    async def transfer(
+        self,
+        debit_account: str,
+        credit_account: str,
+        amount: Amount,
+        *,
+        id: str | None = None,
+        ledger: str | None = None,
+        pending: bool = False,
+        expires_in: timedelta | None = None,
+        balancing: bool = False,
+        **details: Unpack[Details],
+    ) -> Receipt:
+        """Moves an amount, or with `pending`, puts it on hold. With `balancing`, it moves as much as is available.
+
+        All attempts share one id. Give your own if a retry must also be safe after a restart or a cancellation.
+        `ledger` is needed only to open an account automatically.
+        """
+        transfer = Transfer(
+            debit_account,
+            credit_account,
+            amount,
+            ledger=ledger,
+            pending=pending,
+            expires_in=expires_in,
+            balancing=balancing,
+        )
+        return await self._single(transfer.message, id, details)
+
+    async def post(
+        self,
+        hold: str,
+        amount: Amount | None = None,
+        *,
+        id: str | None = None,
+        keep_rest: bool = False,
+        **details: Unpack[Details],
+    ) -> Receipt:
+        """Posts all or part of a hold, and releases the rest unless `keep_rest` is set."""
+        message = pb.Transfer(kind=pb.POST, pending_id=hold, amount=optional_amount(amount), keep_rest=keep_rest)
+        return await self._single(message, id, details)
+
+    async def void(
+        self, hold: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+    ) -> Receipt:
+        """Releases all or part of a hold."""
+        is_part = amount is not None
+        message = pb.Transfer(kind=pb.VOID, pending_id=hold, amount=optional_amount(amount), keep_rest=is_part)
+        return await self._single(message, id, details)
+
+    async def adjust(
+        self,
+        hold: str,
+        amount: Amount | None = None,
+        *,
+        id: str | None = None,
+        expires_in: timedelta | None = None,
+        **details: Unpack[Details],
+    ) -> Receipt:
+        """Gives a hold a new amount or a new expiry."""
+        timeout_ms = milliseconds(expires_in)
+        message = pb.Transfer(kind=pb.ADJUST, pending_id=hold, amount=optional_amount(amount), timeout_ms=timeout_ms)
+        return await self._single(message, id, details)
+
+    async def reverse(
+        self, transfer: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+    ) -> Receipt:
+        """Refunds all or part of a transfer."""
+        return await self._single(pb.Transfer(reverses=transfer, amount=optional_amount(amount)), id, details)
+
+    async def transaction(
+        self,
+        transfers: Iterable[Transfer],
+        *,
+        id: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        conditions: Sequence[Condition] = (),
+    ) -> Receipt:
+        """Makes all of the transfers or none. Transfers without an id derive theirs from the transaction's."""
+        id = id_or_new(id)
+        request = pb.CreateTransfersRequest(transfers=[transfer.message for transfer in transfers])
+        members = request.transfers[:]
+        if not members:
+            raise ValueError("A transaction needs at least one transfer.")
+        for member, derived_id in zip(members, derived_ids(id, len(members)), strict=True):
+            member.id, member.group = member.id or derived_id, id
+            if labels:
+                merged = {**labels, **label_dict(member.labels)}
+                del member.labels[:]
+                member.labels.extend(label_list(merged) or ())
+        if conditions:
+            members[0].group_conditions.extend(map(condition_message, conditions))
+        return await self._create(request, id)
+
+    async def send(
+        self,
+        sources: str | Sequence[Source],
+        destinations: str | Sequence[Destination],
+        amount: Amount,
+        *,
+        id: str | None = None,
+        ledger: str | None = None,
+        pending: bool = False,
+        expires_in: timedelta | None = None,
+        dry_run: bool = False,
+        **details: Unpack[Details],
+    ) -> Receipt:
+        """Moves an amount, or "all", from the sources in their order to the destinations, all or nothing."""
+        request = pb.SendRequest(
+            amount=amount_text(amount),
+            ledger=ledger,
+            pending=pending,
+            timeout_ms=milliseconds(expires_in),
+            dry_run=dry_run,
+        )
+        for source in [Source(sources)] if isinstance(sources, str) else sources:
+            getattr(request, "from").add(account=source.account, max=optional_amount(source.max))
+        for to in [Destination(destinations)] if isinstance(destinations, str) else destinations:
+            request.to.add(account=to.account, amount=optional_amount(to.amount), share=to.share)
+        return await self._transact("Send", request, id, details)
+
+    async def post_transaction(
+        self,
+        transaction: str,
+        amount: Amount | None = None,
+        *,
+        id: str | None = None,
+        keep_rest: bool = False,
+        **details: Unpack[Details],
+    ) -> Receipt:
+        """Posts the holds of a transaction, in full or in part."""
+        request = pb.FollowUpRequest(transaction=transaction, amount=optional_amount(amount), keep_rest=keep_rest)
+        return await self._transact("PostTransaction", request, id, details)
+
+    async def void_transaction(
+        self, transaction: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+    ) -> Receipt:
+        """Releases the holds of a transaction, in full or in part."""
+        request = pb.FollowUpRequest(transaction=transaction, amount=optional_amount(amount))
+        return await self._transact("VoidTransaction", request, id, details)
+
+    async def reverse_transaction(
+        self, transaction: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+    ) -> Receipt:
+        """Refunds a transaction, in full or in part."""
+        request = pb.FollowUpRequest(transaction=transaction, amount=optional_amount(amount))
+        return await self._transact("ReverseTransaction", request, id, details)
+
+    async def _single(self, transfer: pb.Transfer, id: str | None, details: Details) -> Receipt:
+        transfer.id = id = id_or_new(id)
+        add_details(transfer, details)
+        return await self._create(pb.CreateTransfersRequest(transfers=[transfer]), id)
+
+    async def _create(self, request: pb.CreateTransfersRequest, id: str) -> Receipt:
+        method = LEDGER + "CreateTransfers"
+        response = await self._caller.call(method, request, pb.CreateTransfersResponse, "idempotent", id)
+        item = payment_result(response)
+        if item.result != "ok":
+            require_ok(item, id, max(response.groups[0].failed, 0) if response.groups else 0)
+        return receipt_of(id, item, response.position, list(map(leg_of, request.transfers[:], response.results[:])))
+
+    async def _transact(
+        self, name: str, request: pb.SendRequest | pb.FollowUpRequest, id: str | None, details: Details
+    ) -> Receipt:
+        request.id = id = id_or_new(id)
+        add_details(request, details)
+        response = await self._caller.call(LEDGER + name, request, pb.TransactionResponse, "idempotent", id)
+        require_ok(response.result, id)
+        legs = [leg_of(transfer, transfer.result) for transfer in response.transfers]
+        return receipt_of(id, response.result, response.position, legs)

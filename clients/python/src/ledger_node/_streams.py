@@ -1,0 +1,116 @@
+"""The calls for streams. The empty name means the ledger's own log."""
+
+import logging
+from collections.abc import AsyncGenerator
+from contextlib import aclosing
+from datetime import datetime, timedelta
+from typing import Literal
+
+from grpc import StatusCode
+
+from ._caller import LOG, Attempts, Caller, Kind
+from ._errors import CallFailed, too_old
+from ._link import Link
+from ._member import Member
+from ._values import microseconds, milliseconds, to_bytes
+from ._views import Record, record_of
+from .proto import log_pb2 as pb
+
+_DEFAULT_PROCESSING_TIMEOUT_MS = 30_000
+_MAX_PROCESSING_TIMEOUT_MS = 86_400_000
+
+
+class StreamCalls:
+    _caller: Caller
+    _members: set[Member]
+
+    async def create_stream(
+        self, name: str, *, partitions: int = 1, retention_bytes: int = 0, retention_age: timedelta | None = None
+    ) -> pb.Stream:
+        """Creates a stream. It also succeeds if an identical one exists."""
+        request = pb.CreateStreamRequest(
+            name=name, partitions=partitions, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
+        )
+        stream = (await self._caller.call(LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent")).stream
+        if (retention_bytes or retention_age) and not (stream.retention_bytes or stream.retention_ms):
+            raise too_old("the retention, and created the stream without it")
+        return stream
+
+    async def describe_stream(self, name: str = "") -> pb.DescribeStreamResponse:
+        """Returns the partitions of a stream and the positions of its consumers."""
+        request = pb.DescribeStreamRequest(name=name)
+        return await self._caller.call(LOG + "DescribeStream", request, pb.DescribeStreamResponse, "read")
+
+    async def produce(
+        self,
+        value: bytes | str,
+        *,
+        stream: str = "",
+        key: bytes | str = b"",
+        partition: int | None = None,
+        idempotency_key: str = "",
+    ) -> pb.ProduceResponse:
+        """Appends a record. Without an idempotency key, a lost response raises `OutcomeUnknown`."""
+        request = pb.ProduceRequest(stream=stream, partition=partition, idempotency_key=idempotency_key)
+        record = request.record
+        record.value, record.key = to_bytes(value), to_bytes(key)
+        kind: Kind = "idempotent" if idempotency_key else "once"
+        return await self._caller.call(LOG + "Produce", request, pb.ProduceResponse, kind)
+
+    async def consume(
+        self, stream: str = "", *, partition: int = 0, offset: int = 0, filter: pb.RecordFilter | None = None
+    ) -> AsyncGenerator[Record, None]:
+        """Yields the records of one partition without gaps or duplicates, and waits for more at its end."""
+        request = pb.ConsumeRequest(stream=stream, partition=partition, offset=offset, filter=filter, max_records=1000)
+        async with aclosing(self._caller.follow(LOG + "ConsumeStream", request, pb.ConsumeResponse)) as responses:
+            async for response in responses:
+                for record in [response.record] if response.HasField("record") else response.records:
+                    if record.offset < offset or (filter is None and record.offset != offset):
+                        message = f"The stream has offset {record.offset} where {offset} was expected."
+                        raise CallFailed(StatusCode.INTERNAL, "MALFORMED_ANSWER", message)
+                    yield record_of(record, partition)
+                    offset = record.offset + 1
+                request.offset = offset = max(offset, response.next_offset)
+
+    def join(
+        self,
+        consumer: str,
+        *,
+        stream: str = "",
+        start: Literal["earliest", "latest"] | datetime = "earliest",
+        processing_timeout: timedelta | None = None,
+    ) -> AsyncGenerator[Record, None]:
+        """Joins a named consumer, whose members share the partitions. `start` applies only to a new consumer.
+
+        A record counts as processed when the loop asks for the next one. Other records are delivered again, so a record
+        can arrive twice but is never skipped. The loop ends when the client is closed.
+        """
+        first = pb.JoinConsumerRequest(
+            consumer=consumer,
+            stream=stream,
+            confirms_assignments=True,
+            processing_timeout_ms=milliseconds(processing_timeout) or _DEFAULT_PROCESSING_TIMEOUT_MS,
+            start=start if isinstance(start, str) else None,
+            start_time=None if isinstance(start, str) else microseconds(start),
+        )
+
+        async def session(link: Link, state: Attempts) -> AsyncGenerator[Record, None]:
+            member = Member(link, first)
+            self._members.add(member)
+            try:
+                while record := await member.take():
+                    yield record
+                    member.done(record)
+            except CallFailed as error:
+                state.was_accepted = member.was_accepted
+                if error.reason == "CONSUMER_STALLED":
+                    logging.getLogger("ledger_node").warning("Consumer %s: %s", consumer, error.message)
+                    # Otherwise, a loop that always needs more than the default would get the same records forever.
+                    if processing_timeout is None:
+                        first.processing_timeout_ms = min(2 * first.processing_timeout_ms, _MAX_PROCESSING_TIMEOUT_MS)
+                raise
+            finally:
+                await member.leave()
+                self._members.discard(member)
+
+        return self._caller.resume(session)

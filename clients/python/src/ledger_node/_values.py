@@ -1,0 +1,74 @@
+"""Exact conversions between Python's values and those of the API."""
+
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+
+from .proto.record_pb2 import Label
+
+Amount = Decimal | int | str
+"""An amount in the ledger's unit: `5` is five dollars, not five cents."""
+
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MICROSECOND = timedelta(microseconds=1)
+# Far more than the ledger's 38 digits. It keeps an exponent such as 1E+999999999 from being written out.
+_MAX_EXPONENT = 100
+
+
+def amount_text(amount: Amount) -> str:
+    if isinstance(amount, Decimal):
+        if not amount.is_finite() or abs(amount.adjusted()) > _MAX_EXPONENT:
+            raise ValueError(f"The amount {amount} is outside the ledger's range.")
+        return format(amount, "f")
+    if isinstance(amount, bool) or not isinstance(amount, (int, str)):
+        raise TypeError(f'An amount must be a Decimal, an int or a str, not {amount!r}. Write Decimal("0.10").')
+    # The server would read this as "the full amount" in a post or a refund.
+    if amount == "":
+        raise ValueError("An amount must not be empty.")
+    return str(amount)
+
+
+def optional_amount(amount: Amount | None) -> str | None:
+    return None if amount is None else amount_text(amount)
+
+
+def optional_decimal(text: str) -> Decimal | None:
+    return Decimal(text) if text else None
+
+
+def microseconds(time: datetime | None) -> int | None:
+    if time is None:
+        return None
+    if time.utcoffset() is None:
+        raise ValueError(f"The time {time} has no time zone. Give it one, such as tzinfo=datetime.UTC.")
+    return (time - _EPOCH) // _MICROSECOND
+
+
+def time_of(microseconds: int) -> datetime:
+    return _EPOCH + microseconds * _MICROSECOND
+
+
+def milliseconds(duration: timedelta | None) -> int | None:
+    """Rounds up, because 0 means "no limit" to the server."""
+    if duration is None:
+        return None
+    if duration <= timedelta(0):
+        raise ValueError(f"A duration must be positive, but it is {duration}.")
+    return -(-duration // timedelta(milliseconds=1))
+
+
+def label_list(labels: Mapping[str, str] | None) -> list[Label] | None:
+    return [Label(key=key, value=value) for key, value in labels.items()] if labels else None
+
+
+def label_dict(labels: Iterable[Label]) -> dict[str, str]:
+    return {label.key: label.value for label in labels}
+
+
+def names(values: Iterable[str]) -> list[str]:
+    """Treats a single string as one name, although it is also an iterable of strings."""
+    return [values] if isinstance(values, str) else list(values)
+
+
+def to_bytes(value: bytes | str) -> bytes:
+    return value.encode() if isinstance(value, str) else value

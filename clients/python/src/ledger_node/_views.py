@@ -1,0 +1,190 @@
+"""What calls return. Amounts are `Decimal`, and times are in UTC. ledger.proto documents the fields."""
+
+from dataclasses import dataclass, field
+from datetime import datetime
+from decimal import Decimal
+from typing import Literal, cast
+
+from ._names import Result
+from ._values import label_dict, optional_decimal, time_of
+from .proto import ledger_pb2 as pb
+from .proto import log_pb2
+from .proto.record_pb2 import LogRecord
+
+TransferKind = Literal["plain", "pending", "post", "void", "expiry", "adjust"]
+HoldStatus = Literal["pending", "posted", "voided", "expired"]
+_ZERO = Decimal(0)
+
+
+@dataclass(slots=True)
+class Balance:
+    account: str
+    ledger: str
+    posted: Decimal
+    available: Decimal | None
+    """None if the account has no minimum balance."""
+    debits_posted: Decimal
+    credits_posted: Decimal
+    debits_pending: Decimal | None
+    """The pending totals are None in a past balance by effective time."""
+    credits_pending: Decimal | None
+    version: int
+
+
+def balance_of(m: pb.Balance) -> Balance:
+    return Balance(
+        m.account,
+        m.ledger,
+        Decimal(m.posted),
+        optional_decimal(m.available),
+        Decimal(m.debits_posted),
+        Decimal(m.credits_posted),
+        optional_decimal(m.debits_pending),
+        optional_decimal(m.credits_pending),
+        m.version,
+    )
+
+
+@dataclass(slots=True)
+class Account:
+    name: str
+    ledger: str
+    min_balance: Decimal | None
+    max_balance: Decimal | None
+    closed: bool
+    labels: dict[str, str]
+    opened_at: datetime
+    balance: Balance
+    message: pb.Account = field(repr=False)
+    """The generated message, which has the remaining fields."""
+
+
+def account_of(response: pb.GetAccountResponse) -> Account:
+    m = response.account
+    limits = optional_decimal(m.min_balance), optional_decimal(m.max_balance)
+    balance = balance_of(response.balance)
+    return Account(m.name, m.ledger, *limits, m.closed, label_dict(m.labels), time_of(m.opened_at), balance, m)
+
+
+@dataclass(slots=True)
+class Leg:
+    """One transfer of a receipt. The accounts are empty for `post`, `void`, `adjust` and `reverse`."""
+
+    id: str
+    debit_account: str
+    credit_account: str
+    amount_moved: Decimal
+    amount_held: Decimal
+
+
+def leg_of(transfer: pb.Transfer | pb.TransactionLeg, result: pb.TransferResult) -> Leg:
+    moved, held = Decimal(result.amount_moved or _ZERO), Decimal(result.amount_held or _ZERO)
+    return Leg(transfer.id, transfer.debit_account, transfer.credit_account, moved, held)
+
+
+@dataclass(slots=True)
+class Receipt:
+    """A transfer or transaction that the ledger has accepted."""
+
+    id: str
+    replayed: bool
+    """True if an earlier request or attempt with this id moved the money."""
+    offset: int
+    time: datetime
+    token: str
+    """Lets another program read this write; see `at_least`."""
+    legs: list[Leg]
+
+
+def receipt_of(id: str, item: pb.ItemResult, position: pb.ReadPosition, legs: list[Leg]) -> Receipt:
+    return Receipt(id, item.replayed, item.offset, time_of(item.timestamp), position.token, legs)
+
+
+@dataclass(slots=True)
+class Hold:
+    amount: Decimal
+    status: HoldStatus
+    expires_at: datetime | None
+
+
+@dataclass(slots=True)
+class PastTransfer:
+    id: str
+    result: Result | Literal["ok"]
+    kind: TransferKind
+    debit_account: str
+    credit_account: str
+    ledger: str
+    amount: Decimal | None
+    amount_moved: Decimal
+    transaction: str | None
+    labels: dict[str, str]
+    time: datetime
+    effective_time: datetime
+    hold: Hold | None
+    change: Decimal | None
+    """In the statement of an account: the signed change of its posted balance, and that balance afterwards."""
+    balance: Decimal | None
+    message: pb.TransferView = field(repr=False)
+    """The generated message, which has the remaining fields."""
+
+
+def transfer_of(m: pb.TransferView, entry: pb.StatementEntry | None = None) -> PastTransfer:
+    hold = None
+    if m.HasField("hold"):
+        status = cast(HoldStatus, pb.HoldStatus.Name(m.hold.status).removeprefix("HOLD_").lower())
+        hold = Hold(Decimal(m.hold.amount), status, time_of(m.hold.expires_at) if m.hold.expires_at else None)
+    return PastTransfer(
+        id=m.id,
+        result=cast(Result, m.result),
+        kind=cast(TransferKind, pb.TransferKind.Name(m.kind).lower()),
+        debit_account=m.debit_account,
+        credit_account=m.credit_account,
+        ledger=m.ledger,
+        amount=optional_decimal(m.amount),
+        amount_moved=Decimal(m.amount_moved or _ZERO),
+        transaction=m.group or None,
+        labels=label_dict(m.labels),
+        time=time_of(m.timestamp),
+        effective_time=time_of(m.effective_time or m.timestamp),
+        hold=hold,
+        change=optional_decimal(entry.change) if entry else None,
+        balance=optional_decimal(entry.balance) if entry else None,
+        message=m,
+    )
+
+
+@dataclass(slots=True)
+class PastTransaction:
+    """The totals are None if the transaction was refused or spans several ledgers."""
+
+    id: str
+    result: Result | Literal["ok"]
+    labels: dict[str, str]
+    transfers: list[PastTransfer]
+    held: Decimal | None
+    posted: Decimal | None
+    reversed: Decimal | None
+
+
+def transaction_of(m: pb.GetTransactionResponse) -> PastTransaction:
+    transfers = [transfer_of(member.transfer) for member in m.transfers]
+    totals = map(optional_decimal, (m.totals.held, m.totals.posted, m.totals.reversed))
+    return PastTransaction(m.id, cast(Result, m.result), label_dict(m.labels), transfers, *totals)
+
+
+@dataclass(slots=True)
+class Record:
+    partition: int
+    offset: int
+    key: bytes
+    value: bytes
+    time: datetime
+    subject: str
+    ledger_record: LogRecord | None
+    """A command of the ledger and its outcome, or None for a value that a program produced."""
+
+
+def record_of(m: log_pb2.Record, partition: int) -> Record:
+    decoded = LogRecord.FromString(m.value) if m.type == 1 else None
+    return Record(partition, m.offset, m.key, m.value, time_of(m.timestamp), m.subject, decoded)

@@ -1,0 +1,475 @@
+from ledger_node.proto import ledger_pb2 as _ledger_pb2
+from ledger_node.proto import record_pb2 as _record_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+
+class ReportKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    TRIAL_BALANCE: _ClassVar[ReportKind]
+    BALANCE_SHEET: _ClassVar[ReportKind]
+    INCOME_STATEMENT: _ClassVar[ReportKind]
+TRIAL_BALANCE: ReportKind
+BALANCE_SHEET: ReportKind
+INCOME_STATEMENT: ReportKind
+
+class ListLedgersRequest(_message.Message):
+    __slots__ = ("consistency",)
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class LedgerInfo(_message.Message):
+    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_max_balance", "closed_before")
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
+    ROUNDING_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    CLOSED_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    code: str
+    scale: int
+    auto_open: bool
+    rounding: _ledger_pb2.Rounding
+    default_min_balance: str
+    default_max_balance: str
+    closed_before: int
+    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: bool = ..., rounding: _Optional[_Union[_ledger_pb2.Rounding, str]] = ..., default_min_balance: _Optional[str] = ..., default_max_balance: _Optional[str] = ..., closed_before: _Optional[int] = ...) -> None: ...
+
+class ListLedgersResponse(_message.Message):
+    __slots__ = ("ledgers", "position")
+    LEDGERS_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    ledgers: _containers.RepeatedCompositeFieldContainer[LedgerInfo]
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, ledgers: _Optional[_Iterable[_Union[LedgerInfo, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class ChartEntrySpec(_message.Message):
+    __slots__ = ("pattern", "type", "auto_open", "min_balance", "max_balance")
+    PATTERN_FIELD_NUMBER: _ClassVar[int]
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
+    MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    pattern: str
+    type: _record_pb2.AccountType
+    auto_open: bool
+    min_balance: str
+    max_balance: str
+    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., auto_open: bool = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ...) -> None: ...
+
+class SetChartRequest(_message.Message):
+    __slots__ = ("ledger", "strict", "accounts")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    STRICT_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    strict: bool
+    accounts: _containers.RepeatedCompositeFieldContainer[ChartEntrySpec]
+    def __init__(self, ledger: _Optional[str] = ..., strict: bool = ..., accounts: _Optional[_Iterable[_Union[ChartEntrySpec, _Mapping]]] = ...) -> None: ...
+
+class GetChartRequest(_message.Message):
+    __slots__ = ("ledger", "consistency")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, ledger: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class ChartResponse(_message.Message):
+    __slots__ = ("strict", "accounts", "position")
+    STRICT_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    strict: bool
+    accounts: _containers.RepeatedCompositeFieldContainer[ChartEntrySpec]
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, strict: bool = ..., accounts: _Optional[_Iterable[_Union[ChartEntrySpec, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class GetTotalsRequest(_message.Message):
+    __slots__ = ("ledger", "pattern", "at", "consistency")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    PATTERN_FIELD_NUMBER: _ClassVar[int]
+    AT_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    pattern: str
+    at: _ledger_pb2.PointInTime
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, ledger: _Optional[str] = ..., pattern: _Optional[str] = ..., at: _Optional[_Union[_ledger_pb2.PointInTime, _Mapping]] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class GetTotalsResponse(_message.Message):
+    __slots__ = ("accounts", "debits_posted", "credits_posted", "posted", "position")
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    DEBITS_POSTED_FIELD_NUMBER: _ClassVar[int]
+    CREDITS_POSTED_FIELD_NUMBER: _ClassVar[int]
+    POSTED_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    accounts: int
+    debits_posted: str
+    credits_posted: str
+    posted: str
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, accounts: _Optional[int] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., posted: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class GetReportRequest(_message.Message):
+    __slots__ = ("ledger", "kind", "to", "by", "depth", "prefix", "consistency", "fiscal_year_start", "time_zone")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
+    DEPTH_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    FISCAL_YEAR_START_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    kind: ReportKind
+    to: int
+    by: _ledger_pb2.TimeBasis
+    depth: int
+    prefix: str
+    consistency: _ledger_pb2.Consistency
+    fiscal_year_start: str
+    time_zone: str
+    def __init__(self, ledger: _Optional[str] = ..., kind: _Optional[_Union[ReportKind, str]] = ..., to: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., depth: _Optional[int] = ..., prefix: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., fiscal_year_start: _Optional[str] = ..., time_zone: _Optional[str] = ..., **kwargs) -> None: ...
+
+class ReportRow(_message.Message):
+    __slots__ = ("name", "type", "accounts", "opening", "debits", "credits", "closing", "amount")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    OPENING_FIELD_NUMBER: _ClassVar[int]
+    DEBITS_FIELD_NUMBER: _ClassVar[int]
+    CREDITS_FIELD_NUMBER: _ClassVar[int]
+    CLOSING_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    type: _record_pb2.AccountType
+    accounts: int
+    opening: str
+    debits: str
+    credits: str
+    closing: str
+    amount: str
+    def __init__(self, name: _Optional[str] = ..., type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., accounts: _Optional[int] = ..., opening: _Optional[str] = ..., debits: _Optional[str] = ..., credits: _Optional[str] = ..., closing: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
+
+class GetReportResponse(_message.Message):
+    __slots__ = ("rows", "types", "total", "net_income", "closed", "position", "uncovered", "earnings")
+    ROWS_FIELD_NUMBER: _ClassVar[int]
+    TYPES_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    NET_INCOME_FIELD_NUMBER: _ClassVar[int]
+    CLOSED_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    UNCOVERED_FIELD_NUMBER: _ClassVar[int]
+    EARNINGS_FIELD_NUMBER: _ClassVar[int]
+    rows: _containers.RepeatedCompositeFieldContainer[ReportRow]
+    types: _containers.RepeatedCompositeFieldContainer[ReportRow]
+    total: ReportRow
+    net_income: str
+    closed: bool
+    position: _ledger_pb2.ReadPosition
+    uncovered: UncoveredAccounts
+    earnings: Earnings
+    def __init__(self, rows: _Optional[_Iterable[_Union[ReportRow, _Mapping]]] = ..., types: _Optional[_Iterable[_Union[ReportRow, _Mapping]]] = ..., total: _Optional[_Union[ReportRow, _Mapping]] = ..., net_income: _Optional[str] = ..., closed: bool = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., uncovered: _Optional[_Union[UncoveredAccounts, _Mapping]] = ..., earnings: _Optional[_Union[Earnings, _Mapping]] = ...) -> None: ...
+
+class UncoveredAccounts(_message.Message):
+    __slots__ = ("accounts", "names")
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    NAMES_FIELD_NUMBER: _ClassVar[int]
+    accounts: int
+    names: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, accounts: _Optional[int] = ..., names: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class Earnings(_message.Message):
+    __slots__ = ("year_start", "retained", "current_year")
+    YEAR_START_FIELD_NUMBER: _ClassVar[int]
+    RETAINED_FIELD_NUMBER: _ClassVar[int]
+    CURRENT_YEAR_FIELD_NUMBER: _ClassVar[int]
+    year_start: int
+    retained: str
+    current_year: str
+    def __init__(self, year_start: _Optional[int] = ..., retained: _Optional[str] = ..., current_year: _Optional[str] = ...) -> None: ...
+
+class ClosePeriodRequest(_message.Message):
+    __slots__ = ("ledger", "before", "dry_run_before")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    DRY_RUN_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    before: int
+    dry_run_before: int
+    def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., dry_run_before: _Optional[int] = ...) -> None: ...
+
+class ClosePreview(_message.Message):
+    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals")
+    ALREADY_CLOSED_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    UNCOVERED_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    TOTALS_FIELD_NUMBER: _ClassVar[int]
+    already_closed: bool
+    accounts: int
+    uncovered_accounts: int
+    totals: _containers.RepeatedCompositeFieldContainer[TypeTotal]
+    def __init__(self, already_closed: bool = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ...) -> None: ...
+
+class SignedSeal(_message.Message):
+    __slots__ = ("cluster_id", "node_id", "ledger", "scale", "before", "accounts", "root", "totals_hash", "signature")
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    NODE_ID_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    TOTALS_HASH_FIELD_NUMBER: _ClassVar[int]
+    SIGNATURE_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    node_id: str
+    ledger: str
+    scale: int
+    before: int
+    accounts: int
+    root: bytes
+    totals_hash: bytes
+    signature: bytes
+    def __init__(self, cluster_id: _Optional[str] = ..., node_id: _Optional[str] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., before: _Optional[int] = ..., accounts: _Optional[int] = ..., root: _Optional[bytes] = ..., totals_hash: _Optional[bytes] = ..., signature: _Optional[bytes] = ...) -> None: ...
+
+class TypeTotal(_message.Message):
+    __slots__ = ("type", "closing")
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    CLOSING_FIELD_NUMBER: _ClassVar[int]
+    type: _record_pb2.AccountType
+    closing: str
+    def __init__(self, type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., closing: _Optional[str] = ...) -> None: ...
+
+class ClosedPeriodInfo(_message.Message):
+    __slots__ = ("before", "closed_at", "seal", "totals", "totals_salt")
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    CLOSED_AT_FIELD_NUMBER: _ClassVar[int]
+    SEAL_FIELD_NUMBER: _ClassVar[int]
+    TOTALS_FIELD_NUMBER: _ClassVar[int]
+    TOTALS_SALT_FIELD_NUMBER: _ClassVar[int]
+    before: int
+    closed_at: int
+    seal: SignedSeal
+    totals: _containers.RepeatedCompositeFieldContainer[TypeTotal]
+    totals_salt: bytes
+    def __init__(self, before: _Optional[int] = ..., closed_at: _Optional[int] = ..., seal: _Optional[_Union[SignedSeal, _Mapping]] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ..., totals_salt: _Optional[bytes] = ...) -> None: ...
+
+class ClosePeriodResponse(_message.Message):
+    __slots__ = ("period", "replayed", "position", "preview")
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
+    REPLAYED_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    PREVIEW_FIELD_NUMBER: _ClassVar[int]
+    period: ClosedPeriodInfo
+    replayed: bool
+    position: _ledger_pb2.ReadPosition
+    preview: ClosePreview
+    def __init__(self, period: _Optional[_Union[ClosedPeriodInfo, _Mapping]] = ..., replayed: bool = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., preview: _Optional[_Union[ClosePreview, _Mapping]] = ...) -> None: ...
+
+class ListClosedPeriodsRequest(_message.Message):
+    __slots__ = ("ledger", "consistency")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, ledger: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class ListClosedPeriodsResponse(_message.Message):
+    __slots__ = ("periods", "position")
+    PERIODS_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    periods: _containers.RepeatedCompositeFieldContainer[ClosedPeriodInfo]
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, periods: _Optional[_Iterable[_Union[ClosedPeriodInfo, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class GetBalanceProofRequest(_message.Message):
+    __slots__ = ("account", "before")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    before: int
+    def __init__(self, account: _Optional[str] = ..., before: _Optional[int] = ...) -> None: ...
+
+class GetBalanceProofResponse(_message.Message):
+    __slots__ = ("account", "balance", "salt", "index", "path", "seal")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    BALANCE_FIELD_NUMBER: _ClassVar[int]
+    SALT_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    SEAL_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    balance: str
+    salt: bytes
+    index: int
+    path: _containers.RepeatedScalarFieldContainer[bytes]
+    seal: SignedSeal
+    def __init__(self, account: _Optional[str] = ..., balance: _Optional[str] = ..., salt: _Optional[bytes] = ..., index: _Optional[int] = ..., path: _Optional[_Iterable[bytes]] = ..., seal: _Optional[_Union[SignedSeal, _Mapping]] = ...) -> None: ...
+
+class ReconcileRequest(_message.Message):
+    __slots__ = ("account", "file", "days", "money_in", "apply", "book", "profile", "options", "format", "sheet", "derive_ids")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    FILE_FIELD_NUMBER: _ClassVar[int]
+    DAYS_FIELD_NUMBER: _ClassVar[int]
+    MONEY_IN_FIELD_NUMBER: _ClassVar[int]
+    APPLY_FIELD_NUMBER: _ClassVar[int]
+    BOOK_FIELD_NUMBER: _ClassVar[int]
+    PROFILE_FIELD_NUMBER: _ClassVar[int]
+    OPTIONS_FIELD_NUMBER: _ClassVar[int]
+    FORMAT_FIELD_NUMBER: _ClassVar[int]
+    SHEET_FIELD_NUMBER: _ClassVar[int]
+    DERIVE_IDS_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    file: bytes
+    days: int
+    money_in: _ledger_pb2.Side
+    apply: bool
+    book: str
+    profile: str
+    options: str
+    format: str
+    sheet: str
+    derive_ids: str
+    def __init__(self, account: _Optional[str] = ..., file: _Optional[bytes] = ..., days: _Optional[int] = ..., money_in: _Optional[_Union[_ledger_pb2.Side, str]] = ..., apply: bool = ..., book: _Optional[str] = ..., profile: _Optional[str] = ..., options: _Optional[str] = ..., format: _Optional[str] = ..., sheet: _Optional[str] = ..., derive_ids: _Optional[str] = ...) -> None: ...
+
+class ReconcileResponse(_message.Message):
+    __slots__ = ("summary", "matched", "only_at_bank", "only_in_ledger", "refused", "position")
+    SUMMARY_FIELD_NUMBER: _ClassVar[int]
+    MATCHED_FIELD_NUMBER: _ClassVar[int]
+    ONLY_AT_BANK_FIELD_NUMBER: _ClassVar[int]
+    ONLY_IN_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    REFUSED_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    summary: ReconciliationSummary
+    matched: _containers.RepeatedCompositeFieldContainer[MatchedLine]
+    only_at_bank: _containers.RepeatedCompositeFieldContainer[UnmatchedLine]
+    only_in_ledger: _containers.RepeatedCompositeFieldContainer[UnmatchedTransfer]
+    refused: _containers.RepeatedCompositeFieldContainer[RefusedLine]
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, summary: _Optional[_Union[ReconciliationSummary, _Mapping]] = ..., matched: _Optional[_Iterable[_Union[MatchedLine, _Mapping]]] = ..., only_at_bank: _Optional[_Iterable[_Union[UnmatchedLine, _Mapping]]] = ..., only_in_ledger: _Optional[_Iterable[_Union[UnmatchedTransfer, _Mapping]]] = ..., refused: _Optional[_Iterable[_Union[RefusedLine, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class ReconciliationSummary(_message.Message):
+    __slots__ = ("account", "ledger", "money_in", "balances", "applied")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    MONEY_IN_FIELD_NUMBER: _ClassVar[int]
+    BALANCES_FIELD_NUMBER: _ClassVar[int]
+    APPLIED_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    ledger: str
+    money_in: _ledger_pb2.Side
+    balances: ReconciledBalances
+    applied: AppliedCounts
+    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., money_in: _Optional[_Union[_ledger_pb2.Side, str]] = ..., balances: _Optional[_Union[ReconciledBalances, _Mapping]] = ..., applied: _Optional[_Union[AppliedCounts, _Mapping]] = ...) -> None: ...
+
+class ReconciledBalances(_message.Message):
+    __slots__ = ("bank", "ledger", "difference", "only_at_bank", "only_in_ledger", "dated_later", "unexplained")
+    BANK_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    DIFFERENCE_FIELD_NUMBER: _ClassVar[int]
+    ONLY_AT_BANK_FIELD_NUMBER: _ClassVar[int]
+    ONLY_IN_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    DATED_LATER_FIELD_NUMBER: _ClassVar[int]
+    UNEXPLAINED_FIELD_NUMBER: _ClassVar[int]
+    bank: str
+    ledger: str
+    difference: str
+    only_at_bank: str
+    only_in_ledger: str
+    dated_later: str
+    unexplained: str
+    def __init__(self, bank: _Optional[str] = ..., ledger: _Optional[str] = ..., difference: _Optional[str] = ..., only_at_bank: _Optional[str] = ..., only_in_ledger: _Optional[str] = ..., dated_later: _Optional[str] = ..., unexplained: _Optional[str] = ...) -> None: ...
+
+class AppliedCounts(_message.Message):
+    __slots__ = ("labelled", "booked")
+    LABELLED_FIELD_NUMBER: _ClassVar[int]
+    BOOKED_FIELD_NUMBER: _ClassVar[int]
+    labelled: int
+    booked: int
+    def __init__(self, labelled: _Optional[int] = ..., booked: _Optional[int] = ...) -> None: ...
+
+class MatchedLine(_message.Message):
+    __slots__ = ("line", "date", "amount", "text", "transfer", "by")
+    LINE_FIELD_NUMBER: _ClassVar[int]
+    DATE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
+    line: int
+    date: str
+    amount: str
+    text: str
+    transfer: str
+    by: str
+    def __init__(self, line: _Optional[int] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ..., text: _Optional[str] = ..., transfer: _Optional[str] = ..., by: _Optional[str] = ...) -> None: ...
+
+class UnmatchedLine(_message.Message):
+    __slots__ = ("line", "date", "amount", "text", "doubt", "candidates")
+    LINE_FIELD_NUMBER: _ClassVar[int]
+    DATE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    DOUBT_FIELD_NUMBER: _ClassVar[int]
+    CANDIDATES_FIELD_NUMBER: _ClassVar[int]
+    line: int
+    date: str
+    amount: str
+    text: str
+    doubt: str
+    candidates: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, line: _Optional[int] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ..., text: _Optional[str] = ..., doubt: _Optional[str] = ..., candidates: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class UnmatchedTransfer(_message.Message):
+    __slots__ = ("transfer", "date", "amount")
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    DATE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    transfer: str
+    date: str
+    amount: str
+    def __init__(self, transfer: _Optional[str] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
+
+class RefusedLine(_message.Message):
+    __slots__ = ("line", "result", "message")
+    LINE_FIELD_NUMBER: _ClassVar[int]
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    line: int
+    result: str
+    message: str
+    def __init__(self, line: _Optional[int] = ..., result: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
+
+class ExportJournalRequest(_message.Message):
+    __slots__ = ("ledger", "format", "to", "consistency", "time_zone")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    FORMAT_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    format: str
+    to: int
+    consistency: _ledger_pb2.Consistency
+    time_zone: str
+    def __init__(self, ledger: _Optional[str] = ..., format: _Optional[str] = ..., to: _Optional[int] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., time_zone: _Optional[str] = ..., **kwargs) -> None: ...
+
+class JournalChunk(_message.Message):
+    __slots__ = ("data", "time_zone")
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    data: bytes
+    time_zone: str
+    def __init__(self, data: _Optional[bytes] = ..., time_zone: _Optional[str] = ...) -> None: ...

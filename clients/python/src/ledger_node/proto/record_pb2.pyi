@@ -1,0 +1,888 @@
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+
+class ResultCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    OK: _ClassVar[ResultCode]
+    DEBIT_ACCOUNT_NOT_FOUND: _ClassVar[ResultCode]
+    CREDIT_ACCOUNT_NOT_FOUND: _ClassVar[ResultCode]
+    ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER: _ClassVar[ResultCode]
+    DEBIT_ACCOUNT_CLOSED: _ClassVar[ResultCode]
+    CREDIT_ACCOUNT_CLOSED: _ClassVar[ResultCode]
+    INSUFFICIENT_FUNDS: _ClassVar[ResultCode]
+    EXCEEDS_MAX_BALANCE: _ClassVar[ResultCode]
+    OVERFLOW: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_AMOUNT: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_CODE: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_USER_DATA: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_METADATA: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_FLAGS: _ClassVar[ResultCode]
+    LEDGER_NOT_FOUND: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_LEDGER: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_LIMITS: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_SCALE: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_OPTIONS: _ClassVar[ResultCode]
+    MALFORMED_RECORD: _ClassVar[ResultCode]
+    AMOUNT_PRECISION: _ClassVar[ResultCode]
+    AMOUNT_MUST_NOT_BE_ZERO: _ClassVar[ResultCode]
+    AMOUNT_TOO_LARGE: _ClassVar[ResultCode]
+    ACCOUNTS_MUST_BE_DIFFERENT: _ClassVar[ResultCode]
+    PENDING_TRANSFER_NOT_FOUND: _ClassVar[ResultCode]
+    PENDING_TRANSFER_NOT_PENDING: _ClassVar[ResultCode]
+    PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS: _ClassVar[ResultCode]
+    PENDING_TRANSFER_AMOUNT_EXCEEDED: _ClassVar[ResultCode]
+    PENDING_TRANSFER_ALREADY_POSTED: _ClassVar[ResultCode]
+    PENDING_TRANSFER_ALREADY_VOIDED: _ClassVar[ResultCode]
+    PENDING_TRANSFER_EXPIRED: _ClassVar[ResultCode]
+    LINKED_TRANSFER_FAILED: _ClassVar[ResultCode]
+    LIMIT_VIOLATED: _ClassVar[ResultCode]
+    ID_EXPIRED: _ClassVar[ResultCode]
+    ACCOUNT_NOT_FOUND: _ClassVar[ResultCode]
+    REVERSED_TRANSFER_NOT_FOUND: _ClassVar[ResultCode]
+    REVERSED_TRANSFER_NOT_POSTED: _ClassVar[ResultCode]
+    REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS: _ClassVar[ResultCode]
+    REVERSED_TRANSFER_AMOUNT_EXCEEDED: _ClassVar[ResultCode]
+    EXISTS: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_PENDING_ID: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_REVERSES: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_TIMEOUT: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_IMPORTED_TIME: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_TRANSFERS: _ClassVar[ResultCode]
+    ID_MUST_CARRY_TIME: _ClassVar[ResultCode]
+    IMPORTED_TIME_IN_FUTURE: _ClassVar[ResultCode]
+    TRANSFER_UNDER_WAY: _ClassVar[ResultCode]
+    PARTITION_UNAVAILABLE: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_LABELS: _ClassVar[ResultCode]
+    LABELS_TOO_LARGE: _ClassVar[ResultCode]
+    CONDITION_FAILED: _ClassVar[ResultCode]
+    SOURCE_UNLIMITED: _ClassVar[ResultCode]
+    SEND_AMOUNTS_MISMATCH: _ClassVar[ResultCode]
+    RECORD_UNUSED: _ClassVar[ResultCode]
+    ACCOUNT_NOT_IN_CHART: _ClassVar[ResultCode]
+    PERIOD_CLOSED: _ClassVar[ResultCode]
+    CLOSE_TIME_IN_FUTURE: _ClassVar[ResultCode]
+    TOO_MANY_CLOSED_PERIODS: _ClassVar[ResultCode]
+
+class AccountType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    ACCOUNT_TYPE_UNSPECIFIED: _ClassVar[AccountType]
+    ASSET: _ClassVar[AccountType]
+    LIABILITY: _ClassVar[AccountType]
+    EQUITY: _ClassVar[AccountType]
+    INCOME: _ClassVar[AccountType]
+    EXPENSE: _ClassVar[AccountType]
+OK: ResultCode
+DEBIT_ACCOUNT_NOT_FOUND: ResultCode
+CREDIT_ACCOUNT_NOT_FOUND: ResultCode
+ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER: ResultCode
+DEBIT_ACCOUNT_CLOSED: ResultCode
+CREDIT_ACCOUNT_CLOSED: ResultCode
+INSUFFICIENT_FUNDS: ResultCode
+EXCEEDS_MAX_BALANCE: ResultCode
+OVERFLOW: ResultCode
+EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT: ResultCode
+EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT: ResultCode
+EXISTS_WITH_DIFFERENT_AMOUNT: ResultCode
+EXISTS_WITH_DIFFERENT_CODE: ResultCode
+EXISTS_WITH_DIFFERENT_USER_DATA: ResultCode
+EXISTS_WITH_DIFFERENT_METADATA: ResultCode
+EXISTS_WITH_DIFFERENT_FLAGS: ResultCode
+LEDGER_NOT_FOUND: ResultCode
+EXISTS_WITH_DIFFERENT_LEDGER: ResultCode
+EXISTS_WITH_DIFFERENT_LIMITS: ResultCode
+EXISTS_WITH_DIFFERENT_SCALE: ResultCode
+EXISTS_WITH_DIFFERENT_OPTIONS: ResultCode
+MALFORMED_RECORD: ResultCode
+AMOUNT_PRECISION: ResultCode
+AMOUNT_MUST_NOT_BE_ZERO: ResultCode
+AMOUNT_TOO_LARGE: ResultCode
+ACCOUNTS_MUST_BE_DIFFERENT: ResultCode
+PENDING_TRANSFER_NOT_FOUND: ResultCode
+PENDING_TRANSFER_NOT_PENDING: ResultCode
+PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS: ResultCode
+PENDING_TRANSFER_AMOUNT_EXCEEDED: ResultCode
+PENDING_TRANSFER_ALREADY_POSTED: ResultCode
+PENDING_TRANSFER_ALREADY_VOIDED: ResultCode
+PENDING_TRANSFER_EXPIRED: ResultCode
+LINKED_TRANSFER_FAILED: ResultCode
+LIMIT_VIOLATED: ResultCode
+ID_EXPIRED: ResultCode
+ACCOUNT_NOT_FOUND: ResultCode
+REVERSED_TRANSFER_NOT_FOUND: ResultCode
+REVERSED_TRANSFER_NOT_POSTED: ResultCode
+REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS: ResultCode
+REVERSED_TRANSFER_AMOUNT_EXCEEDED: ResultCode
+EXISTS: ResultCode
+EXISTS_WITH_DIFFERENT_PENDING_ID: ResultCode
+EXISTS_WITH_DIFFERENT_REVERSES: ResultCode
+EXISTS_WITH_DIFFERENT_TIMEOUT: ResultCode
+EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME: ResultCode
+EXISTS_WITH_DIFFERENT_IMPORTED_TIME: ResultCode
+EXISTS_WITH_DIFFERENT_TRANSFERS: ResultCode
+ID_MUST_CARRY_TIME: ResultCode
+IMPORTED_TIME_IN_FUTURE: ResultCode
+TRANSFER_UNDER_WAY: ResultCode
+PARTITION_UNAVAILABLE: ResultCode
+EXISTS_WITH_DIFFERENT_LABELS: ResultCode
+LABELS_TOO_LARGE: ResultCode
+CONDITION_FAILED: ResultCode
+SOURCE_UNLIMITED: ResultCode
+SEND_AMOUNTS_MISMATCH: ResultCode
+RECORD_UNUSED: ResultCode
+ACCOUNT_NOT_IN_CHART: ResultCode
+PERIOD_CLOSED: ResultCode
+CLOSE_TIME_IN_FUTURE: ResultCode
+TOO_MANY_CLOSED_PERIODS: ResultCode
+ACCOUNT_TYPE_UNSPECIFIED: AccountType
+ASSET: AccountType
+LIABILITY: AccountType
+EQUITY: AccountType
+INCOME: AccountType
+EXPENSE: AccountType
+
+class LogRecord(_message.Message):
+    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "use_placement_keys", "set_replication", "outcome", "seen")
+    CREATE_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    OPEN_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    UNDECODABLE_FIELD_NUMBER: _ClassVar[int]
+    EXPIRE_HOLD_FIELD_NUMBER: _ClassVar[int]
+    UPDATE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    SET_DEDUP_AGE_FIELD_NUMBER: _ClassVar[int]
+    CREATE_ACCESS_KEY_FIELD_NUMBER: _ClassVar[int]
+    REVOKE_ACCESS_KEY_FIELD_NUMBER: _ClassVar[int]
+    SET_ACCESS_POLICY_FIELD_NUMBER: _ClassVar[int]
+    CREATE_STREAM_FIELD_NUMBER: _ClassVar[int]
+    DELETE_STREAM_FIELD_NUMBER: _ClassVar[int]
+    PLACE_GROUP_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    CREATE_WEBHOOK_FIELD_NUMBER: _ClassVar[int]
+    DELETE_WEBHOOK_FIELD_NUMBER: _ClassVar[int]
+    REPORT_WEBHOOK_FIELD_NUMBER: _ClassVar[int]
+    ROTATE_WEBHOOK_SECRET_FIELD_NUMBER: _ClassVar[int]
+    DELETE_CONSUMER_FIELD_NUMBER: _ClassVar[int]
+    START_CROSSING_FIELD_NUMBER: _ClassVar[int]
+    RESERVE_CROSSING_FIELD_NUMBER: _ClassVar[int]
+    DECIDE_CROSSING_FIELD_NUMBER: _ClassVar[int]
+    SETTLE_CROSSING_FIELD_NUMBER: _ClassVar[int]
+    FINISH_CROSSINGS_FIELD_NUMBER: _ClassVar[int]
+    RESOLVE_CROSSING_FIELD_NUMBER: _ClassVar[int]
+    SET_CHART_FIELD_NUMBER: _ClassVar[int]
+    CLOSE_PERIOD_FIELD_NUMBER: _ClassVar[int]
+    SEAL_PERIOD_FIELD_NUMBER: _ClassVar[int]
+    CLAIM_ID_FIELD_NUMBER: _ClassVar[int]
+    CHECK_CROSSING_FIELD_NUMBER: _ClassVar[int]
+    SPLIT_FIELD_NUMBER: _ClassVar[int]
+    LABEL_TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    USE_PLACEMENT_KEYS_FIELD_NUMBER: _ClassVar[int]
+    SET_REPLICATION_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    SEEN_FIELD_NUMBER: _ClassVar[int]
+    create_ledger: CreateLedger
+    open_account: OpenAccount
+    transfer: TransferCommand
+    undecodable: bytes
+    expire_hold: ExpireHold
+    update_account: UpdateAccount
+    set_dedup_age: SetDedupAge
+    create_access_key: CreateAccessKey
+    revoke_access_key: RevokeAccessKey
+    set_access_policy: SetAccessPolicy
+    create_stream: CreateStream
+    delete_stream: DeleteStream
+    place_group: PlaceGroup
+    commit_positions: CommitPositions
+    create_webhook: CreateWebhook
+    delete_webhook: DeleteWebhook
+    report_webhook: ReportWebhook
+    rotate_webhook_secret: RotateWebhookSecret
+    delete_consumer: DeleteConsumer
+    start_crossing: StartCrossing
+    reserve_crossing: ReserveCrossing
+    decide_crossing: DecideCrossing
+    settle_crossing: SettleCrossing
+    finish_crossings: FinishCrossings
+    resolve_crossing: ResolveCrossing
+    set_chart: SetChart
+    close_period: ClosePeriod
+    seal_period: SealPeriod
+    claim_id: ClaimId
+    check_crossing: CheckCrossing
+    split: Split
+    label_transfer: LabelTransfer
+    use_placement_keys: UsePlacementKeys
+    set_replication: SetReplication
+    outcome: Outcome
+    seen: _containers.RepeatedCompositeFieldContainer[SeenOffset]
+    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
+
+class SeenOffset(_message.Message):
+    __slots__ = ("partition", "next_offset")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    next_offset: int
+    def __init__(self, partition: _Optional[int] = ..., next_offset: _Optional[int] = ...) -> None: ...
+
+class CreateLedger(_message.Message):
+    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_max_balance")
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
+    ROUNDING_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    code: str
+    scale: int
+    auto_open: bool
+    rounding: int
+    default_min_balance: bytes
+    default_max_balance: bytes
+    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: bool = ..., rounding: _Optional[int] = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
+
+class OpenAccount(_message.Message):
+    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    MIN_KIND_FIELD_NUMBER: _ClassVar[int]
+    MAX_KIND_FIELD_NUMBER: _ClassVar[int]
+    MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    USER_DATA_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    ledger: str
+    min_kind: int
+    max_kind: int
+    min_balance: str
+    max_balance: str
+    user_data: int
+    metadata: bytes
+    imported_time: int
+    labels: Labels
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ...) -> None: ...
+
+class UpdateAccount(_message.Message):
+    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "labels")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    HANDLE_FIELD_NUMBER: _ClassVar[int]
+    MIN_KIND_FIELD_NUMBER: _ClassVar[int]
+    MAX_KIND_FIELD_NUMBER: _ClassVar[int]
+    MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    CLOSED_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    handle: int
+    min_kind: int
+    max_kind: int
+    min_balance: str
+    max_balance: str
+    closed: int
+    labels: LabelChange
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ...) -> None: ...
+
+class ExpireHold(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class UsePlacementKeys(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class SetReplication(_message.Message):
+    __slots__ = ("replicas", "cluster_id")
+    REPLICAS_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    replicas: int
+    cluster_id: str
+    def __init__(self, replicas: _Optional[int] = ..., cluster_id: _Optional[str] = ...) -> None: ...
+
+class SetDedupAge(_message.Message):
+    __slots__ = ("age_ms",)
+    AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    age_ms: int
+    def __init__(self, age_ms: _Optional[int] = ...) -> None: ...
+
+class CreateAccessKey(_message.Message):
+    __slots__ = ("name", "hash", "created_by")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    HASH_FIELD_NUMBER: _ClassVar[int]
+    CREATED_BY_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    hash: bytes
+    created_by: str
+    def __init__(self, name: _Optional[str] = ..., hash: _Optional[bytes] = ..., created_by: _Optional[str] = ...) -> None: ...
+
+class RevokeAccessKey(_message.Message):
+    __slots__ = ("name",)
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    def __init__(self, name: _Optional[str] = ...) -> None: ...
+
+class SetAccessPolicy(_message.Message):
+    __slots__ = ("policy",)
+    POLICY_FIELD_NUMBER: _ClassVar[int]
+    policy: str
+    def __init__(self, policy: _Optional[str] = ...) -> None: ...
+
+class CreateStream(_message.Message):
+    __slots__ = ("name", "partitions")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    partitions: int
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ...) -> None: ...
+
+class DeleteStream(_message.Message):
+    __slots__ = ("name",)
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    def __init__(self, name: _Optional[str] = ...) -> None: ...
+
+class PlaceGroup(_message.Message):
+    __slots__ = ("group", "members")
+    GROUP_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    group: int
+    members: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, group: _Optional[int] = ..., members: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class CommitPositions(_message.Message):
+    __slots__ = ("consumer", "stream", "positions")
+    CONSUMER_FIELD_NUMBER: _ClassVar[int]
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    consumer: str
+    stream: str
+    positions: _containers.RepeatedCompositeFieldContainer[ConsumerPosition]
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ...) -> None: ...
+
+class ConsumerPosition(_message.Message):
+    __slots__ = ("partition", "epoch", "next_offset")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    epoch: int
+    next_offset: int
+    def __init__(self, partition: _Optional[int] = ..., epoch: _Optional[int] = ..., next_offset: _Optional[int] = ...) -> None: ...
+
+class DeleteConsumer(_message.Message):
+    __slots__ = ("consumer", "stream")
+    CONSUMER_FIELD_NUMBER: _ClassVar[int]
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    consumer: str
+    stream: str
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ...) -> None: ...
+
+class CreateWebhook(_message.Message):
+    __slots__ = ("name", "url", "secret", "filter", "created_by", "others")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    URL_FIELD_NUMBER: _ClassVar[int]
+    SECRET_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    CREATED_BY_FIELD_NUMBER: _ClassVar[int]
+    OTHERS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    url: str
+    secret: bytes
+    filter: bytes
+    created_by: str
+    others: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., secret: _Optional[bytes] = ..., filter: _Optional[bytes] = ..., created_by: _Optional[str] = ..., others: _Optional[_Iterable[int]] = ..., **kwargs) -> None: ...
+
+class DeleteWebhook(_message.Message):
+    __slots__ = ("name",)
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    def __init__(self, name: _Optional[str] = ...) -> None: ...
+
+class ReportWebhook(_message.Message):
+    __slots__ = ("name", "state", "reason")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    state: int
+    reason: str
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[int] = ..., reason: _Optional[str] = ...) -> None: ...
+
+class RotateWebhookSecret(_message.Message):
+    __slots__ = ("name", "secret", "overlap_ms")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    SECRET_FIELD_NUMBER: _ClassVar[int]
+    OVERLAP_MS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    secret: bytes
+    overlap_ms: int
+    def __init__(self, name: _Optional[str] = ..., secret: _Optional[bytes] = ..., overlap_ms: _Optional[int] = ...) -> None: ...
+
+class StartCrossing(_message.Message):
+    __slots__ = ("transfer", "to", "reversed", "group_digest", "proposal", "transaction_digest", "payee_refusal", "is_tentative", "allowance_minor", "follows", "is_cancelled", "is_ordered", "is_local", "is_retry", "available_minor", "payee_ledger", "payee_allowance_minor", "is_computed")
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    REVERSED_FIELD_NUMBER: _ClassVar[int]
+    GROUP_DIGEST_FIELD_NUMBER: _ClassVar[int]
+    PROPOSAL_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_DIGEST_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_REFUSAL_FIELD_NUMBER: _ClassVar[int]
+    IS_TENTATIVE_FIELD_NUMBER: _ClassVar[int]
+    ALLOWANCE_MINOR_FIELD_NUMBER: _ClassVar[int]
+    FOLLOWS_FIELD_NUMBER: _ClassVar[int]
+    IS_CANCELLED_FIELD_NUMBER: _ClassVar[int]
+    IS_ORDERED_FIELD_NUMBER: _ClassVar[int]
+    IS_LOCAL_FIELD_NUMBER: _ClassVar[int]
+    IS_RETRY_FIELD_NUMBER: _ClassVar[int]
+    AVAILABLE_MINOR_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_ALLOWANCE_MINOR_FIELD_NUMBER: _ClassVar[int]
+    IS_COMPUTED_FIELD_NUMBER: _ClassVar[int]
+    transfer: TransferCommand
+    to: int
+    reversed: int
+    group_digest: bytes
+    proposal: Proposal
+    transaction_digest: bytes
+    payee_refusal: ResultCode
+    is_tentative: bool
+    allowance_minor: bytes
+    follows: int
+    is_cancelled: bool
+    is_ordered: bool
+    is_local: bool
+    is_retry: bool
+    available_minor: bytes
+    payee_ledger: int
+    payee_allowance_minor: bytes
+    is_computed: bool
+    def __init__(self, transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., to: _Optional[int] = ..., reversed: _Optional[int] = ..., group_digest: _Optional[bytes] = ..., proposal: _Optional[_Union[Proposal, _Mapping]] = ..., transaction_digest: _Optional[bytes] = ..., payee_refusal: _Optional[_Union[ResultCode, str]] = ..., is_tentative: bool = ..., allowance_minor: _Optional[bytes] = ..., follows: _Optional[int] = ..., is_cancelled: bool = ..., is_ordered: bool = ..., is_local: bool = ..., is_retry: bool = ..., available_minor: _Optional[bytes] = ..., payee_ledger: _Optional[int] = ..., payee_allowance_minor: _Optional[bytes] = ..., is_computed: bool = ..., **kwargs) -> None: ...
+
+class CheckCrossing(_message.Message):
+    __slots__ = ("condition", "change_minor", "transaction", "start", "to")
+    CONDITION_FIELD_NUMBER: _ClassVar[int]
+    CHANGE_MINOR_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    condition: Conditions
+    change_minor: bytes
+    transaction: str
+    start: int
+    to: int
+    def __init__(self, condition: _Optional[_Union[Conditions, _Mapping]] = ..., change_minor: _Optional[bytes] = ..., transaction: _Optional[str] = ..., start: _Optional[int] = ..., to: _Optional[int] = ..., **kwargs) -> None: ...
+
+class ClaimId(_message.Message):
+    __slots__ = ("id", "text_id", "is_transaction", "to", "generation")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    TEXT_ID_FIELD_NUMBER: _ClassVar[int]
+    IS_TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    GENERATION_FIELD_NUMBER: _ClassVar[int]
+    id: bytes
+    text_id: str
+    is_transaction: bool
+    to: int
+    generation: int
+    def __init__(self, id: _Optional[bytes] = ..., text_id: _Optional[str] = ..., is_transaction: bool = ..., to: _Optional[int] = ..., generation: _Optional[int] = ..., **kwargs) -> None: ...
+
+class Proposal(_message.Message):
+    __slots__ = ("partition", "start", "oldest", "subject")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    start: int
+    oldest: int
+    subject: str
+    def __init__(self, partition: _Optional[int] = ..., start: _Optional[int] = ..., oldest: _Optional[int] = ..., subject: _Optional[str] = ...) -> None: ...
+
+class ReserveCrossing(_message.Message):
+    __slots__ = ("start", "oldest", "to", "transfer", "ledger", "scale", "amount_minor", "subject", "settles", "allowance_minor")
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_MINOR_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_FIELD_NUMBER: _ClassVar[int]
+    SETTLES_FIELD_NUMBER: _ClassVar[int]
+    ALLOWANCE_MINOR_FIELD_NUMBER: _ClassVar[int]
+    start: int
+    oldest: int
+    to: int
+    transfer: TransferCommand
+    ledger: str
+    scale: int
+    amount_minor: bytes
+    subject: str
+    settles: bool
+    allowance_minor: bytes
+    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., to: _Optional[int] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., amount_minor: _Optional[bytes] = ..., subject: _Optional[str] = ..., settles: bool = ..., allowance_minor: _Optional[bytes] = ..., **kwargs) -> None: ...
+
+class DecideCrossing(_message.Message):
+    __slots__ = ("start", "result", "finishes", "counts_once", "keeps_id_free", "names_transaction", "failed_condition")
+    START_FIELD_NUMBER: _ClassVar[int]
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    FINISHES_FIELD_NUMBER: _ClassVar[int]
+    COUNTS_ONCE_FIELD_NUMBER: _ClassVar[int]
+    KEEPS_ID_FREE_FIELD_NUMBER: _ClassVar[int]
+    NAMES_TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    FAILED_CONDITION_FIELD_NUMBER: _ClassVar[int]
+    start: int
+    result: ResultCode
+    finishes: bool
+    counts_once: bool
+    keeps_id_free: bool
+    names_transaction: bool
+    failed_condition: int
+    def __init__(self, start: _Optional[int] = ..., result: _Optional[_Union[ResultCode, str]] = ..., finishes: bool = ..., counts_once: bool = ..., keeps_id_free: bool = ..., names_transaction: bool = ..., failed_condition: _Optional[int] = ...) -> None: ...
+
+class SettleCrossing(_message.Message):
+    __slots__ = ("start", "oldest", "posts", "counts_once", "hold")
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_FIELD_NUMBER: _ClassVar[int]
+    POSTS_FIELD_NUMBER: _ClassVar[int]
+    COUNTS_ONCE_FIELD_NUMBER: _ClassVar[int]
+    HOLD_FIELD_NUMBER: _ClassVar[int]
+    start: int
+    oldest: int
+    posts: bool
+    counts_once: bool
+    hold: int
+    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., posts: bool = ..., counts_once: bool = ..., hold: _Optional[int] = ..., **kwargs) -> None: ...
+
+class ResolveCrossing(_message.Message):
+    __slots__ = ("start", "oldest", "hold", "amount_minor", "transfer", "subject")
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_FIELD_NUMBER: _ClassVar[int]
+    HOLD_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_MINOR_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_FIELD_NUMBER: _ClassVar[int]
+    start: int
+    oldest: int
+    hold: int
+    amount_minor: bytes
+    transfer: TransferCommand
+    subject: str
+    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., hold: _Optional[int] = ..., amount_minor: _Optional[bytes] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., subject: _Optional[str] = ..., **kwargs) -> None: ...
+
+class FinishCrossings(_message.Message):
+    __slots__ = ("starts",)
+    STARTS_FIELD_NUMBER: _ClassVar[int]
+    starts: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, starts: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class TransferCommand(_message.Message):
+    __slots__ = ("id", "text_id", "debit_account", "credit_account", "debit_handle", "credit_handle", "amount", "amount_minor", "ledger", "code", "user_data", "metadata", "flags", "timeout_ms", "pending_id", "pending_text_id", "reverses", "reverses_text_id", "effective_time", "imported_time", "group_id", "group_text_id", "group_index", "group_size", "labels", "conditions")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    TEXT_ID_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_HANDLE_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_HANDLE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_MINOR_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    USER_DATA_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    FLAGS_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    PENDING_ID_FIELD_NUMBER: _ClassVar[int]
+    PENDING_TEXT_ID_FIELD_NUMBER: _ClassVar[int]
+    REVERSES_FIELD_NUMBER: _ClassVar[int]
+    REVERSES_TEXT_ID_FIELD_NUMBER: _ClassVar[int]
+    EFFECTIVE_TIME_FIELD_NUMBER: _ClassVar[int]
+    IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
+    GROUP_ID_FIELD_NUMBER: _ClassVar[int]
+    GROUP_TEXT_ID_FIELD_NUMBER: _ClassVar[int]
+    GROUP_INDEX_FIELD_NUMBER: _ClassVar[int]
+    GROUP_SIZE_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    id: bytes
+    text_id: str
+    debit_account: str
+    credit_account: str
+    debit_handle: int
+    credit_handle: int
+    amount: str
+    amount_minor: bytes
+    ledger: str
+    code: int
+    user_data: int
+    metadata: bytes
+    flags: int
+    timeout_ms: int
+    pending_id: bytes
+    pending_text_id: str
+    reverses: bytes
+    reverses_text_id: str
+    effective_time: int
+    imported_time: int
+    group_id: bytes
+    group_text_id: str
+    group_index: int
+    group_size: int
+    labels: Labels
+    conditions: Conditions
+    def __init__(self, id: _Optional[bytes] = ..., text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount: _Optional[str] = ..., amount_minor: _Optional[bytes] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., flags: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., pending_id: _Optional[bytes] = ..., pending_text_id: _Optional[str] = ..., reverses: _Optional[bytes] = ..., reverses_text_id: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group_id: _Optional[bytes] = ..., group_text_id: _Optional[str] = ..., group_index: _Optional[int] = ..., group_size: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ...) -> None: ...
+
+class Label(_message.Message):
+    __slots__ = ("key", "value")
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    key: str
+    value: str
+    def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+
+class Labels(_message.Message):
+    __slots__ = ("own", "inherited")
+    OWN_FIELD_NUMBER: _ClassVar[int]
+    INHERITED_FIELD_NUMBER: _ClassVar[int]
+    own: _containers.RepeatedCompositeFieldContainer[Label]
+    inherited: _containers.RepeatedCompositeFieldContainer[Label]
+    def __init__(self, own: _Optional[_Iterable[_Union[Label, _Mapping]]] = ..., inherited: _Optional[_Iterable[_Union[Label, _Mapping]]] = ...) -> None: ...
+
+class LabelChange(_message.Message):
+    __slots__ = ("set", "deleted")
+    SET_FIELD_NUMBER: _ClassVar[int]
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    set: _containers.RepeatedCompositeFieldContainer[Label]
+    deleted: _containers.RepeatedCompositeFieldContainer[Label]
+    def __init__(self, set: _Optional[_Iterable[_Union[Label, _Mapping]]] = ..., deleted: _Optional[_Iterable[_Union[Label, _Mapping]]] = ...) -> None: ...
+
+class LabelTransfer(_message.Message):
+    __slots__ = ("id", "offset", "change", "incoming", "start")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
+    INCOMING_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    offset: int
+    change: LabelChange
+    incoming: bool
+    start: int
+    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., **kwargs) -> None: ...
+
+class Conditions(_message.Message):
+    __slots__ = ("conditions",)
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    conditions: _containers.RepeatedCompositeFieldContainer[LoggedCondition]
+    def __init__(self, conditions: _Optional[_Iterable[_Union[LoggedCondition, _Mapping]]] = ...) -> None: ...
+
+class LoggedCondition(_message.Message):
+    __slots__ = ("account", "test", "value", "number", "partition")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    TEST_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    test: int
+    value: str
+    number: int
+    partition: int
+    def __init__(self, account: _Optional[str] = ..., test: _Optional[int] = ..., value: _Optional[str] = ..., number: _Optional[int] = ..., partition: _Optional[int] = ...) -> None: ...
+
+class Split(_message.Message):
+    __slots__ = ("id", "index", "size", "request")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_FIELD_NUMBER: _ClassVar[int]
+    id: bytes
+    index: int
+    size: int
+    request: SplitRequest
+    def __init__(self, id: _Optional[bytes] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., request: _Optional[_Union[SplitRequest, _Mapping]] = ...) -> None: ...
+
+class SplitRequest(_message.Message):
+    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "may_wait", "lists_refusal", "result_without_legs")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    USER_DATA_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    EFFECTIVE_TIME_FIELD_NUMBER: _ClassVar[int]
+    SOURCES_FIELD_NUMBER: _ClassVar[int]
+    DESTINATIONS_FIELD_NUMBER: _ClassVar[int]
+    PENDING_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    KEEP_REST_FIELD_NUMBER: _ClassVar[int]
+    TARGETS_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    MAY_WAIT_FIELD_NUMBER: _ClassVar[int]
+    LISTS_REFUSAL_FIELD_NUMBER: _ClassVar[int]
+    RESULT_WITHOUT_LEGS_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    action: int
+    amount: str
+    code: int
+    user_data: int
+    metadata: bytes
+    effective_time: int
+    sources: _containers.RepeatedCompositeFieldContainer[SplitSource]
+    destinations: _containers.RepeatedCompositeFieldContainer[SplitDestination]
+    pending: bool
+    timeout_ms: int
+    transaction: str
+    keep_rest: bool
+    targets: _containers.RepeatedCompositeFieldContainer[SplitTarget]
+    ledger: str
+    labels: Labels
+    conditions: Conditions
+    partitions: _containers.RepeatedScalarFieldContainer[int]
+    may_wait: bool
+    lists_refusal: bool
+    result_without_legs: int
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
+
+class SplitSource(_message.Message):
+    __slots__ = ("account", "max")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    MAX_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    max: str
+    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
+
+class SplitDestination(_message.Message):
+    __slots__ = ("account", "amount", "share")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    SHARE_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    amount: str
+    share: str
+    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ...) -> None: ...
+
+class SplitTarget(_message.Message):
+    __slots__ = ("id", "debit_account", "credit_account", "leg")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    LEG_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    debit_account: str
+    credit_account: str
+    leg: int
+    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., leg: _Optional[int] = ...) -> None: ...
+
+class Outcome(_message.Message):
+    __slots__ = ("result", "replayed", "debit_handle", "credit_handle", "amount_moved", "ledger", "scale", "offset", "timestamp", "opened_debit", "opened_credit", "amount_held", "amount_released", "hold", "hold_id", "hold_text_id", "debit_account", "credit_account")
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    REPLAYED_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_HANDLE_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_HANDLE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_MOVED_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    OPENED_DEBIT_FIELD_NUMBER: _ClassVar[int]
+    OPENED_CREDIT_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_HELD_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_RELEASED_FIELD_NUMBER: _ClassVar[int]
+    HOLD_FIELD_NUMBER: _ClassVar[int]
+    HOLD_ID_FIELD_NUMBER: _ClassVar[int]
+    HOLD_TEXT_ID_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    result: ResultCode
+    replayed: bool
+    debit_handle: int
+    credit_handle: int
+    amount_moved: bytes
+    ledger: str
+    scale: int
+    offset: int
+    timestamp: int
+    opened_debit: bool
+    opened_credit: bool
+    amount_held: bytes
+    amount_released: bytes
+    hold: int
+    hold_id: bytes
+    hold_text_id: str
+    debit_account: str
+    credit_account: str
+    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., replayed: bool = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount_moved: _Optional[bytes] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., opened_debit: bool = ..., opened_credit: bool = ..., amount_held: _Optional[bytes] = ..., amount_released: _Optional[bytes] = ..., hold: _Optional[int] = ..., hold_id: _Optional[bytes] = ..., hold_text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ...) -> None: ...
+
+class SetChart(_message.Message):
+    __slots__ = ("ledger", "strict", "entries", "revision")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    STRICT_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    REVISION_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    strict: bool
+    entries: _containers.RepeatedCompositeFieldContainer[ChartEntry]
+    revision: int
+    def __init__(self, ledger: _Optional[str] = ..., strict: bool = ..., entries: _Optional[_Iterable[_Union[ChartEntry, _Mapping]]] = ..., revision: _Optional[int] = ...) -> None: ...
+
+class ChartEntry(_message.Message):
+    __slots__ = ("pattern", "type", "auto_open", "default_min_balance", "default_max_balance")
+    PATTERN_FIELD_NUMBER: _ClassVar[int]
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    pattern: str
+    type: AccountType
+    auto_open: bool
+    default_min_balance: bytes
+    default_max_balance: bytes
+    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[AccountType, str]] = ..., auto_open: bool = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
+
+class ClosePeriod(_message.Message):
+    __slots__ = ("ledger", "before", "salt")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    SALT_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    before: int
+    salt: bytes
+    def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., salt: _Optional[bytes] = ...) -> None: ...
+
+class SealPeriod(_message.Message):
+    __slots__ = ("ledger", "before", "root", "accounts", "totals")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    TOTALS_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    before: int
+    root: bytes
+    accounts: int
+    totals: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., root: _Optional[bytes] = ..., accounts: _Optional[int] = ..., totals: _Optional[_Iterable[str]] = ...) -> None: ...

@@ -1,0 +1,183 @@
+"""Makes the calls of the shared scenarios. test/languages/driver.ts defines the input and output."""
+
+import asyncio
+import json
+import sys
+import traceback
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from datetime import timedelta
+from decimal import Decimal
+from typing import Literal
+
+import ledger_node as ledger
+from ledger_node.proto.log_pb2 import ProduceResponse, Stream
+
+IS_BLOCKING = sys.argv[1:] == ["blocking"]
+EitherClient = ledger.Client | ledger.AsyncClient
+clients: dict[str, EitherClient] = {}
+
+
+@dataclass
+class Request:
+    n: int
+    call: str
+    client: str
+    addresses: list[str] = field(default_factory=list)
+    caFile: str | None = None
+    certFile: str | None = None
+    keyFile: str | None = None
+    tokenFile: str | None = None
+    clusterId: str | None = None
+    timeoutMs: int = 0
+    attemptTimeoutMs: int = 0
+    delayMs: int = 0
+    retentionMs: int = 0
+    partitions: int = 1
+    id: str | None = None
+    of: str = ""
+    payer: str = ""
+    to: str = ""
+    fee: str = ""
+    amount: str = "0"
+    account: str = ""
+    accounts: list[str] = field(default_factory=list)
+    labels: dict[str, str] = field(default_factory=dict)
+    ledger: str = ""
+    prefix: str = ""
+    stream: str = ""
+    consumer: str = ""
+    value: str = ""
+    start: Literal["earliest", "latest"] = "earliest"
+    failAt: str | None = None
+    pending: bool = False
+    unlimited: bool = False
+    ownWrites: bool = False
+
+
+def connect(r: Request) -> object:
+    client = clients[r.client] = (ledger.Client if IS_BLOCKING else ledger.AsyncClient)(
+        r.addresses,
+        tls=ledger.Tls(ca_file=r.caFile, cert_file=r.certFile, key_file=r.keyFile),
+        access_token=ledger.token_file(r.tokenFile) if r.tokenFile else None,
+        cluster_id=r.clusterId,
+        timeout=r.timeoutMs / 1000,
+        attempt_timeout=r.attemptTimeoutMs / 1000,
+    )
+    return client.__enter__() if isinstance(client, ledger.Client) else client.__aenter__()
+
+
+def start(r: Request) -> object:
+    if r.call == "connect":
+        return connect(r)
+    c, amount = clients[r.client], Decimal(r.amount)
+    legs = [ledger.Transfer(r.payer, r.to, amount), ledger.Transfer(r.payer, r.fee, 1)]
+    shares = [ledger.Destination(r.to, share="90%"), ledger.Destination(r.fee, share="remaining")]
+    retention = timedelta(milliseconds=r.retentionMs) or None
+    calls: dict[str, Callable[[], object]] = {
+        "close": c.close,
+        "createLedger": lambda: c.create_ledger(r.ledger, scale=2),
+        "open": lambda: c.open_accounts(
+            r.accounts, ledger=r.ledger, min_balance=ledger.UNLIMITED if r.unlimited else None
+        ),
+        "closeAccount": lambda: c.update_account(r.account, closed=True),
+        "transfer": lambda: c.transfer(r.payer, r.to, amount, id=r.id, pending=r.pending, labels=r.labels),
+        "post": lambda: c.post(r.of, amount, id=r.id),
+        "adjust": lambda: c.adjust(r.of, amount),
+        "void": lambda: c.void(r.of),
+        "reverse": lambda: c.reverse(r.of, amount),
+        "transaction": lambda: c.transaction(legs, id=r.id),
+        "send": lambda: c.send(r.payer, shares, amount, id=r.id, pending=r.pending),
+        "postTransaction": lambda: c.post_transaction(r.of, amount, id=r.id),
+        "voidTransaction": lambda: c.void_transaction(r.of, amount, id=r.id),
+        "reverseTransaction": lambda: c.reverse_transaction(r.of, amount, id=r.id),
+        "label": lambda: c.label_transfer(r.id or "", r.labels),
+        "createStream": lambda: c.create_stream(r.stream, partitions=r.partitions, retention_age=retention),
+        "produce": lambda: c.produce(r.value, stream=r.stream, key=r.value, idempotency_key=r.id or ""),
+        "balance": lambda: c.balance(
+            r.account, consistency=ledger.at_least(c.consistency_token) if r.ownWrites else None
+        ),
+        "balances": lambda: c.balances(r.accounts),
+        "account": lambda: c.account(r.account),
+        "getTransfer": lambda: c.get_transfer(r.id or ""),
+        "getTransaction": lambda: c.get_transaction(r.id or ""),
+        "accounts": lambda: c.accounts(prefix=r.prefix, page_size=2),
+        "statement": lambda: c.transfers(r.account, labels=r.labels, page_size=2),
+        "watch": lambda: c.watch_balances(r.account),
+        "consume": lambda: c.consume(r.stream),
+        "join": lambda: c.join(r.consumer, stream=r.stream, start=r.start),
+    }
+    return calls[r.call]()
+
+
+def answer_of(value: object) -> dict[str, object]:
+    match value:
+        case ledger.Receipt():
+            return {"replayed": value.replayed, "moved": [leg.amount_moved for leg in value.legs]}
+        case ledger.Balance() | ledger.PastTransaction():
+            return {"posted": value.posted}
+        case list():
+            return {"posted": [balance.posted for balance in value]}
+        case ledger.Account():
+            return {"closed": value.closed}
+        case ledger.PastTransfer():
+            return {"amount": value.amount}
+        case ProduceResponse():
+            return {"replayed": value.replayed}
+        case Stream():
+            return {"retentionMs": value.retention_ms}
+    return {}
+
+
+def text_of(item: object) -> str:
+    match item:
+        case ledger.Account():
+            return item.name
+        case ledger.PastTransfer():
+            return str(item.change)
+        case ledger.Record():
+            return item.ledger_record.open_account.name if item.ledger_record else item.value.decode()
+        case [ledger.Balance() as balance]:
+            return str(balance.posted)
+    raise TypeError(item)
+
+
+def reply(r: Request, **fields: object) -> None:
+    print(json.dumps({"n": r.n, **fields}, default=str), flush=True)
+
+
+async def next_item(items: object) -> object:
+    if isinstance(items, Iterator):
+        return await asyncio.to_thread(next, items, None)
+    return await anext(items, None) if isinstance(items, AsyncIterator) else None
+
+
+async def serve(r: Request) -> None:
+    try:
+        value = await asyncio.to_thread(start, r) if IS_BLOCKING else start(r)
+        if isinstance(value, Awaitable):
+            value = await value
+        while (item := await next_item(value)) and text_of(item) != r.failAt:
+            await asyncio.sleep(r.delayMs / 1000)
+            reply(r, item=text_of(item))
+        reply(r, answer=answer_of(value))
+    except ledger.Refused as refusal:
+        reply(r, answer={"refused": refusal.result, "index": refusal.index})
+    except ledger.CallFailed as error:
+        reply(r, answer={"error": error.reason, "message": error.message, "id": error.id})
+    except Exception:
+        reply(r, answer={"error": "UNEXPECTED", "message": traceback.format_exc()})
+
+
+async def main() -> None:
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(128))
+    async with asyncio.TaskGroup() as tasks:
+        while line := await asyncio.to_thread(sys.stdin.readline):
+            fields = json.loads(line)
+            tasks.create_task(serve(Request(payer=fields.pop("from", ""), **fields)))
+        for name in clients:
+            await serve(Request(0, "close", name))
+
+
+asyncio.run(main())

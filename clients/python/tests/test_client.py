@@ -1,0 +1,78 @@
+"""What needs no cluster. The scenarios in test/languages cover the rest."""
+
+import inspect
+import pickle
+import socket
+import unittest
+from collections.abc import Callable
+from datetime import datetime, timedelta
+from decimal import Decimal
+from typing import cast
+
+from ledger_node import AsyncClient, CallFailed, Client, Condition, Destination, Source, Transfer
+from ledger_node._consistency import SeenPositions
+from ledger_node._values import amount_text, milliseconds
+
+FLOAT = cast(Decimal, 0.5)
+
+
+class ClientTest(unittest.TestCase):
+    def setUp(self) -> None:
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.client = Client(f"127.0.0.1:{silent.getsockname()[1]}", timeout=0.05)
+        self.addCleanup(self.client.close)
+
+    def test_floats_are_refused_wherever_an_amount_is_expected(self) -> None:
+        c = self.client
+        calls: list[Callable[[], object]] = [
+            lambda: Transfer("a", "b", FLOAT),
+            lambda: c.transfer("a", "b", FLOAT),
+            lambda: c.transfer("a", "b", True),
+            lambda: c.transfer("a", "b", 1, conditions=[Condition("a", posted_gte=FLOAT)]),
+            lambda: c.post("hold", FLOAT),
+            lambda: c.reverse_transaction("order", FLOAT),
+            lambda: c.send([Source("a", max=FLOAT)], "b", 1),
+            lambda: c.send("a", [Destination("b", amount=FLOAT)], 1),
+            lambda: c.open_accounts("a", ledger="EUR", min_balance=FLOAT),
+            lambda: c.update_account("a", max_balance=FLOAT),
+            lambda: list(c.transfers(min_amount=FLOAT)),
+        ]
+        for call in calls:
+            self.assertRaisesRegex(TypeError, "must be a Decimal", call)
+
+    def test_ambiguous_arguments_are_refused(self) -> None:
+        self.assertRaises(ValueError, self.client.reverse, "payment", "")
+        self.assertRaises(ValueError, self.client.transfer, "a", "b", Decimal("NaN"))
+        self.assertRaises(ValueError, self.client.transfer, "a", "b", 1, id="")
+        self.assertRaises(ValueError, self.client.balance, "a", at=datetime(2024, 1, 1))
+        self.assertRaisesRegex(TypeError, "pendng", self.client.transfer, "a", "b", 1, pendng=True)
+
+    def test_values_keep_their_meaning(self) -> None:
+        self.assertEqual(amount_text(Decimal("1E+3")), "1000")
+        self.assertEqual(amount_text(Decimal("1E-8")), "0.00000001")
+        self.assertEqual(milliseconds(timedelta(microseconds=1)), 1)
+
+    def test_a_failure_has_the_generated_id_and_survives_pickling(self) -> None:
+        with self.assertRaises(CallFailed) as raised:
+            self.client.transfer("a", "b", 1)
+        error = pickle.loads(pickle.dumps(raised.exception))
+        self.assertEqual((error.reason, len(error.id)), ("NO_CLUSTER", 36))
+
+    def test_a_closed_client_refuses_calls(self) -> None:
+        self.client.close()
+        self.assertRaisesRegex(CallFailed, "CLIENT_CLOSED", self.client.balance, "a")
+
+    def test_both_clients_have_the_same_methods_and_arguments(self) -> None:
+        self.assertEqual(*([name for name in dir(each) if name[0] != "_"] for each in (Client, AsyncClient)))
+        self.assertEqual(inspect.signature(Client), inspect.signature(AsyncClient))
+
+    def test_the_token_keeps_the_newest_position_of_each_partition(self) -> None:
+        seen = SeenPositions()
+        for token, merged in [
+            ("AQABAIQDAAAAAAAA-yNFZ4mrze8", "AQABAIQDAAAAAAAA-yNFZ4mrze8"),
+            ("AQABAAUAAAAAAAAA-yNFZ4mrze8", "AQABAIQDAAAAAAAA-yNFZ4mrze8"),
+            ("AvsjRWeJq83vAAABAAAAAAAAAQAAAAAABw", "AvsjRWeJq83vAAABAAAAAAAAAQAAAAADhA"),
+            ("AwAA", ""),
+        ]:
+            seen.observe(token)
+            self.assertEqual(seen.token(), merged)

@@ -1,0 +1,10 @@
+import { testUnless } from '../support/optional-tests';
+import { CLIENTS_SCRIPT, MISSING_GO, MISSING_PYTHON, run } from './toolchains';
+
+testUnless(MISSING_PYTHON, 'the Python client passes ruff, mypy and its unit tests', () =>
+  run(CLIENTS_SCRIPT, ['check-python']),
+);
+
+testUnless(MISSING_GO, 'the Go client passes gofmt, go vet and its unit tests', () =>
+  run(CLIENTS_SCRIPT, ['check-go']),
+);
