@@ -8,9 +8,14 @@ export function protoFacts(folder: string): string[] {
   return Object.entries<any>(definitions).flatMap(([name, definition]) => {
     if (definition.format === undefined) return Object.values(definition).map(methodFact);
     const { field = [], value = [], oneofDecl = [] } = definition.type;
-    const fields = field.map((one) => {
+    const fields = field.flatMap((one) => {
       const oneof = Object.hasOwn(one, 'oneofIndex') && oneofDecl[one.oneofIndex]?.name;
-      return `${name}.${one.name} = ${one.number} ${one.label} ${one.typeName || one.type}${oneof ? ` in ${oneof}` : ''}`;
+      const fact = `${name}.${one.name} = ${one.number} ${one.label} ${one.typeName || one.type}`;
+      if (!oneof) return [fact];
+      // The loader reports a field outside any oneof as part of the first one, and the released facts repeat that. The
+      // oneof `_x` stands for `optional x`, so adding such a field does not change the other fields.
+      const isOutside = oneof.startsWith('_') && oneof !== `_${one.name}`;
+      return [`${fact} in ${oneof}`, ...(isOutside ? [fact] : [])];
     });
     return [name, ...fields, ...value.map((one) => `${name}.${one.name} = ${one.number}`)];
   });
