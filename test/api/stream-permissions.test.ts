@@ -123,6 +123,7 @@ test('creating or deleting a stream needs permission for its name', async () => 
   await call(owner, LOG.DeleteStream, { name: 'orders.old' });
   const wanted = refused('owner not permitted to admin to stream/salaries');
   expect(await failureOf(call(owner, LOG.CreateStream, { name: 'salaries' }))).toMatchObject(wanted);
+  expect(await failureOf(call(owner, LOG.SetStreamRetention, { name: 'salaries' }))).toMatchObject(wanted);
   expect(await failureOf(call(owner, LOG.DeleteStream, { name: 'salaries' }))).toMatchObject(wanted);
 });
 

@@ -35,7 +35,13 @@ const produce = async (request: ProduceRequestOut) => (await call(log, LOG.Produ
 
 test('a stream is created, shown and deleted', async () => {
   const { stream } = await create('orders', 4);
-  expect(stream).toEqual({ name: 'orders', partitions: 4, created_at: expect.stringMatching(/^17\d{14}$/) as string });
+  expect(stream).toEqual({
+    name: 'orders',
+    partitions: 4,
+    retention_bytes: '0',
+    retention_ms: '0',
+    created_at: expect.stringMatching(/^17\d{14}$/) as string,
+  });
   await create('a');
   expect((await call(log, LOG.ListStreams, {})).response.streams.map(({ name }) => name)).toEqual(['a', 'orders']);
   await produce({ record: record('paid'), stream: 'orders', partition: 2 });

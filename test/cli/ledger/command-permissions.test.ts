@@ -31,6 +31,7 @@ const FILES = {
 const LOCAL = ['context add', 'context list', 'context remove', 'completion', 'errors', 'shell', 'verify-proof'];
 /** Commands that any authenticated caller may run. */
 const FOR_ANY_AUTHENTICATED: Readonly<Record<string, string>> = {
+  health: '',
   keys: '',
   members: '',
   'partition list': '',
@@ -98,6 +99,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   'stream describe': 'orders',
   'stream list': '',
   'stream reset-consumer': 'billing --to earliest',
+  'stream set-retention': 'orders --retention-age 1d',
   'token create': 'till',
   'token list': '',
   'token revoke': 'till',
