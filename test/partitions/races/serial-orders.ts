@@ -8,6 +8,8 @@ import { type Attempt, type World } from './world';
 /** These fields say where and when something is stored, which depends on the partitions by definition. */
 const LOCATIONS = new Set(['position', 'offset', 'handle', 'number', 'timestamp', 'opened_at']);
 
+const SHOWN_ORDERS = 6;
+
 export interface History {
   readonly setup: readonly Answer[];
   readonly attempts: readonly Attempt[];
@@ -19,7 +21,7 @@ export interface History {
 export interface Mismatch {
   /** The name of the field that differs in the order that came closest. */
   readonly field: string;
-  /** One line for each order that was tried. */
+  /** One line for each of the orders that came closest. */
   readonly text: string;
 }
 
@@ -88,8 +90,7 @@ export async function findMismatch(
     `${plan.racers.findIndex((racer) => racer.call === call) + 1}${answer ? '' : '?'}`;
   const before = plan.scene.setup.map((call, i) => ({ call, answer: history.setup[i] }));
   const after = plan.afterwards.map((call, i) => ({ call, answer: history.afterwards[i] }));
-  const lines: string[] = [];
-  let closest = { at: -1, field: '' };
+  const mismatches: (Mismatch & { matched: number })[] = [];
   let refuted: readonly Attempt[] | undefined;
   const isRefuted = (prefix: readonly Attempt[]): boolean => refuted?.every((one, i) => prefix[i] === one) ?? false;
   for (const order of ordersOf(attempts, precedes, isRefuted)) {
@@ -101,11 +102,13 @@ export async function findMismatch(
     refuted = place < order.length ? order.slice(0, Math.max(0, place + 1)) : undefined;
     const phase = place < 0 ? 'setup' : place < order.length ? 'answer' : 'afterwards';
     const where = order[place] ? nameOf(order[place]) : `${call.method} ${show(call.request)}`;
-    lines.push(`order ${order.map(nameOf).join(' ')}: ${phase} ${where}: ${path.join('.')} is ${text}`);
+    const line = `order ${order.map(nameOf).join(' ')}: ${phase} ${where}: ${path.join('.')} is ${text}`;
     const field = path.filter((key) => Number.isNaN(Number(key))).at(-1) ?? 'error';
-    if (at > closest.at) closest = { at, field: `${phase} ${field}` };
+    const matched = steps.slice(0, at).filter(({ answer }) => answer).length;
+    mismatches.push({ matched, field: `${phase} ${field}`, text: line });
   }
-  return { field: closest.field, text: lines.join('\n') };
+  const closest = mismatches.sort((a, b) => b.matched - a.matched).slice(0, SHOWN_ORDERS);
+  return { field: closest[0]!.field, text: closest.map(({ text }) => text).join('\n') };
 }
 
 async function firstDifference(
