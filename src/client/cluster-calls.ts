@@ -104,15 +104,25 @@ export interface ClusterHealth {
 }
 
 /**
- * Asks every server for the health of the cluster, and returns the first answer. One server would not do, because it
- * may be the one that hangs or that runs an older version.
+ * Asks every server for the health of the cluster, and returns the first answer that finds a majority everywhere, or
+ * else the one with the fewest problems. One server would not do: it may hang, be cut off or run an older version.
  */
 export async function health(directory: Directory, timeoutMs: number): Promise<ClusterHealth> {
-  const calls = directory.connections().map((server) => server.unary(CLUSTER_SERVICE.CheckHealth, {}, timeoutMs));
-  const { problems } = await Promise.any(calls).catch((failure: AggregateError) => {
-    const errors = failure.errors as LedgerError[];
-    throw errors.find(({ code }) => code !== 'UNAVAILABLE') ?? errors[0] ?? closedError();
+  const answers: (readonly HealthProblem[])[] = [];
+  const errors: LedgerError[] = [];
+  const withQuorum = await new Promise<readonly HealthProblem[] | undefined>((resolve) => {
+    const ask = async (server: NodeRoute): Promise<void> => {
+      const { problems } = await server.unary(CLUSTER_SERVICE.CheckHealth, {}, timeoutMs);
+      if (problems.some(({ check }) => check === 'quorum')) answers.push(problems);
+      else resolve(problems);
+    };
+    const calls = directory
+      .connections()
+      .map((server) => ask(server).catch((error: LedgerError) => errors.push(error)));
+    void Promise.all(calls).then(() => resolve(undefined));
   });
+  const problems = withQuorum ?? answers.sort((a, b) => a.length - b.length)[0];
+  if (!problems) throw errors.find(({ code }) => code !== 'UNAVAILABLE') ?? errors[0] ?? closedError();
   return { healthy: problems.length === 0, problems };
 }
 

@@ -147,3 +147,17 @@ test('only the system writes it, and only under rules that support it', () => {
   expect(results(older, createLedger('USD'), ...commands)).toEqual(['ok', ...Array(3).fill('malformed_record')]);
   expect(older.state.reader.catalog.groups()).toEqual([]);
 });
+
+test('rules version 4 refuses retention limits, as the programs that know only that version do', () => {
+  const commands = [
+    { ...create('clicks'), retentionMs: 60_000 },
+    create('orders'),
+    { ...create('orders'), isUpdate: true },
+  ];
+  expect(results(new LedgerUnderTest(new Tables(0), 4), ...commands)).toEqual([
+    'malformed_record',
+    'ok',
+    'malformed_record',
+  ]);
+  expect(results(new LedgerUnderTest(), ...commands)).toEqual(['ok', 'ok', 'ok']);
+});

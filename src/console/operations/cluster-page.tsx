@@ -116,7 +116,7 @@ export function ClusterPage() {
           <>
             {problems.length > 0 && (
               <Card title="Problems">
-                <ul>
+                <ul class="problems">
                   {problems.map(({ node, message, advice }) => (
                     <li>
                       {node && <strong>{node}: </strong>}
