@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
+import { setTimeout } from 'node:timers/promises';
 import { Archive } from '../../src/archive/archive';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { planRestore, type RestorePlan, RestoreSource } from '../../src/archive/restore-source';
@@ -31,7 +32,9 @@ import { NodesInProcess } from '../node/node-in-process';
 
 const NAMES = Array.from({ length: 20 }, (_, i) => `account-${i}`);
 const [PAYER = '', PAYEE = ''] = [0, 1].map((partition) => NAMES.find((name) => partitionOfKey(name, 2) === partition));
-const PAYMENTS = 300;
+/** The first round fills a run of ids. The later rounds are short, because every restore replays them. */
+const [PAYMENTS, LATER_PAYMENTS] = [80, 5];
+const ALL_PAYMENTS = PAYMENTS + 2 * LATER_PAYMENTS;
 /** Partition 1 uses this id, so it has to claim the id from partition 0. */
 const CLAIMED = { id: uuidForPartition(0), debitAccount: 'b', creditAccount: 'd', amount: '1' };
 
@@ -51,24 +54,25 @@ async function pay(client: LedgerClient, round: number): Promise<boolean[]> {
     creditAccount: PAYEE,
     amount: '1',
   });
-  const outcomes = await client.transfers(Array.from({ length: PAYMENTS }, payment));
+  const outcomes = await client.transfers(Array.from({ length: round === 1 ? PAYMENTS : LATER_PAYMENTS }, payment));
   expect(outcomes.filter(({ result }) => result !== 'ok')).toEqual([]);
   return [...new Set(outcomes.map(({ replayed }) => replayed))];
 }
 
 beforeAll(async () => {
   const nodes = new NodesInProcess({ partitions: '2', 'archive-url': live, 'archive-interval': '1s' });
-  await nodes.start('a', new Rules(), { ids: { runRows: 128, keptRows: 128 } });
+  await nodes.start('a', new Rules(), { alone: true, ids: { runRows: 64, keptRows: 8 } });
   const client = await nodes.client('a');
   clusterId = client.clusterId!;
   const archive = await open(live);
+  const logs = [0, 1].map((group) => new ArchivedLog(archive, clusterId, group));
   const untilArchived = async (): Promise<void> => {
     const now = Date.now() * 1_000;
-    for (const group of [0, 1]) {
-      await eventually(
-        'the archive',
-        async () => (await new ArchivedLog(archive, clusterId, group).extent())!.completeUntil > now,
-      );
+    for (const log of logs) {
+      await eventually('the archive', async () => {
+        await setTimeout(100);
+        return (await log.heads.newest())!.completeUntil > now;
+      });
     }
   };
   try {
@@ -107,6 +111,9 @@ beforeAll(async () => {
     for (const name of readdirSync(join(lagging, lagsBehind), { recursive: true, encoding: 'utf8' })) {
       if (name === 'head' || !earlyNames.has(name)) rmSync(join(lagging, lagsBehind, name));
     }
+    // Each test of damage copies the archive, and most of its files would be old heads.
+    for (const { heads } of logs)
+      for await (const key of heads.supersededKeys(Infinity)) await archive.store.delete(key);
   } finally {
     await client.close();
     await nodes.close();
@@ -140,7 +147,7 @@ const balances = (client: LedgerClient): Promise<string[]> =>
 test('ids on disk and streams come back, up to the moment of a clean stop', async () => {
   await withRestored(live, { time: stoppedAt }, async (client) => {
     expect(await pay(client, 1)).toEqual([true]);
-    expect(await balances(client)).toEqual([`-${3 * PAYMENTS}.00`, `${3 * PAYMENTS}.00`]);
+    expect(await balances(client)).toEqual([`-${ALL_PAYMENTS}.00`, `${ALL_PAYMENTS}.00`]);
     expect((await client.streams()).map(({ name }) => name)).not.toContain('deleted');
     expect(await client.stream('kept').produce('next')).toMatchObject({ offset: 1 });
   });
