@@ -4,7 +4,7 @@
  */
 
 import { type SealAudit } from './seal-audit';
-import { BatchKind, type BatchHeader } from '../log/batch';
+import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
 import { isAllZero } from '../log/flush-mark';
 import type { FileSystem } from '../platform/files';
 import { InvariantViolation } from '../ledger/invariant';
@@ -29,8 +29,8 @@ interface ReplayOptions {
   readonly committed: number;
   readonly outcomes: OutcomeFileReader;
   readonly report: OnFinding;
-  /** Receives the state after the last entry. */
-  readonly seals: Pick<SealAudit, 'add'>;
+  /** Receives the state after the last entry, and the entries that are not applied. */
+  readonly seals: Pick<SealAudit, 'add' | 'addUnapplied'>;
 }
 
 export interface ReplayResult {
@@ -76,6 +76,8 @@ export class Replay {
     this.compareSnapshotPosition(header, position);
     await this.ensureStateAt(header.index - 1);
     this.previousIndex = header.index;
+    if (header.index > this.options.committed && header.kind === BatchKind.Records)
+      this.options.seals.addUnapplied(this.options.group, payloadOf(bytes));
     if (!this.machine || header.index <= this.at || header.index > this.options.committed) return;
     const rows = await this.apply(bytes, header, position);
     if (!rows) return;

@@ -1,9 +1,12 @@
 /** Recomputes the seals of closed periods from the transfers that the replay has stored, without the projection. */
 import { type LedgerMachine } from '../group/ledger-machine';
+import { type SealPeriodCommand } from '../ledger/accounting/accounting-commands';
 import { type ClosedPeriod } from '../ledger/accounting/accounting-table';
 import { type PeriodMovements } from '../ledger/accounting/period-movements';
 import { formatMinor } from '../ledger/commands/amounts';
+import { decodeCommand } from '../ledger/commands/command-codec';
 import { type LedgerView } from '../ledger/reader';
+import { chunksIfValid, RecordType } from '../log/chunk';
 import { isReservedName } from '../placement/account-placement';
 import { compareNames, isSameSeal, SealTree } from '../proof/period-seal';
 import { type OnFinding } from './finding';
@@ -17,6 +20,7 @@ interface PartitionBooks {
 export class SealAudit {
   private periods: readonly (readonly [ledger: LedgerView, periods: readonly ClosedPeriod[]])[] = [];
   private readonly partitions = new Map<number, PartitionBooks>();
+  private readonly unappliedSeals: SealPeriodCommand[] = [];
 
   /** Collects the closed periods and the movements from a group's final state. */
   add(group: number, machine: Pick<LedgerMachine, 'reader' | 'periodMovements'>): void {
@@ -25,6 +29,21 @@ export class SealAudit {
     const isSettling =
       reader.oldestCrossTransfer() !== undefined || reader.incomingTransfers().some(({ status }) => status === 'held');
     this.partitions.set(group, { movements: machine.periodMovements(), isSettling });
+  }
+
+  /**
+   * Collects the seals in an entry that is not known to be committed. Only a later entry proves a commit, and the newest
+   * seal is often the last entry of partition 0.
+   */
+  addUnapplied(group: number, payload: Buffer): void {
+    if (group !== 0) return;
+    for (const chunk of chunksIfValid(payload)) {
+      if (chunk.type !== RecordType.Ledger || chunk.width !== 0) continue;
+      for (let i = 0; i < chunk.count; i++) {
+        const command = decodeCommand(chunk.record(i));
+        if (command?.kind === 'seal_period') this.unappliedSeals.push(command);
+      }
+    }
   }
 
   check(file: string, partitionCount: number, report: OnFinding): void {
@@ -36,13 +55,15 @@ export class SealAudit {
         for (const [name, change] of parts.flatMap((part) => [...(part ?? [])])) {
           if (partitionCount === 1 || !isReservedName(name)) balances.set(name, (balances.get(name) ?? 0n) + change);
         }
-        if (!period.seal) continue;
+        const seal =
+          period.seal ?? this.unappliedSeals.find((one) => one.ledger === ledger && one.before === period.before);
+        if (!seal) continue;
         const sealDescription = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
-        const sum = period.seal.totals.reduce((total, part) => total + part, 0n);
+        const sum = seal.totals.reduce((total, part) => total + part, 0n);
         // This is not damage: every copy of the log has the same seal, and `restore` refuses damaged data.
         if (sum !== 0n)
           report({ kind: 'note', file, position: 0, what: `${sealDescription} ${imbalanceText(sum, scale)}` });
-        if (isSameSeal(sealOf(period, balances), period.seal)) continue;
+        if (!period.seal || isSameSeal(sealOf(period, balances), period.seal)) continue;
         // This node may have received the seal before it received the last transfers of another partition.
         const mayBeBehind = parts.includes(undefined) || partitions.some((partition) => partition?.isSettling);
         const description = mayBeBehind

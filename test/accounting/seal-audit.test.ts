@@ -1,3 +1,5 @@
+import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeValues, RecordType } from '../../src/log/chunk';
 import { type Finding } from '../../src/offline/finding';
 import { SealAudit } from '../../src/offline/seal-audit';
 import { SealTree } from '../../src/proof/period-seal';
@@ -34,14 +36,16 @@ test('a node that lacks a partition cannot confirm a seal, and says so', () => {
   expect(findings(21n, 2)).toMatchObject([{ kind: 'note', what: expect.stringContaining('not confirmed') }]);
 });
 
-test('a seal that has only one side of a transfer is reported, although it matches the log', () => {
+test.each(['state', 'last entry'])('a seal in the %s is reported if it has only one side of a transfer', (place) => {
   const tree = new SealTree({ salt, chart: undefined });
   tree.add('bank', -7n);
   const [payer, payee] = [LedgerUnderTest.withAccounts('in-transit:0:1:USD'), LedgerUnderTest.withAccounts()];
   payer.do(transfer({ id: 'sale', from: 'bank', to: 'in-transit:0:1:USD', amount: 7n, effectiveTime: 99 }));
   for (const partition of [payer, payee]) partition.do({ kind: 'close_period', ledger: 'USD', before: 100, salt });
-  payer.do({ kind: 'seal_period', ledger: 'USD', before: 100, ...tree.seal });
+  const seal = { kind: 'seal_period', ledger: 'USD', before: 100, ...tree.seal } as const;
   const audit = new SealAudit();
+  if (place === 'state') payer.do(seal);
+  else audit.addUnapplied(0, encodeValues(RecordType.Ledger, [encodeCommand(seal)]));
   [payer, payee].forEach(({ state }, group) => audit.add(group, state));
   const found: Finding[] = [];
   audit.check('log', 2, (finding) => found.push(finding));
