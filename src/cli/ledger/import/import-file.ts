@@ -1,5 +1,4 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
-import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
@@ -109,7 +108,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
   const { terminal } = session;
   await session.connected(async (client) => {
-    const clusterId = await clusterIdOf(client);
+    const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
     if (savedProgress) refused.resume(savedProgress.refusedBytes);
@@ -203,10 +202,4 @@ function stateToResume(state: ImportState | undefined, reading: string): ImportP
   const savedProgress = state.read();
   if (savedProgress.reading === reading) return savedProgress;
   throw new UsageError(`import --resume: use the same parsing options as before (${savedProgress.reading})`);
-}
-
-/** Returns the cluster id, which is saved so that an import cannot be resumed against a different cluster. */
-async function clusterIdOf(client: LedgerClient): Promise<string> {
-  for (const { status } of await client.status()) if (status) return status.clusterId;
-  throw new UsageError('import: no server reported its cluster id');
 }

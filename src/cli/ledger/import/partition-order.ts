@@ -58,8 +58,12 @@ export class PartitionOrder {
   }
 
   private async hasPartitions(): Promise<boolean> {
-    const servers = await this.client.status();
-    if (!servers.some(({ status }) => status && status.groups.length > 1)) return false;
+    // Unlike other calls, a status is not retried, so its failure must neither end the import nor decide the order.
+    const servers = await this.client.status().catch((error: unknown) => {
+      if (error instanceof LedgerError && error.code === 'UNAVAILABLE') return [];
+      throw error;
+    });
+    if (servers.length > 0 && servers.every(({ status }) => status?.groups.length === 1)) return false;
     // The additional Raft groups may belong to streams instead of ledger partitions.
     const stream = await unlessDenied(this.client.describeStream());
     return stream === undefined || stream.partitions.length > 1;

@@ -22,7 +22,7 @@ afterEach(async () => {
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>
-  ledger(['--addr', cluster.addresses.join(','), ...args.split(' ')], options);
+  ledger(['--addr', cluster.addresses.join(','), '--timeout', '120s', ...args.split(' ')], options);
 const at = (name: string): string => join(folder, name);
 const hash = (): string => cluster.shared.status({ stateHash: true }).groups[0]!.stateHash!;
 const records = (): number => cluster.shared.position().offset + 1;
@@ -144,4 +144,12 @@ test('a refused row can succeed on a second import only if its id was not burned
   const again = (await run(`--output json import ${path} --row-by-row --refused ${at('second')}`)).json().at(-1);
   expect(again).toMatchObject({ results: { ok: 1, insufficient_funds: 1 }, repeats: 1, refused: 1 });
   expect(cluster.shared.posted('Bob')).toBe('7.00');
+});
+
+test('an import goes on if a refresh of the server list fails after it has connected', async () => {
+  const lists = [cluster.servers()];
+  cluster.servers = () => lists.pop() ?? [];
+  const path = file('two.csv', 'id,from,to,amount', 'a,Alice,Bob,1', 'b,Alice,Bob,2');
+  expect(await run(`import ${path} --row-by-row`)).toMatchObject({ exitCode: 0 });
+  expect(cluster.shared.posted('Bob')).toBe('3.00');
 });

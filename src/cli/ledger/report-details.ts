@@ -1,0 +1,36 @@
+/** The columns that `--details` adds to a report: the description and the current labels of each account. */
+import { type LedgerClient, LedgerError, type ReportRow } from '../../client';
+import { descriptionOf } from '../../text/description';
+import { type Cell } from './output';
+
+const CONCURRENT_READS = 100;
+
+export interface ReportDetails {
+  readonly columns: readonly string[];
+  readonly cellsOf: (account: string) => Cell[];
+}
+
+export async function readReportDetails(
+  client: LedgerClient,
+  ledger: string,
+  rows: readonly ReportRow[],
+): Promise<ReportDetails> {
+  const cells = new Map<string, Cell[]>();
+  const read = async ({ name }: ReportRow): Promise<void> => {
+    try {
+      const { account } = await client.account(name);
+      if (account.ledger === ledger)
+        cells.set(name, [
+          descriptionOf(account.metadata) || undefined,
+          account.labels && JSON.stringify(account.labels),
+        ]);
+    } catch (error) {
+      // A name that --depth has shortened need not be an account of the caller.
+      if (!(error instanceof LedgerError && ['NOT_FOUND', 'PERMISSION_DENIED'].includes(error.code))) throw error;
+    }
+  };
+  const singles = rows.filter(({ name, accounts }) => accounts === 1 && name !== '');
+  for (let i = 0; i < singles.length; i += CONCURRENT_READS)
+    await Promise.all(singles.slice(i, i + CONCURRENT_READS).map(read));
+  return { columns: ['description', 'labels'], cellsOf: (account) => cells.get(account) ?? [undefined, undefined] };
+}

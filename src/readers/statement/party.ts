@@ -1,0 +1,15 @@
+/** The name of a payment's other party. In a file without ids and balances, nothing else tells equal payments apart. */
+import { columnName, type HeaderMapping } from '../profiles/column-mapping';
+
+export const PARTY_LABEL = 'statement:party';
+const MAX_PARTY_CHARACTERS = 100;
+const PARTY_COLUMN =
+  /^(?:name|payee|payer|counter_?party|beneficiary|merchant|auftraggeber|empfänger|beg(?:ü|ue)nstigter|naam|nom|nombre|nome)(?:$|[_/])/;
+
+export function partyColumn(header: HeaderMapping): number | undefined {
+  return header.unusedColumns().find(({ title }) => PARTY_COLUMN.test(columnName(title)))?.index;
+}
+
+export function partyName(cell = ''): string {
+  return [...cell.replace(/[\s\p{C}]+/gu, ' ').trim()].slice(0, MAX_PARTY_CHARACTERS).join('');
+}

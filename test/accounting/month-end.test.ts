@@ -1,0 +1,222 @@
+/** A tenant's month end with four partitions, through a follower. */
+import { watch, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type NodeProcess } from '../../src/bench/node-process';
+import { LedgerClient } from '../../src/client';
+import { decimal } from '../cli/ledger/import/random-statement';
+import { type CommandOptions, ledger, matching } from '../cli/ledger/run-command';
+import { START_TIMEOUT_MS, TenantCluster } from '../security/tenants/tenant-cluster';
+import { start, type TestPostgres } from '../support/postgres';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+import { type Booking, Business, microsOf } from './simulated-business';
+import { playThreeMonths } from './three-months';
+
+let postgres: TestPostgres;
+let cluster: TenantCluster;
+let follower: NodeProcess;
+let root: LedgerClient;
+let files = 0;
+
+const posted = async (account: string) => (await root.balance(account)).posted;
+const run = (who: string, command: string, options?: CommandOptions) =>
+  ledger(
+    [
+      '--addr',
+      follower.addresses.rpc,
+      '--timeout',
+      '120s',
+      '--access-token',
+      cluster.keys[who]!,
+      ...command.trim().split(' '),
+    ],
+    options,
+  );
+
+function csv(rows: string, header = 'Date,Description,Amount'): string {
+  const path = join(cluster.folder, `statement-${++files}`);
+  writeFileSync(path, [header, ...rows.split('|').map((row) => `2025-${row}`)].join('\n'));
+  return path;
+}
+
+async function http(who: string, path: string, body?: string) {
+  const headers = { authorization: `Bearer ${cluster.keys[who]}` };
+  const response = await fetch(`http://${follower.addresses.http}/api/v1/${path}`, {
+    method: body ? 'POST' : 'GET',
+    headers,
+    body,
+  });
+  return { status: response.status, ...((await response.json()) as any) };
+}
+
+async function book(bank: string, ...bookings: Booking[]): Promise<void> {
+  for (const { id, cents, day, labels, posts, isHold } of bookings) {
+    const [debitAccount, creditAccount] = cents > 0 ? [bank, 'a:other'] : ['a:other', bank];
+    const common = { id, effectiveTime: microsOf(day) };
+    const payment = { ...common, debitAccount, creditAccount, amount: decimal(Math.abs(cents)), labels };
+    const { result } = await (posts
+      ? root.post(posts, common)
+      : root.transfer({ ...payment, kind: isHold ? 'pending' : 'plain' }));
+    expect(result).toBe('ok');
+  }
+}
+
+async function reconcile(bank: string, file: string, flags = '--apply --book a:other') {
+  const done = await run('a', `--output json reconcile ${file} --account ${bank} ${flags}`);
+  return done.exitCode === 0 ? (done.json()[0] as any) : done.stderr + done.stdout;
+}
+
+beforeAll(async () => {
+  postgres = await start();
+  cluster = new TenantCluster({ partitions: 4, databaseUrl: postgres.url });
+  await cluster.start();
+  await cluster.setPolicy(['p, a, account/USD/a:*, open']);
+  follower = await cluster.launch(postgres.url);
+  await follower.untilReady(START_TIMEOUT_MS);
+  root = await LedgerClient.connect({
+    addresses: [cluster.leader.addresses.rpc],
+    accessToken: cluster.keys['root'],
+    timeoutMs: 120_000,
+  });
+  await root.accounting.setChart('USD', { accounts: [{ pattern: '*:bank:*', type: 'asset', minBalance: null }] });
+  const names = ['a:other', ...['shop', 'old', 'hand', 'club', 'long', 'closed'].map((name) => `a:bank:${name}`)];
+  await root.openAccounts(names.map((name) => ({ name, ledger: 'USD', minBalance: null })));
+});
+
+afterAll(async () => {
+  await root?.close();
+  await cluster?.close();
+  await postgres?.stop();
+});
+
+test('over three months, nothing is booked twice and every difference is listed', async () => {
+  const seed = testSeed('BUSINESS_SEED');
+  const random = new SeededRandom(seed);
+  const business = new Business(random, 40);
+  await book('a:bank:shop', ...business.bookings);
+  await playThreeMonths(business, random, async (file, decisions) => {
+    const query = new URLSearchParams({
+      apply: String(!decisions),
+      book: decisions?.bookLines.length === 0 ? '' : 'a:other',
+    });
+    for (const { line, transfer } of decisions?.match ?? []) query.append('match', `${line}=${transfer}`);
+    for (const line of decisions?.bookLines ?? []) query.append('book_lines', line);
+    const result = await http('a', `accounts/a:bank:shop/reconcile?${query.toString()}`, file);
+    expect(result.message).toBeUndefined();
+    return result;
+  }).catch((cause: unknown) => {
+    throw new Error(`To repeat: BUSINESS_SEED=${seed} ./scripts/test test/accounting/month-end`, { cause });
+  });
+});
+
+test('transfers and holds of another year are matched, doubted and carried forward', async () => {
+  await book(
+    'a:bank:old',
+    { id: 'capital', cents: 100_000, day: -500 },
+    { id: 'cheque-1', cents: -3000, day: -400 },
+    { id: 'cheque-2', cents: -4500, day: -300 },
+    { id: 'held', cents: -9000, day: -300, isHold: true },
+    { id: 'late', cents: 800, day: 400 },
+  );
+  const file = csv(
+    '05-02,cheque-1,-30,970|05-03,Payout,-90,880|05-04,Deposit,8,888|05-05,Bank fee,-2,886',
+    'Date,Description,Amount,Balance',
+  );
+  expect(await reconcile('a:bank:old', file)).toMatchObject({
+    applied: { labelled: 1, booked: 1 },
+    onlyAtBank: [{ candidates: ['held'] }, { candidates: ['late'] }],
+    onlyInLedger: [{ transfer: 'cheque-2' }],
+  });
+  expect((await run('a', `reconcile ${file} --account a:bank:old`)).stdout).toMatch(
+    /payments in transit +-45.00\nbank's adjusted balance +841.00[^]*ledger's adjusted balance +841.00/,
+  );
+});
+
+test('a person matches instalments across statements, confirms a match and undoes it', async () => {
+  const bank = 'a:bank:hand';
+  await book(bank, { id: 'bill-1', cents: 7000, day: 35 });
+  const [april, may] = [csv('04-10,First,30'), csv('05-10,bill-1,40')];
+  const untouched = { matched: [], applied: { labelled: 0, booked: 0 } };
+  expect(await reconcile(bank, csv('04-06,Refund of bill-1,-70'), '')).toMatchObject({ moneyIn: 'debit', matched: [] });
+  expect(await reconcile(bank, april)).toMatchObject(untouched);
+  for (const labelled of [1, 0])
+    expect(await reconcile(bank, april, '--match 2=bill-1')).toMatchObject({
+      applied: { labelled },
+      onlyInLedger: [{ amount: '40.00' }],
+    });
+  expect(await reconcile(bank, may, '--confirm 2')).toMatchObject({ matched: [{ by: 'earlier' }], onlyInLedger: [] });
+  expect(await reconcile(bank, csv('06-10,Third,5'), '--match 2=bill-1')).toMatch(
+    /no unmatched transfer|matched to another line/,
+  );
+  expect(await reconcile(bank, may, '--unmatch 2 --confirm 9')).toMatch(/has no line/);
+  expect(await http('b', `accounts/${bank}/reconcile?unmatch=2`, 'x')).toMatchObject({ status: 403 });
+  expect(await http('a', `accounts/${bank}/reconcile?unmatch=2&apply=true`, 'x')).toMatchObject({
+    code: 'match_invalid',
+  });
+  expect(await reconcile(bank, may, '--unmatch 2')).toMatchObject({
+    applied: { labelled: 1 },
+    onlyInLedger: [{ amount: '40.00' }],
+  });
+  expect(await reconcile(bank, may)).toMatchObject(untouched);
+  expect(await posted(bank)).toBe('-70.00');
+});
+
+const importInto = (bank: string, file: string, flags = '', options?: CommandOptions) =>
+  run(
+    'a',
+    `import ${file} --profile bank --derive-ids x --ledger USD --own-account ${bank} --set counter_account=a:other ${flags}`,
+    options,
+  );
+
+test('an import uses the sign of a chart that the tenant cannot read, and tells two payers apart', async () => {
+  for (const query of ['', '?account=b:bank:1'])
+    expect((await http('a', `ledgers/USD/chart${query}`)).status).toBe(403);
+  const load = (rows: string, flags?: string) =>
+    importInto('a:bank:club', csv(rows, 'Date,Name,Description,Amount'), flags);
+  expect(await load('05-04,Ann,Fee,30')).toMatchObject({ exitCode: 0 });
+  expect(await load('05-04,Ben,Fee,30|05-05,Shop,Balls,-5')).toMatchObject({
+    exitCode: 1,
+    stderr: matching(/line 2: .*another name/),
+  });
+  expect(await posted('a:bank:club')).toBe('-30.00');
+  for (const flags of ['--overlap take', '--overlap take', ''])
+    expect(await load('05-04,Ben,Fee,30|05-05,Shop,Balls,-5', flags)).toMatchObject({ exitCode: 0 });
+  expect(await load('05-04,Ben,Fee,30|05-04,Ann,Fee,30')).toMatchObject({ exitCode: 0 });
+  expect(await posted('a:bank:club')).toBe('-55.00');
+});
+
+test('a resumed import keeps its side, and still leaves out a reworded row', async () => {
+  const [bank, header] = ['a:bank:long', 'Date,Description,Amount,Balance'];
+  const first = csv('05-01,Sale,7,107', header);
+  expect((await importInto(bank, first)).stderr).toMatch(/opens with 100.00/);
+  await importInto(bank, first, '--opening-balance a:other');
+  // Long texts divide few rows into several chunks.
+  const rows = Array.from({ length: 600 }, (_, i) => `05-09,${i} ${'x'.repeat(1000)},1,${108 + i}`);
+  const file = csv(['05-01,Reworded,7,107', ...rows].join('|'), header);
+  const stop = new AbortController();
+  // The state file appears while the first chunk is being sent.
+  const watcher = watch(cluster.folder, (_, name) => name?.endsWith('.import-state') && stop.abort());
+  const stopped = await importInto(bank, file, '', { signal: stop.signal });
+  watcher.close();
+  expect(stopped.stderr).toMatch(/go on with --resume/);
+  expect(await posted(bank)).not.toBe('-707.00');
+  expect(await importInto(bank, file, '--resume')).toMatchObject({ exitCode: 0 });
+  expect(await posted(bank)).toBe('-707.00');
+});
+
+test("a closed period's journal keeps its labels, and a report can carry those of the accounts", async () => {
+  await book('a:bank:closed', { id: 'in', cents: 100, day: -900 }, { id: 'out', cents: -50, day: -900 });
+  await root.labelTransfer('in', { note: 'before' });
+  await run('root', 'period close --ledger USD --before 2023-01-01');
+  const journal = async (to: string) => (await run('root', `export --format hledger --ledger USD --to ${to}`)).stdout;
+  const closed = await journal('2023-01-01');
+  expect(closed).toContain('note:before');
+  for (const id of ['in', 'out', 'in']) await root.labelTransfer(id, { note: 'after' });
+  expect(await journal('2023-01-01')).toBe(closed);
+  expect(await journal('2023-01-02')).toContain('note:after');
+  await root.updateAccounts([{ account: 'a:bank:closed', labels: { branch: 'north' } }]);
+  for (const report of ['trial-balance', 'balance-sheet'])
+    expect((await run('a', `--output csv report ${report} --ledger USD --prefix a: --details`)).stdout).toMatch(
+      /,description,labels\s[^]*a:bank:closed,.*north/,
+    );
+});
