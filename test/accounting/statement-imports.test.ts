@@ -74,11 +74,13 @@ const STORIES: Record<string, Step[]> = {
   ],
   'a missing month can follow later': [
     [MARCH, 200, ...OPENING],
-    [MAY, 50],
+    [MAY, /would hold 50.00, but the statement closes at 850.00/],
+    [MAY, 50, '--opening-balance', 'none'],
     [APRIL, 850],
   ],
   'equal payments on both sides of a month end are both paid, in any order': [
-    [running('05-01,Fee,30,60'), 30],
+    [running('05-01,Fee,30,60'), /opens with 30.00/],
+    [running('05-01,Fee,30,60'), 30, '--opening-balance', 'none'],
     [running('04-30,Fee,30,30'), 60],
     [running('05-02,Fee,30,90'), 90],
   ],

@@ -77,6 +77,8 @@ test.each<[string, string[], any[], string[]]>([
   ['a batch', ['Batch,70'], [paid('x', 30), paid('y', 40, '05-09'), paid('z', 11)], ['x', 'y']],
   ['sales less a refund', ['Payout,70'], [paid('x', 90), paid('y', -20, '05-09')], ['x', 'y']],
   ['instalments', ['First,30', 'Second,40'], [paid('x', 70)], ['x']],
+  ['one unnamed instalment', ['First,3'], [paid('x', 70)], ['x']],
+  ['a batch less a fee', ['Payout,68'], [paid('x', 30), paid('y', 40)], ['x', 'y']],
   ['some instalments', ['INV-1,30', 'INV-1,20'], [paid('INV-1', 70)], ['INV-1']],
   ['a payment less a fee', ['Payout,68'], [paid('x', 70, '05-13')], ['x']],
   ['another invoice', ['INV-2,70'], [paid('INV-1', 70, '05-14'), paid('INV-2', 90)], ['INV-2']],
@@ -142,6 +144,12 @@ describe('OFX', () => {
   test('a PAYMENT without a sign is refused, except on a card', async () => {
     const unsigned = month('05', 10, '0530', entry('0510', 10, 'Bill', 'a', 'PAYMENT'));
     await expect(read(unsigned)).rejects.toThrow('the type is PAYMENT');
+    const withSigned = (type: string) =>
+      unsigned
+        .replace('<BALAMT>10', '<BALAMT>7')
+        .replace('<STMTTRN>', `${entry('0509', -3, 'Shop', 'b', type)}<STMTTRN>`);
+    await expect(read(withSigned('POS'))).rejects.toThrow('the type is PAYMENT');
+    expect((await read(withSigned('PAYMENT'))).writes).toEqual([-300n, 1000n]);
     expect((await read(unsigned.replaceAll('STMTRS', 'CCSTMTRS'))).writes).toEqual([1000n]);
   });
 });

@@ -17,6 +17,7 @@ import { labelOf, type SummaryKind } from './summary-labels';
 import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
 import { derivedId } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { PARTY_LABEL, partyColumn, partyName } from './party';
 
 const MAX_METADATA_BYTES = 1024;
 /**
@@ -72,6 +73,7 @@ export class StatementReader {
   private readonly ids = new ContentIds();
   private readonly balances = new Map<string, Decimal>();
   private readonly hasBalances: boolean;
+  private readonly partyColumn: number | undefined;
   private lastLocalTime = 0;
 
   constructor(
@@ -79,6 +81,7 @@ export class StatementReader {
     private readonly options: StatementReaderOptions,
   ) {
     this.hasBalances = header.has('balance') || header.has('owed');
+    this.partyColumn = this.hasBalances || options.rules.isBankFile ? undefined : partyColumn(header);
     if (options.table.isLearning) options.rules.survey.begin(header);
   }
 
@@ -240,6 +243,8 @@ export class StatementReader {
     const hasBankId = values['id'] !== undefined;
     const { id, occurrence, key, hasContentId = false } = this.idOf(transfer, entry, cells, line);
     values['id'] = id;
+    const party = hasContentId && this.partyColumn !== undefined ? partyName(cells[this.partyColumn]) : '';
+    if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
     const origin = { ownAccount, occurrence, hasContentId, hasBankId, contentKey: hasContentId ? key : undefined };
     const transaction = texts.get('transaction') ?? '';
     if (!payment || !fee) return { record, line, transfer, transaction, origin };

@@ -44,6 +44,8 @@ class OfxReader {
   private openAggregate: Aggregate | undefined;
   private lastTag: OfxTag | undefined;
   private hasMinus = false;
+  private hasSignedPayment = false;
+  private paymentError: BankFileError | undefined;
   private signError: BankFileError | undefined;
 
   constructor(private readonly options: BankOptions) {}
@@ -76,6 +78,8 @@ class OfxReader {
       throw new BankFileError(line, 'the file ends before </OFX>, so it is not complete');
     if (!this.statement) throw new BankFileError(line, 'the file has no statement of an account');
     if (this.signError && !this.hasMinus) throw this.signError;
+    // A positive PAYMENT is a refund only if the bank is known to sign its payments.
+    if (this.paymentError && !this.hasSignedPayment) throw this.paymentError;
     for (const { account, firstDay, lastDay } of this.balances.statements)
       this.options.periods.add(account, firstDay, lastDay);
     return this.balances.closingRows();
@@ -137,12 +141,14 @@ class OfxReader {
     if (this.options.isDirectionDecided || !/[1-9]/.test(amount)) return;
     const isNegative = amount.startsWith('-');
     this.hasMinus ||= isNegative;
-    const isContradicted = code === (isNegative ? 'CREDIT' : 'DEBIT');
-    const isOutgoing = OUTGOING_TYPES.has(code) || (PAYMENT_TYPES.has(code) && !isCredit);
-    if (!isContradicted && (this.signError || this.hasMinus || !isOutgoing)) return;
     const advice = 'add --map direction=Type if the type decides, or --set direction= if the signs are right';
-    this.signError = new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
-    if (isContradicted) throw this.signError;
+    const error = (): BankFileError =>
+      new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
+    if (code === (isNegative ? 'CREDIT' : 'DEBIT')) throw error();
+    if (OUTGOING_TYPES.has(code) && !isNegative) this.signError ??= error();
+    if (!PAYMENT_TYPES.has(code) || isCredit) return;
+    if (isNegative) this.hasSignedPayment = true;
+    else this.paymentError ??= error();
   }
 }
 

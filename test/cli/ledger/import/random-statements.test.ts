@@ -40,7 +40,7 @@ async function round(seed: number, onFile: (path: string) => void): Promise<void
       expect([layout.checksItself, node.posted(own)]).toEqual([false, decimal(last)]);
       return;
     }
-    expect(done.stderr).toMatch(/line \d+|would hold|no closing balance/);
+    expect(done.stderr).toMatch(/line \d+|would hold|opens with|no closing balance/);
     expect(node.offset).toBe(before);
   }
   for (const content of random.chance(0.4) ? [firstPart, statement] : [statement]) {

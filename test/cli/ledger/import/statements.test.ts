@@ -52,7 +52,12 @@ test.each<Case<string>>([
   ['totals of both directions', `${PLAIN}|Total credits,,1000.00|Total debits,,400.00|End of statement`, '', '600.00'],
   ['subtotals', `${PLAIN}|,Subtotal,600.00|2025-02-01,Shop,-7.00|,Subtotal,-7.00|,Total,593.00`, '', '593.00'],
   ['a payment to Total', `${PLAIN}|2025-01-21,TOTAL,-50.00|2025-01-22,Balance transfer,-50.00`, '', '500.00'],
-  ['balances as titles', `Beginning balance as of 01/01/2025,,50.00|Ending balance,,650.00||${PLAIN}`, '', '600.00'],
+  [
+    'balances as titles',
+    `Beginning balance as of 01/01/2025,,50.00|Ending balance,,650.00||${PLAIN}`,
+    '--opening-balance equity',
+    '650.00',
+  ],
   [
     'an opening balance, booked',
     `Date,Memo,Amount|2025-01-01,Opening balance,50.00|${ROWS}`,
@@ -128,7 +133,7 @@ test('reports the amounts moved, and whether the file could be checked', async (
     stderr: matching(/the file offers no check/),
   });
   const later = 'Date,Amount,Balance|2025-03-01,-1.00,99.00|2025-03-02,-1.00,98.00';
-  expect((await node.bank(own, text(later), '--json')).json().at(-1)).toMatchObject({
+  expect((await node.bank(own, text(later), '--json', '--opening-balance', 'none')).json().at(-1)).toMatchObject({
     statements: [
       { moneyOut: '2.00', opening: '100.00', closing: '98.00', balance: '598.00', checks: ['running balance'] },
     ],
@@ -139,7 +144,7 @@ test('reports the amounts moved, and whether the file could be checked', async (
 test('the opening balance can be booked afterwards', async () => {
   const own = node.newName();
   const file = text('Date,Amount,Balance|2025-03-01,-1.00,99.00');
-  expect((await node.bank(own, file)).stderr).toMatch(/warning: .*--opening-balance/);
+  expect((await node.bank(own, file, '--opening-balance', 'none')).stderr).toMatch(/warning: .*--opening-balance/);
   await node.bank(own, file, '--opening-balance', 'equity');
   expect(node.posted(own)).toBe('99.00');
 });
@@ -157,7 +162,9 @@ test('a row that the ledger would refuse stops the statement, and burns no id', 
   const own = node.newName();
   await node.client.openAccounts([{ name: own, ledger: 'USD', minBalance: '0' }]);
   const file = text('Date,Amount,Balance|2025-01-05,10.00,110.00|2025-01-06,-50.00,60.00');
-  expect((await node.bank(own, file)).stderr).toMatch(/line 3: insufficient_funds.*--opening-balance/);
+  expect((await node.bank(own, file, '--opening-balance', 'none')).stderr).toMatch(
+    /line 3: insufficient_funds.*--opening-balance/,
+  );
   for (let i = 0; i < 2; i++) {
     expect(await node.bank(own, file, '--opening-balance', 'equity', '--check-balance')).toMatchObject({ exitCode: 0 });
   }

@@ -12,6 +12,7 @@ import { listHistory, otherAccount, provenSideOf } from './account-history';
 import { cancellationId, leadsTo, readOpenings, replacementId } from './earlier-opening';
 import { type AccountRows, MAX_COMPARED } from './file-rows';
 import { openingRow } from './opening-balance';
+import { rowsOfOtherParties } from './other-parties';
 import {
   DAY,
   dayOf,
@@ -32,7 +33,6 @@ export interface PlannedAccount extends AccountRows {
   /** The current balance, with the sign of the statement. */
   readonly balance: BalanceView;
   readonly sign: 1 | -1;
-  readonly isBankFile: boolean;
 }
 
 export class AccountPlan {
@@ -89,7 +89,7 @@ export class AccountPlan {
     this.difference = difference;
     this.problems = [...this.problems, ...problems];
     for (const { row } of skipped) this.changes.skipped.add(row.id);
-    this.renumber(repeated, new Set(history.map(({ id }) => id)));
+    this.renumber(figures.closing ? repeated : this.checkIdenticalRows(history), new Set(history.map(({ id }) => id)));
     this.noteLines(
       skipped.map(({ row }) => row),
       `${name} has these payments under other ids, so they are not paid again`,
@@ -98,8 +98,8 @@ export class AccountPlan {
     this.noteLines(similar, 'warning: these rows count as new, but other transfers have the same date and amount');
     const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
     if (!hasNewRows || this.problems.length > 0 || options.overlap) return;
-    if (/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted)) this.checkSoleBalance();
-    else if (!openings.current) await this.checkManualOpening();
+    if (!/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current) await this.checkManualOpening();
+    if (this.problems.length === 0 && options.openingBalance !== 'none') this.checkClosingBalance();
   }
 
   private amountOf({ creditAccount, amountMoved }: TransferView): Decimal {
@@ -160,15 +160,32 @@ export class AccountPlan {
     }
   }
 
-  /** An OFX file cannot check itself, so a difference may mean that its rows are wrong. */
-  private checkSoleBalance(): void {
-    const {
-      figures: { closing, checks },
-      isBankFile,
-    } = this.account;
+  /** Returns the rows to pay although they seem paid. The file has no balance that could decide this. */
+  private checkIdenticalRows(history: readonly TransferView[]): readonly FileRow[] {
+    const { rows, period, options } = this;
+    // Only the first and the last day can be divided between two exports.
+    const onEdges = rows.filter(({ time }) => time < period.start + DAY || time >= period.end - DAY);
+    const others = rowsOfOtherParties(onEdges, history);
+    if (options.overlap) return options.overlap === 'take' ? others : [];
+    const message = 'a row with the same date, amount and text was imported before, but under another name';
+    this.problems = [...this.problems, ...others.map(({ line }) => ({ line, message }))];
+    const paid = rows.filter(({ isPaid }) => isPaid);
+    if (paid.length < rows.length && new Set(paid.map(({ time }) => dayOf(time))).size === 1) {
+      const text =
+        'identical rows were imported before, so these are not paid; transfer any that is another payment by hand';
+      this.noteLines(
+        onEdges.filter(({ isPaid, contentKey }) => isPaid && contentKey !== undefined),
+        text,
+      );
+    }
+    return [];
+  }
+
+  private checkClosingBalance(): void {
+    const { closing } = this.account.figures;
     const { difference = ZERO } = this;
-    if (!isBankFile || !closing || checks.length > 0 || difference.isZero()) return;
-    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing`;
+    if (!closing || difference.isZero()) return;
+    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing (--opening-balance none accepts that)`;
     this.problems = [{ line: this.rows.at(-1)!.line, message }];
   }
 

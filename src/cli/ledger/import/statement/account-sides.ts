@@ -1,5 +1,5 @@
 /** Decides on which side each account of a statement books money that comes in, and converts rows and balances. */
-import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
+import { type BalanceView, type LedgerClient, LedgerError, type TransferView } from '../../../../client';
 import { type AccountType } from '../../../../ledger/accounting/chart';
 import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
@@ -25,8 +25,9 @@ export function hasTransfers(balance: BalanceView | undefined): balance is Balan
 }
 
 export class AccountSides {
+  readonly warnings = new Set<string>();
   private readonly debitAccounts = new Set<string>();
-  private readonly charts = new Map<string, TypeLookup>();
+  private readonly charts = new Map<string, TypeLookup | undefined>();
   private readonly unrecorded: { name: string; side: Side; ledger: string; exists: boolean }[] = [];
 
   /**
@@ -117,12 +118,32 @@ export class AccountSides {
   }
 
   private async typeOf(client: LedgerClient, ledger: string, account: string): Promise<AccountType | undefined> {
-    if (/^[\w.-]{1,32}$/.test(ledger) && !this.charts.has(ledger)) {
-      const entries = (await ifReadable(client.accounting.chart(ledger)))?.accounts ?? [];
-      const patterns = new PatternList(entries.map(({ pattern }) => pattern));
-      this.charts.set(ledger, (name) => entries[patterns.indexOf(name)]?.type);
-    }
-    return this.charts.get(ledger)?.(account.normalize('NFC'));
+    const isLedgerKnown = /^[\w.-]{1,32}$/.test(ledger);
+    if (!isLedgerKnown) return undefined;
+    if (!this.charts.has(ledger)) this.charts.set(ledger, await readChart(client, ledger, {}));
+    const lookUpType = this.charts.get(ledger) ?? (await readChart(client, ledger, { account }));
+    if (!lookUpType)
+      this.warnings.add(
+        `warning: you may not read the chart of ${ledger}, so money that comes in is a credit; --money-in chooses the side`,
+      );
+    return lookUpType?.(account.normalize('NFC'));
+  }
+}
+
+/** Returns undefined if the caller may not read the chart, or the account's entry in it. */
+async function readChart(
+  client: LedgerClient,
+  ledger: string,
+  options: { account?: string },
+): Promise<TypeLookup | undefined> {
+  try {
+    const { accounts: entries } = await client.accounting.chart(ledger, options);
+    const patterns = new PatternList(entries.map(({ pattern }) => pattern));
+    return (name) => entries[patterns.indexOf(name)]?.type;
+  } catch (error) {
+    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return undefined;
+    if (error instanceof LedgerError && error.code === 'NOT_FOUND') return () => undefined;
+    throw error;
   }
 }
 

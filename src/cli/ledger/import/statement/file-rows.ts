@@ -5,6 +5,7 @@ import { formatId, normaliseId } from '../../../../ledger/commands/identifiers';
 import { type FilePasses } from '../../../../readers/file-passes';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../readers/import-row';
 import { ExactDecimal } from '../../../../readers/statement/exact';
+import { PARTY_LABEL } from '../../../../readers/statement/party';
 import { type RowSink } from '../row-sender';
 import { type AccountSides } from './account-sides';
 import { ImportedRows } from './imported-rows';
@@ -95,6 +96,7 @@ export async function readFileRows(
         text,
         isPaid: replayed,
         contentKey,
+        party: transfer.labels?.[PARTY_LABEL],
       });
       if (replayed) for (const { id } of transfersOf(sentRow)) collected.paidIds.add(formatId(normaliseId(id)!));
     }

@@ -3,31 +3,40 @@ import { type Decimal } from 'decimal.js';
 import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
 import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
+import { type ImportOptions } from '../import-options';
 import { type RowUnit } from '../input-chunks';
 import { type RowResult, type RowSink } from '../row-sender';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { openingId } from '../../../../readers/statement/statement-ids';
+import { ifReadable } from './account-history';
 import { type AccountSides, hasTransfers } from './account-sides';
 
 /**
  * Returns the rows that transfer the opening balances. Throws a UsageError if it is unclear whether an opening balance
  * should be transferred.
- * @param source the value of `--opening-balance`
  */
 export async function openingRows(
   client: LedgerClient,
   sides: AccountSides,
   figures: readonly AccountFigures[],
   firstTransferOf: (account: string) => NamedTransfer | undefined,
-  source: string | undefined,
+  { openingBalance: source, checkBalance }: ImportOptions,
 ): Promise<ImportRow[]> {
   if (source === 'none') return [];
   if (source !== undefined && figures.length > 0 && figures.every(({ opening }) => opening === undefined)) {
     throw new UsageError('--opening-balance: the file states no balance from which the opening balance follows');
   }
-  const candidates = figures.filter(({ openingRow }) => source !== undefined || openingRow !== undefined);
-  const balances = await sides.balances(client, candidates);
+  // --check-balance reports a difference from the closing balance by itself.
+  const candidates = figures.filter(
+    ({ opening, closing, openingRow }) =>
+      opening?.isZero() === false && (source ?? openingRow ?? (checkBalance ? undefined : closing)) !== undefined,
+  );
+  const read = sides.balances(client, candidates);
+  // A caller who may only write can still import a file that merely implies an opening balance.
+  const isImplied = source === undefined && candidates.every(({ openingRow }) => openingRow === undefined);
+  const balances = await (isImplied ? ifReadable(read) : read);
+  if (!balances) return [];
   return candidates.flatMap((figure) => {
     const { account, opening, openingRow: line = 1 } = figure;
     const balance = balances.get(account);
@@ -37,7 +46,7 @@ export async function openingRows(
     if (source === undefined) {
       const advice = 'add --opening-balance ACCOUNT to book it from that account, or --opening-balance none';
       throw new UsageError(
-        `import: line ${line} opens with ${formatDecimal(opening)}, but ${account} is empty: ${advice}`,
+        `import: ${figure.openingRow === undefined ? 'the statement' : `line ${line}`} opens with ${formatDecimal(opening)}, but ${account} is empty: ${advice}`,
       );
     }
     const { ledger, effectiveTime } = firstTransferOf(account) ?? {};

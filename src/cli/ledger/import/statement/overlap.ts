@@ -27,6 +27,7 @@ export interface FileRow extends Payment {
   /** Whether the ledger has the row under the row's own id. */
   readonly isPaid: boolean;
   readonly contentKey: string | undefined;
+  readonly party: string | undefined;
 }
 
 export interface OtherTransfer extends Payment {

@@ -62,13 +62,7 @@ export class CheckedStatement implements CheckedFile {
     await this.findEarlierImport(client);
     const statements = await this.decideSides(client);
     const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
-    this.openingBalanceRows = await openingRows(
-      client,
-      this.sides,
-      this.figures,
-      firstTransferOf,
-      options.openingBalance,
-    );
+    this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
     if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
     if (!options.dryRun) await this.sides.record(client);
@@ -100,6 +94,7 @@ export class CheckedStatement implements CheckedFile {
         part.map((each) => this.sides.decide(client, each, firstTransfers.get(each.account)!, moneyIn)),
       );
     }
+    this.notes.push(...this.sides.warnings);
     if (this.sides.hasDebitAccounts) this.notes.push('money that comes in is booked as a debit');
     return hasTransactions ? [] : statements;
   }
@@ -119,7 +114,6 @@ export class CheckedStatement implements CheckedFile {
     for (const { account } of used) this.plans.set(account, undefined);
     if (!balances || used.length === 0 || used.length > MAX_COMPARED_ACCOUNTS) return;
     const rowsByAccount = await readFileRows(client, passes, sides, [...this.plans.keys()]);
-    const isBankFile = passes.reader.table?.statement?.isBankFile === true;
     const problems = new ValidationErrors();
     for (const figures of used) {
       const { account } = figures;
@@ -127,7 +121,7 @@ export class CheckedStatement implements CheckedFile {
       if (!rows) continue;
       const plan = new AccountPlan(
         client,
-        { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account), isBankFile },
+        { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account) },
         options,
       );
       await plan.compute();
