@@ -11,7 +11,7 @@ import { accessibilityViolations, CHROMIUM, rightEdge, untilLoaded } from './bro
 import { activate, enter, untilFocused } from './keyboard';
 import { checkDialog, keyboard } from './keyboard-tests';
 import { operations } from './operations-tests';
-import { reconciliation } from './reconciliation-tests';
+import { monthEnd, reconciliation } from './reconciliation-tests';
 import {
   button,
   client,
@@ -522,7 +522,7 @@ else {
   describe('the console in a browser', () => {
     beforeAll(startAll);
     afterAll(stopAll);
-    const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation];
+    const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation, monthEnd];
     for (const define of [...work, lists, navigation, operations, everyPage, manyRefunds, slowNode, failuresAndTenants])
       define();
   });

@@ -2,7 +2,7 @@
 import { accessibilityViolations, rightEdge } from './browser';
 import { activate, enter, untilFocused } from './keyboard';
 import { checkDialog } from './keyboard-tests';
-import { button, client, field, link, MARKUP, page, posted, table, visit } from './session';
+import { button, client, download, field, link, MARKUP, page, posted, table, visit } from './session';
 
 const ACCOUNT = 'sellers:savings:payable';
 const TODAY = new Date().toISOString().slice(0, 10);
@@ -53,7 +53,9 @@ export function reconciliation(): void {
     expect(await rowsOf('Only at the bank')).toEqual([expect.stringContaining(MARKUP)]);
     expect(await rowsOf('Only in the ledger')).toEqual([expect.stringMatching(/^cheque-1[^]*\+33.00 EUR/)]);
     expect(await page.locator('.stats dd, .amounts dd').allTextContents()).toEqual(
-      ['1,275.50', '1,313.00', '−37.50', '−4.50', '−33.00', '0.00', '0.00', '−37.50'].map((one) => `${one} EUR`),
+      '1,275.50 1,313.00 −37.50 0.00 1,275.50 33.00 0.00 1,308.50 1,313.00 −4.50 0.00 1,308.50'
+        .split(' ')
+        .map((one) => `${one} EUR`),
     );
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.setViewportSize({ width: 360, height: 640 });
@@ -79,5 +81,53 @@ export function reconciliation(): void {
     expect(await posted(ACCOUNT)).toBe('1308.50');
     expect(await rowsOf('Matched')).toEqual(Array(3).fill(expect.stringContaining('Reconciled')));
     expect(await button('Apply').count()).toBe(0);
+  });
+}
+
+export function monthEnd(): void {
+  test('a person undoes a match, is told about a wrong one, and makes the right one', async () => {
+    for (const name of ['Decide line 3', 'Save']) await activate(button(name));
+    await page.getByText('2 of 3 lines matched.').waitFor();
+    await checkDialog('Decide line 3', 'transfer card-1');
+    await activate(button('Decide line 3'));
+    await page.getByRole('checkbox', { name: 'cheque-1' }).check();
+    await activate(button('Save'));
+    await page.getByText('Line 3 has 80.00, but the transfers have 33.00.').waitFor();
+    await page.getByRole('checkbox', { name: 'cheque-1' }).uncheck();
+    await page.getByRole('checkbox', { name: 'card-1' }).check();
+    await activate(button('Save'));
+    await page.getByText('3 of 3 lines matched.').waitFor();
+  });
+
+  test('a person confirms one match, and books a line that is in doubt', async () => {
+    await compare(`Date,Description,Amount\n${TODAY},Cheque,33.00\n${TODAY},Gift,81.00\n`);
+    await page.getByText('1 of 2 lines matched.').waitFor();
+    for (const name of ['Decide line 2', 'Save']) await activate(button(name));
+    await untilFocused(page.getByRole('status').filter({ hasText: 'Changed the matches of 1 transfer' }));
+    await activate(button('Decide line 3'));
+    await enter(page.getByLabel('Or book the line'), 'bank:eur\n');
+    await page.getByText('2 of 2 lines matched.').waitFor();
+    expect(await posted(ACCOUNT)).toBe('1389.50');
+  });
+
+  test('a report has labels, a journal has a time zone, and a close has a dry run', async () => {
+    await client.updateAccounts([{ account: ACCOUNT, labels: { branch: 'north' } }]);
+    const effectiveTime = Date.parse('2099-01-01T23:00Z') * 1000;
+    await client.transfer({
+      id: 'night',
+      debitAccount: 'bank:eur',
+      creditAccount: ACCOUNT,
+      amount: '1',
+      effectiveTime,
+    });
+    await visit('books/trial-balance?ledger=EUR');
+    expect(await download('CSV with labels')).toMatch(new RegExp(`${ACCOUNT},.*north`));
+    await visit('books/periods?ledger=EUR');
+    await activate(button('Export the journal'));
+    await field('Time zone').fill('Asia/Tokyo');
+    expect(await download('Download')).toContain('2099-01-02 night');
+    for (const name of ['Close a period', 'Review']) await activate(button(name));
+    await page.getByText('The totals are credits minus debits.').waitFor();
+    await page.keyboard.press('Escape');
   });
 }

@@ -158,6 +158,11 @@ export async function downloadPages(path: string, name: string): Promise<void> {
   saveAsDownload(new Blob(parts, { type: 'text/csv' }), name);
 }
 
+/** Saves a response as a file. Nothing is saved if the response is cut off. */
+export async function download(path: string, name: string): Promise<void> {
+  saveAsDownload(await (await request(path, {})).blob(), name);
+}
+
 export function saveAsDownload(content: Blob, name: string): void {
   const url = URL.createObjectURL(content);
   const link = Object.assign(document.createElement('a'), { href: url, download: name });

@@ -33,6 +33,7 @@ export type Webhooks = Json<typeof webhooks.WebhooksSchema>;
 export type Report = Json<typeof reports.ReportSchema>;
 export type ReportRow = Report['total'];
 export type ClosedPeriods = Json<typeof periods.ClosedPeriodsSchema>;
+export type ClosePreview = Json<typeof periods.ClosePreviewSchema>;
 export type Reconciliation = Json<typeof reconciliation.ReconciliationSchema>;
 export type Activity = Json<typeof overview.ActivitySchema>;
 export type SearchResults = Json<typeof overview.SearchResultsSchema>;

@@ -1,27 +1,71 @@
 import { useState } from 'preact/hooks';
-import { apiPath, write } from '../api/http';
-import { type ClosedPeriods } from '../api/types';
+import { apiPath, CallError, isForbidden, write } from '../api/http';
+import { type ClosedPeriods, type ClosePreview } from '../api/types';
 import { useIsAllowed } from '../api/use-access';
 import { reloadAll, useLoaded } from '../api/use-loaded';
-import { formatCount } from '../format/text';
-import { dayAfter, dayOf, formatTime, monthRange } from '../format/time';
+import { countWithNoun, formatCount } from '../format/text';
+import { dayAfter, dayOf, monthRange } from '../format/time';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
 import { Field } from '../ui/fields';
-import { Card } from '../ui/layout';
+import { Card, Facts } from '../ui/layout';
 import { Empty, Loading, Notice } from '../ui/states';
 import { type Column, Table } from '../ui/table';
-import { Badge, Id, Time } from '../ui/values';
+import { Amount, Badge, Id, Time } from '../ui/values';
+import { TYPE_TITLES } from './account-types';
+import { JournalExport, TimeZoneField } from './journal-export';
+
+interface Review {
+  readonly request: { readonly before: string; readonly time_zone: string };
+  readonly preview: ClosePreview | CallError;
+}
+
+/** Unlike the close itself, its dry run needs a projection and permission to read the whole ledger. */
+function unavailablePreview(error: unknown): CallError {
+  if (error instanceof CallError && (isForbidden(error) || error.code === 'no_projection')) return error;
+  throw error;
+}
+
+function Preview({ preview }: Pick<Review, 'preview'>) {
+  if (preview instanceof CallError) return <Notice tone="info">There is no dry run: {preview.message}</Notice>;
+  const { ledger, accounts, uncovered_accounts: uncovered, already_closed: isClosed, totals } = preview;
+  return (
+    <>
+      <p>
+        {isClosed ? 'This period is already closed with' : 'The dry run found'} {countWithNoun(accounts, 'account')}.
+        The totals are credits minus debits.
+      </p>
+      <Facts
+        look="amounts"
+        facts={totals.map(({ type, closing }) => [
+          TYPE_TITLES[type ?? 'none'],
+          <Amount value={closing} ledger={ledger} />,
+        ])}
+      />
+      {uncovered > 0 && !isClosed && (
+        <Notice tone="warning">
+          The chart does not cover {countWithNoun(uncovered, 'account')}. A closed period keeps its chart, so complete
+          the chart first.
+        </Notice>
+      )}
+    </>
+  );
+}
 
 function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
-  const [before, setBefore] = useState<string>();
-  const submit = async ({ day = '' }: FormValues): Promise<void> => {
-    if (before === undefined) return setBefore(dayAfter(day));
-    await write(apiPath(['ledgers', ledger, 'close']), { before });
+  const [review, setReview] = useState<Review>();
+  const path = apiPath(['ledgers', ledger, 'close']);
+  const submit = async ({ day = '', time_zone: zone = '' }: FormValues): Promise<void> => {
+    if (!review) {
+      const request = { before: dayAfter(day), time_zone: zone.trim() };
+      const preview = await write<ClosePreview>(path, { ...request, dry_run: true }).catch(unavailablePreview);
+      return setReview({ request, preview });
+    }
+    await write(path, review.request);
     close();
     reloadAll();
   };
-  const back = before === undefined ? undefined : () => setBefore(undefined);
+  const back = review && (() => setReview(undefined));
   return (
     <FormDialog
       title={`Close a period of ${ledger}`}
@@ -30,13 +74,15 @@ function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
       back={back}
       submit={submit}
     >
-      <div hidden={back !== undefined}>
-        <Field label="Last day of the period (UTC)" name="day" type="date" initial={monthRange(-1).to} required />
+      <div class="stack" hidden={back !== undefined}>
+        <Field label="Last day of the period" name="day" type="date" initial={monthRange(-1).to} required />
+        <TimeZoneField />
       </div>
-      {before !== undefined && (
+      {review && <Preview preview={review.preview} />}
+      {review && (
         <Notice tone="warning">
           <strong>This cannot be undone.</strong> The ledger will refuse every transfer that is dated before{' '}
-          {formatTime(Date.parse(before))}, and seal the closing balances.
+          {review.request.before} in {review.request.time_zone}, and seal the closing balances.
         </Notice>
       )}
     </FormDialog>
@@ -72,7 +118,15 @@ export function PeriodsView({ ledger }: { ledger: string }) {
   );
   const emptyState = <Empty title="No period is closed">Once a period is closed, its reports never change.</Empty>;
   return (
-    <Card title="Closed periods" aside={action}>
+    <Card
+      title="Closed periods"
+      aside={
+        <>
+          <JournalExport ledger={ledger} />
+          {action}
+        </>
+      }
+    >
       <Loading of={closedPeriods}>
         {({ periods }) => (
           <Table

@@ -1,9 +1,11 @@
 import { Fragment } from 'preact';
-import { apiPath, get, saveAsDownload } from '../api/http';
-import { type Report, type ReportRow } from '../api/types';
+import { apiPath, get, getIfExists, saveAsDownload } from '../api/http';
+import { inParallel } from '../api/in-parallel';
+import { type Account, type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { csvLine } from '../format/csv';
 import { sum } from '../format/money';
+import { decodeBase64 } from '../format/text';
 import { dayAfter, monthRange } from '../format/time';
 import { setQuery, useRoute } from '../shell/router';
 import { Filter } from '../ui/fields';
@@ -119,18 +121,27 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
   );
 }
 
+async function descriptionAndLabels({ name, accounts }: ReportRow): Promise<string[]> {
+  const account = accounts === 1 ? await getIfExists<Account>(apiPath(['accounts', name])) : undefined;
+  return account ? [decodeBase64(account.metadata), JSON.stringify(account.labels)] : ['', ''];
+}
+
 /** Saves the report as a file with a line for each account. */
-async function exportReport({ report: kind, ledger, parameters }: Tree): Promise<void> {
+async function exportReport({ report: kind, ledger, parameters }: Tree, withDetails: boolean): Promise<void> {
   const report = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
   const fields = [
     'name',
     'type',
     ...(kind === 'trial-balance' ? TRIAL_BALANCE_FIELDS : (['amount'] as const)),
   ] as const;
+  const detailColumns = withDetails ? ['description', 'labels'] : [];
+  const details = withDetails ? await inParallel(report.rows, descriptionAndLabels) : [];
   const lines = [
-    csvLine([...fields, 'ledger']),
-    ...report.rows.map((row) => csvLine([...fields.map((field) => row[field]), ledger])),
-    ...earningsLines(report).map(([title, amount]) => csvLine([title, 'equity', amount, ledger])),
+    csvLine([...fields, 'ledger', ...detailColumns]),
+    ...report.rows.map((row, i) => csvLine([...fields.map((field) => row[field]), ledger, ...(details[i] ?? [])])),
+    ...earningsLines(report).map(([title, amount]) =>
+      csvLine([title, 'equity', amount, ledger, ...detailColumns.map(() => '')]),
+    ),
   ];
   saveAsDownload(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
 }
@@ -150,7 +161,8 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
   const aside = (
     <>
       {topLevel.value?.report.closed && <Badge tone="info">Closed period</Badge>}
-      <TaskButton run={() => exportReport(tree)}>Export CSV</TaskButton>
+      <TaskButton run={() => exportReport(tree, false)}>Export CSV</TaskButton>
+      <TaskButton run={() => exportReport(tree, true)}>CSV with labels</TaskButton>
     </>
   );
   const emptyState = (

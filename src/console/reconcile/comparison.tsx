@@ -1,7 +1,7 @@
 /** Shows how a statement and an account differ. */
 import { type ComponentChildren } from 'preact';
 import { type Reconciliation } from '../api/types';
-import { isZero, negate } from '../format/money';
+import { isZero } from '../format/money';
 import { countWithNoun, formatCount, sentenceCase } from '../format/text';
 import { formatDate } from '../format/time';
 import { link } from '../shell/router';
@@ -9,6 +9,13 @@ import { Card, type Fact, Facts } from '../ui/layout';
 import { Notice } from '../ui/states';
 import { type Column, LongTable } from '../ui/table';
 import { Amount, Badge, Id } from '../ui/values';
+import { type Line } from './line-decision';
+
+interface ComparisonProps {
+  readonly result: Reconciliation;
+  /** Opens the decision about a line. Undefined if the caller may only read. */
+  readonly decide: ((line: Line) => void) | undefined;
+}
 
 interface Item {
   readonly date: string | null;
@@ -32,13 +39,13 @@ const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
 const dateOf = ({ date }: Item): string => (date === null ? 'No date' : formatDate(Date.parse(date)));
 const transferLink = ({ transfer: id }: { transfer: string }) => <Id id={id} href={link(['transfers', id])} />;
 
-export const LINE_COLUMN: Column<Item & { readonly line: number; readonly text: string }> = {
+export const LINE_COLUMN: Column<Item & { readonly key: string; readonly text: string }> = {
   title: 'Statement line',
   cell: (line) => (
     <>
       {line.text}
       <small>
-        {dateOf(line)} · line {line.line}
+        {dateOf(line)} · line {line.key}
       </small>
     </>
   ),
@@ -66,7 +73,17 @@ function List<Row>({ title, columns, rows }: { title: string; columns: readonly 
   );
 }
 
-function Lists({ result }: { result: Reconciliation }) {
+function decisionColumns(decide: ComparisonProps['decide']): Column<Line>[] {
+  if (!decide) return [];
+  const cell = (line: Line) => (
+    <button aria-haspopup="dialog" aria-label={`Decide line ${line.key}`} onClick={() => decide(line)}>
+      Decide
+    </button>
+  );
+  return [{ title: 'Match', isNumber: true, cell }];
+}
+
+function Lists({ result, decide }: ComparisonProps) {
   const { ledger, matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, refused } = result;
   const unmatchedReasonOf = ({ doubt, candidates }: (typeof onlyAtBank)[number]) =>
     doubt === null ? (
@@ -93,7 +110,7 @@ function Lists({ result }: { result: Reconciliation }) {
       {refused.length > 0 && <List title="Refused" columns={REFUSED_COLUMNS} rows={refused} />}
       <List
         title="Only at the bank"
-        columns={[LINE_COLUMN, ...amountColumns(ledger, unmatchedReasonOf)]}
+        columns={[LINE_COLUMN, ...amountColumns(ledger, unmatchedReasonOf), ...decisionColumns(decide)]}
         rows={onlyAtBank}
       />
       <List
@@ -107,6 +124,7 @@ function Lists({ result }: { result: Reconciliation }) {
           LINE_COLUMN,
           { title: 'Transfer', isOptional: true, cell: transferLink },
           ...amountColumns(ledger, renderMatchBadge),
+          ...decisionColumns(decide),
         ]}
         rows={matched}
       />
@@ -114,36 +132,48 @@ function Lists({ result }: { result: Reconciliation }) {
   );
 }
 
-function Difference({ result: { ledger, balances } }: { result: Reconciliation }) {
-  const parts = [
-    ['Lines only at the bank', balances.only_at_bank],
-    ['Less transfers only in the ledger', negate(balances.only_in_ledger)],
-    ['Matched transfers dated after the statement', balances.dated_later],
-    ['From before the statement', balances.unexplained],
-    ['Difference', balances.difference],
-  ] as const;
+function Difference({ result: { ledger, balances, report } }: { result: Reconciliation }) {
+  const sides = {
+    'At the bank': [
+      ['Closing balance', balances.bank],
+      ['Deposits in transit', report.deposits_in_transit],
+      ['Payments in transit', report.payments_in_transit],
+      ['Adjusted balance', report.adjusted_bank],
+    ],
+    'In the ledger': [
+      ['Closing balance', balances.ledger],
+      ['Lines not yet booked', balances.only_at_bank],
+      ['Lines booked at a later date', balances.dated_later],
+      ['Adjusted balance', report.adjusted_ledger],
+    ],
+  } as const;
   const amount = (value: string | null) => value !== null && <Amount value={value} ledger={ledger} />;
   const stats: Fact[] = [
     ['Closing balance at the bank', amount(balances.bank) || 'Not in the file'],
     ['Closing balance in the ledger', amount(balances.ledger)],
     ['Difference', amount(balances.difference)],
+    ['Unexplained', amount(balances.unexplained)],
   ];
   return (
     <>
       <Facts look="stats" facts={stats} />
-      <Card title="What makes up the difference">
-        <Facts
-          look={balances.difference === null ? 'amounts' : 'amounts with-total'}
-          facts={parts.map(([name, value]) => [name, amount(value)])}
-        />
-      </Card>
+      <div class="columns even-width">
+        {Object.entries(sides).map(([title, parts]) => (
+          <Card key={title} title={title} aside={report.last_day && formatDate(Date.parse(report.last_day))}>
+            <Facts
+              look="amounts with-total"
+              facts={parts.map(([name, value]) => [name, amount(value) || 'Not in the file'])}
+            />
+          </Card>
+        ))}
+      </div>
     </>
   );
 }
 
 function Summary({ result }: { result: Reconciliation }) {
   const { matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, applied, refused, balances } = result;
-  const matchedLines = new Set(matched.map(({ line, date, text }) => `${line} ${date} ${text}`)).size;
+  const matchedLines = new Set(matched.map(({ key }) => key)).size;
   const isFullyReconciled = onlyAtBank.length + onlyInLedger.length === 0 && isZero(balances.difference ?? '0');
   return (
     <Notice tone={refused.length > 0 ? 'bad' : isFullyReconciled ? 'good' : 'info'}>
@@ -151,7 +181,7 @@ function Summary({ result }: { result: Reconciliation }) {
         {formatCount(matchedLines)} of {countWithNoun(matchedLines + onlyAtBank.length, 'line')} matched.
       </strong>{' '}
       {applied
-        ? `Marked ${countWithNoun(applied.labelled, 'transfer')} as reconciled, and booked ${countWithNoun(applied.booked, 'line')}.`
+        ? `Changed the matches of ${countWithNoun(applied.labelled, 'transfer')}, and booked ${countWithNoun(applied.booked, 'line')}.`
         : 'Nothing was changed.'}
       {refused.length > 0 && ` The ledger refused ${countWithNoun(refused.length, 'line')}.`}
     </Notice>
@@ -162,7 +192,7 @@ function Summary({ result }: { result: Reconciliation }) {
  * Shows the result of a reconciliation.
  * @param children the action buttons
  */
-export function Comparison({ result, children }: { result: Reconciliation; children: ComponentChildren }) {
+export function Comparison({ result, decide, children }: ComparisonProps & { children: ComponentChildren }) {
   return (
     <div class="stack comparison">
       <div class="summary">
@@ -170,7 +200,7 @@ export function Comparison({ result, children }: { result: Reconciliation; child
         {children}
       </div>
       <Difference result={result} />
-      <Lists result={result} />
+      <Lists result={result} decide={decide} />
     </div>
   );
 }

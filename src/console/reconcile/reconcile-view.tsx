@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import { type Reconciliation } from '../api/types';
+import { useIsAllowed } from '../api/use-access';
 import { useRoute } from '../shell/router';
 import { Field, SelectField } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
@@ -7,6 +8,7 @@ import { Card } from '../ui/layout';
 import { Empty, Notice, Skeleton } from '../ui/states';
 import { ApplyReconciliation } from './apply-dialog';
 import { Comparison } from './comparison';
+import { type Line, LineDecision } from './line-decision';
 import { readUpload, reconcile, type Upload } from './statement-upload';
 
 const DETECT_OPTION = { '': 'Detect' };
@@ -82,6 +84,19 @@ function useComparison() {
   return { ...state, clear, show, compare };
 }
 
+function Result({
+  changed,
+  ...compared
+}: NonNullable<State['compared']> & { changed: (result: Reconciliation) => void }) {
+  const [line, setLine] = useState<Line>();
+  return (
+    <Comparison result={compared.result} decide={useIsAllowed('transfer') ? setLine : undefined}>
+      <ApplyReconciliation {...compared} applied={changed} />
+      {line && <LineDecision {...compared} line={line} decided={changed} close={() => setLine(undefined)} />}
+    </Comparison>
+  );
+}
+
 export function ReconcileView() {
   const { isBusy = false, error, compared, clear, show, compare } = useComparison();
   const submit = (event: SubmitEvent): void => {
@@ -116,11 +131,7 @@ export function ReconcileView() {
         </Notice>
       )}
       {isBusy && <Skeleton />}
-      {compared && (
-        <Comparison result={compared.result}>
-          <ApplyReconciliation {...compared} applied={(result) => show({ compared: { ...compared, result } })} />
-        </Comparison>
-      )}
+      {compared && <Result {...compared} changed={(result) => show({ compared: { ...compared, result } })} />}
       {!error && !isBusy && !compared && (
         <Card>
           <Empty title="No statement yet">

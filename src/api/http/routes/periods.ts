@@ -31,7 +31,7 @@ const SealSchema = namedSchema(
 
 const TypeTotalsSchema = z.array(z.object({ type: AccountType.nullable(), closing: Decimal }));
 
-const ClosePreviewSchema = namedSchema(
+export const ClosePreviewSchema = namedSchema(
   'ClosePreview',
   z.object({
     ledger: Text,

@@ -5,8 +5,10 @@ import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
 import { pointParser, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
+import { DETAILS_OPTION } from '../export-rows';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { type Cell, type Output } from '../output';
+import { readReportDetails, type ReportDetails } from '../report-details';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
 import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags } from '../zoned-times';
@@ -22,12 +24,15 @@ interface TotalsFlags extends ConsistencyOptions {
 
 type ReportFlags = ConsistencyOptions &
   ZonedRangeFlags &
-  Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix'> & { readonly ledger?: string };
+  Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix'> & {
+    readonly ledger?: string;
+    readonly details: boolean;
+  };
 
 interface ReportDefinition {
   readonly description: string;
   readonly method: keyof Pick<Accounting, 'trialBalance' | 'balanceSheet' | 'incomeStatement'>;
-  readonly print: (output: Output, report: Report) => void;
+  readonly print: (output: Output, report: Report, details: ReportDetails) => void;
 }
 
 const REPORTS: Readonly<Record<string, ReportDefinition>> = {
@@ -67,7 +72,8 @@ export function addReportCommands(program: Command, session: () => Session): voi
         'group accounts by this many segments of their names',
         wholeNumberParser('--depth', 1, 64),
       )
-      .option('--prefix <text>', 'only accounts whose names begin with this text');
+      .option('--prefix <text>', 'only accounts whose names begin with this text')
+      .option(...DETAILS_OPTION);
     addConsistencyOptions(command).action((flags: ReportFlags) => report(session(), definition, flags));
   }
 }
@@ -96,16 +102,21 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
     ...definedFields({ by, depth, prefix, fiscalYearStart }),
     consistency: consistencyOf(flags),
   };
-  const result = await session.withClient(async (client) =>
-    client.accounting[method](flags.ledger ?? (await chosenLedger(client, undefined)).code, options),
-  );
-  print(session.output, result);
+  const [ledger, result] = await session.withClient(async (client) => {
+    const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
+    return [code, await client.accounting[method](code, options)] as const;
+  });
+  const details =
+    flags.details && session.output.format === 'csv'
+      ? await session.withClient((client) => readReportDetails(client, ledger, result.rows))
+      : { columns: [], cellsOf: () => [] };
+  print(session.output, result, details);
 }
 
 /**
  * Prints a trial balance. CSV output has no row of totals, because summing a column would then count everything twice.
  */
-function printTrialBalance(output: Output, result: Report): void {
+function printTrialBalance(output: Output, result: Report, details: ReportDetails): void {
   const rows = [...result.rows, ...(output.format === 'csv' ? [] : [{ ...result.total, name: 'total' }])];
   const cells = rows.map(({ name, type, opening, debits, credits, closing }) => [
     name,
@@ -114,31 +125,38 @@ function printTrialBalance(output: Output, result: Report): void {
     debits,
     credits,
     closing,
+    ...details.cellsOf(name),
   ]);
-  output.list(result, ['account', 'type', 'opening', 'debits', 'credits', 'closing'], cells);
+  output.list(result, ['account', 'type', 'opening', 'debits', 'credits', 'closing', ...details.columns], cells);
 }
 
-function printBalanceSheet(output: Output, result: Report): void {
+function printBalanceSheet(output: Output, result: Report, details: ReportDetails): void {
   const { earnings, netIncome } = result;
   // In a table, these rows follow the total of the equity accounts, which does not include them.
   const type = output.format === 'csv' ? 'equity' : '';
-  printByType(output, result, [
+  printByType(output, result, details, [
     ...(earnings ? [[type, 'retained earnings', earnings.retained]] : []),
     [type, 'net income', earnings?.currentYear ?? netIncome],
   ]);
 }
 
-function printIncome(output: Output, result: Report): void {
-  printByType(output, result, output.format === 'csv' ? [] : [['', 'net income', result.netIncome]]);
+function printIncome(output: Output, result: Report, details: ReportDetails): void {
+  printByType(output, result, details, output.format === 'csv' ? [] : [['', 'net income', result.netIncome]]);
 }
 
-function printByType(output: Output, result: Report, lastRows: readonly Cell[][]): void {
+function printByType(output: Output, result: Report, details: ReportDetails, lastRows: readonly Cell[][]): void {
   const isCsv = output.format === 'csv';
   const cells = result.types.flatMap(({ type, amount }): Cell[][] => {
-    const rows = result.rows.filter((row) => row.type === type).map((row) => [type ?? undefined, row.name, row.amount]);
+    const rows = result.rows
+      .filter((row) => row.type === type)
+      .map((row) => [type ?? undefined, row.name, row.amount, ...details.cellsOf(row.name)]);
     return isCsv ? rows : [...rows, [type ?? undefined, 'total', amount]];
   });
-  output.list(result, ['type', 'account', 'amount'], [...cells, ...lastRows]);
+  output.list(
+    result,
+    ['type', 'account', 'amount', ...details.columns],
+    [...cells, ...lastRows.map((row) => [...row, ...details.cellsOf('')])],
+  );
   const { accounts = 0, names = [] } = result.uncovered ?? {};
   if (accounts === 0 || output.json) return;
   output.printError(
