@@ -213,7 +213,8 @@ test("a payer cannot change the matches of the payee's account", async () => {
   expect(await ask('a', 'POST transactions', send)).toMatchObject({ status: 403 });
   expect((await ask('a', 'POST transfers', payment)).status).toBeLessThan(300);
   const change = async (labels: object) => (await ask('a', `PATCH transfers/${payment.request_id}`, { labels })).status;
-  for (const one of [labels, { [key]: null }, { 'reconciled:': null }]) expect(await change(one)).toBe(403);
+  for (const one of [labels, { [key]: null }, { [`reconciled-on:${b.bank}`]: '2020-01-01' }, { 'reconciled:': null }])
+    expect(await change(one)).toBe(403);
   expect(await change({ [`reconciled:${a.cash}`]: 'x' })).toBe(200);
 });
 

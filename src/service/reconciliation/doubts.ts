@@ -74,7 +74,7 @@ export function findDoubts(
   for (const [some, nearby] of withNeighbours(lines, outstanding, width))
     noteBatchesAndFees(some, nearby, evidence.windowMicros, note);
   for (const [some, nearby] of withNeighbours(outstanding, lines, width)) noteInstalments(nearby, some, note);
-  noteParts(lines, outstanding, evidence.period, note);
+  noteParts(lines, outstanding, evidence, note);
   const rest = lines.filter((line) => !doubts.has(line));
   if (evidence.hasUnread && evidence.balances?.unexplained !== 0n)
     for (const line of rest.filter((one) => !bankCharge(one)))
@@ -171,12 +171,13 @@ function noteBatchesAndFees(
 function noteParts(
   lines: readonly StatementLine[],
   transfers: readonly LedgerItem[],
-  { end }: Period,
+  { period: { start, end }, balances, carried }: Evidence,
   note: Note,
 ): void {
-  const open = transfers.filter(
-    ({ time, clearedAt }) => clearedAt === undefined && time < end + NEARBY_DAYS * DAY_MICROS,
-  );
+  const isSettled = (one: LedgerItem): boolean =>
+    one.clearedAt !== undefined ||
+    (balances?.unexplained === 0n && one.time < start && !one.isHold && !carried.has(one));
+  const open = transfers.filter((one) => !isSettled(one) && one.time < end + NEARBY_DAYS * DAY_MICROS);
   const [incoming, outgoing] = [new ItemsBySize(open, 1n), new ItemsBySize(open, -1n)];
   for (const line of lines) {
     const charge = bankCharge(line);

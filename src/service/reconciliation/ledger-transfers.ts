@@ -3,6 +3,7 @@ import { type PastTransfer } from '../../ledger/history';
 import { isMatchLabel, labelSuffix } from '../../security/permissions/reconciled-label';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { isDerivedId, provenSide } from '../../readers/statement/money-in';
+import { PARTY_LABEL } from '../../readers/statement/party';
 import { openingId } from '../../readers/statement/statement-ids';
 import { type LedgerItem, sumOf } from './items';
 import { decodeMatches } from './match-labels';
@@ -48,7 +49,9 @@ export class LedgerTransfers {
     const { name, scale } = this.account;
     const { id, group, refersTo, hold, labels = {}, creditAccount, moved, effectiveTime, timestamp } = transfer;
     const amount = parseMinorUnits(hold?.amount ?? moved, scale);
-    const values = Object.entries(labels).flatMap(([key, value]) => (isMatchLabel(key) ? [] : [value]));
+    const values = Object.entries(labels).flatMap(([key, value]) =>
+      isMatchLabel(key) || key === PARTY_LABEL ? [] : [value],
+    );
     const groupOfHold = this.holds.get(refersTo ?? '')?.item.transaction;
     const references = [id, group, refersTo, groupOfHold, ...values].map((one) => normaliseReference(one ?? ''));
     return {

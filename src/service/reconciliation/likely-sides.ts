@@ -51,7 +51,8 @@ function sidesInUse(name: string, transfers: readonly PastTransfer[], showsDebt:
   );
   const contradictsChart = credited.gt(0) && !showsDebt && transfers.some(looksImported);
   // A transfer that a reconciliation booked has a derived id too, but it also has a label.
-  return contradictsChart || derived.some((transfer) => looksImported(transfer) && !transfer.labels && !transfer.group)
-    ? []
-    : DEBIT_FIRST;
+  if (contradictsChart || derived.some((transfer) => looksImported(transfer) && !transfer.labels && !transfer.group))
+    return [];
+  // If the transfers agree with the chart, a refund that resembles its payment must not reverse the side.
+  return credited.lt(0) && !transfers.some((one) => looksImported(one) && !one.labels) ? ['debit'] : DEBIT_FIRST;
 }
