@@ -34,7 +34,7 @@ async function startOf(consumer: string, start: ConsumerStart, stream = 'orders'
     .stream(stream || undefined)
     .join(consumer, { start, signal: stop.signal, onAssigned: () => stop.abort() })
     .next();
-  const { positions } = await client.describeStream(stream);
+  const { positions } = await client.describeStream(stream || undefined);
   return positions.filter((position) => position.consumer === consumer).map(({ nextOffset }) => nextOffset);
 }
 
