@@ -33,6 +33,8 @@ type node struct {
 	probedAt time.Time
 }
 
+func (n *node) isNew() bool { return n.probedAt.IsZero() }
+
 // A directory probes every known address in the background. Only addresses that have answered get calls, so the client
 // also works if it can reach just one node, which then forwards the writes.
 type directory struct {
@@ -72,7 +74,7 @@ func (d *directory) connect(ctx context.Context, deadline time.Time) *Error {
 	end := time.Now().Add(firstProbeWait)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for slices.ContainsFunc(d.nodes, func(n *node) bool { return n.probedAt.IsZero() }) {
+	for slices.ContainsFunc(d.nodes, (*node).isNew) {
 		if d.waitLocked(ctx, end) != nil {
 			break
 		}
@@ -169,6 +171,13 @@ func (d *directory) waitLocked(ctx context.Context, deadline time.Time) *Error {
 	case <-d.ctx.Done():
 		return closedError()
 	}
+}
+
+// isDiscovering reports whether the first probe of an address is still running.
+func (d *directory) isDiscovering() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.ContainsFunc(d.nodes, (*node).isNew)
 }
 
 // failed takes a node out of use until it answers a probe, and asks all nodes for the leader.

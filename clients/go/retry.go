@@ -130,7 +130,7 @@ func (c *Client) prepareRetry(ctx context.Context, state *attempts, l *link, err
 	}
 	// An avoided node is picked only when all usable nodes have been tried.
 	hasTriedAll := slices.Contains(state.avoid, l)
-	if hasTriedAll && err.nodeCannotAnswer() && state.timeouts == 0 {
+	if hasTriedAll && err.nodeCannotAnswer() && state.timeouts == 0 && !c.nodes.isDiscovering() {
 		return err
 	}
 	delay := max(backoff(state.failures), err.RetryAfter)

@@ -40,6 +40,13 @@ func (c *Client) CreateStream(ctx context.Context, request *logv1.CreateStreamRe
 	return stream, err
 }
 
+// SetRetention replaces both limits of a stream. Without a limit, the stream follows the retention flags of the nodes.
+func (c *Client) SetRetention(ctx context.Context, request *logv1.SetStreamRetentionRequest) (*logv1.Stream, error) {
+	p := plan{method: logv1.Log_SetStreamRetention_FullMethodName, kind: idempotent}
+	response, err := call[logv1.SetStreamRetentionResponse](ctx, c, p, request)
+	return response.GetStream(), err
+}
+
 // DescribeStream returns the partitions and consumers of a stream. The empty name means the ledger's log.
 func (c *Client) DescribeStream(ctx context.Context, name string) (*logv1.DescribeStreamResponse, error) {
 	p := plan{method: logv1.Log_DescribeStream_FullMethodName}

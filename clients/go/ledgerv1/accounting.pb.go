@@ -409,9 +409,12 @@ func (x *SetChartRequest) GetAccounts() []*ChartEntrySpec {
 }
 
 type GetChartRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ledger        string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	Consistency   *Consistency           `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Ledger      string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Consistency *Consistency           `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	// If set, only the entry for this account is returned, with the name as its pattern. Permission to read the account
+	// is then enough. An older server returns the whole chart.
+	Account       string `protobuf:"bytes,3,opt,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -458,6 +461,13 @@ func (x *GetChartRequest) GetConsistency() *Consistency {
 		return x.Consistency
 	}
 	return nil
+}
+
+func (x *GetChartRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
 }
 
 type ChartResponse struct {
@@ -1820,7 +1830,15 @@ type ReconcileRequest struct {
 	// The sheet of a workbook. By default, the first one is read.
 	Sheet string `protobuf:"bytes,10,opt,name=sheet,proto3" json:"sheet,omitempty"`
 	// The namespace for the ids of rows that have none.
-	DeriveIds     string `protobuf:"bytes,11,opt,name=derive_ids,json=deriveIds,proto3" json:"derive_ids,omitempty"`
+	DeriveIds string `protobuf:"bytes,11,opt,name=derive_ids,json=deriveIds,proto3" json:"derive_ids,omitempty"`
+	// The lines whose proposed matches are stored.
+	Confirm []string `protobuf:"bytes,12,rep,name=confirm,proto3" json:"confirm,omitempty"`
+	// The transfers of a line must add up to it, unless it is an instalment of a single transfer.
+	Match []*ManualMatch `protobuf:"bytes,13,rep,name=match,proto3" json:"match,omitempty"`
+	// The lines whose matches are undone. Their transfers are no longer matched automatically.
+	Unmatch []string `protobuf:"bytes,14,rep,name=unmatch,proto3" json:"unmatch,omitempty"`
+	// The lines that are booked against `book`, even if they are in doubt.
+	BookLines     []string `protobuf:"bytes,15,rep,name=book_lines,json=bookLines,proto3" json:"book_lines,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1932,14 +1950,95 @@ func (x *ReconcileRequest) GetDeriveIds() string {
 	return ""
 }
 
+func (x *ReconcileRequest) GetConfirm() []string {
+	if x != nil {
+		return x.Confirm
+	}
+	return nil
+}
+
+func (x *ReconcileRequest) GetMatch() []*ManualMatch {
+	if x != nil {
+		return x.Match
+	}
+	return nil
+}
+
+func (x *ReconcileRequest) GetUnmatch() []string {
+	if x != nil {
+		return x.Unmatch
+	}
+	return nil
+}
+
+func (x *ReconcileRequest) GetBookLines() []string {
+	if x != nil {
+		return x.BookLines
+	}
+	return nil
+}
+
+type ManualMatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Line          string                 `protobuf:"bytes,1,opt,name=line,proto3" json:"line,omitempty"`
+	Transfer      string                 `protobuf:"bytes,2,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ManualMatch) Reset() {
+	*x = ManualMatch{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ManualMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ManualMatch) ProtoMessage() {}
+
+func (x *ManualMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ManualMatch.ProtoReflect.Descriptor instead.
+func (*ManualMatch) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ManualMatch) GetLine() string {
+	if x != nil {
+		return x.Line
+	}
+	return ""
+}
+
+func (x *ManualMatch) GetTransfer() string {
+	if x != nil {
+		return x.Transfer
+	}
+	return ""
+}
+
 // The first response has the summary and the position, and each later one continues a list. Amounts are positive for
 // money that the bank received. Dates are days in UTC, such as 2026-11-30.
 type ReconcileResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Summary      *ReconciliationSummary `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
-	Matched      []*MatchedLine         `protobuf:"bytes,2,rep,name=matched,proto3" json:"matched,omitempty"`
-	OnlyAtBank   []*UnmatchedLine       `protobuf:"bytes,3,rep,name=only_at_bank,json=onlyAtBank,proto3" json:"only_at_bank,omitempty"`
-	OnlyInLedger []*UnmatchedTransfer   `protobuf:"bytes,4,rep,name=only_in_ledger,json=onlyInLedger,proto3" json:"only_in_ledger,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Summary    *ReconciliationSummary `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
+	Matched    []*MatchedLine         `protobuf:"bytes,2,rep,name=matched,proto3" json:"matched,omitempty"`
+	OnlyAtBank []*UnmatchedLine       `protobuf:"bytes,3,rep,name=only_at_bank,json=onlyAtBank,proto3" json:"only_at_bank,omitempty"`
+	// Includes the transfers that are still outstanding from before the statement.
+	OnlyInLedger []*UnmatchedTransfer `protobuf:"bytes,4,rep,name=only_in_ledger,json=onlyInLedger,proto3" json:"only_in_ledger,omitempty"`
 	// The lines that could not be labelled or booked.
 	Refused       []*RefusedLine `protobuf:"bytes,5,rep,name=refused,proto3" json:"refused,omitempty"`
 	Position      *ReadPosition  `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
@@ -1949,7 +2048,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2060,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2073,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReconcileResponse) GetSummary() *ReconciliationSummary {
@@ -2025,15 +2124,16 @@ type ReconciliationSummary struct {
 	Ledger   string                 `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	MoneyIn  Side                   `protobuf:"varint,3,opt,name=money_in,json=moneyIn,proto3,enum=ledger.v1.Side" json:"money_in,omitempty"`
 	Balances *ReconciledBalances    `protobuf:"bytes,4,opt,name=balances,proto3" json:"balances,omitempty"`
-	// Present if the request had `apply`.
-	Applied       *AppliedCounts `protobuf:"bytes,5,opt,name=applied,proto3" json:"applied,omitempty"`
+	// Present if the request had `apply` or a decision.
+	Applied       *AppliedCounts        `protobuf:"bytes,5,opt,name=applied,proto3" json:"applied,omitempty"`
+	Report        *ReconciliationReport `protobuf:"bytes,6,opt,name=report,proto3" json:"report,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReconciliationSummary) Reset() {
 	*x = ReconciliationSummary{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2045,7 +2145,7 @@ func (x *ReconciliationSummary) String() string {
 func (*ReconciliationSummary) ProtoMessage() {}
 
 func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2058,7 +2158,7 @@ func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationSummary.ProtoReflect.Descriptor instead.
 func (*ReconciliationSummary) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReconciliationSummary) GetAccount() string {
@@ -2096,6 +2196,102 @@ func (x *ReconciliationSummary) GetApplied() *AppliedCounts {
 	return nil
 }
 
+func (x *ReconciliationSummary) GetReport() *ReconciliationReport {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
+// The figures of the usual printed form. The adjusted balances differ by `unexplained`.
+type ReconciliationReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Both are absent if a line has no date.
+	FirstDay *string `protobuf:"bytes,1,opt,name=first_day,json=firstDay,proto3,oneof" json:"first_day,omitempty"`
+	LastDay  *string `protobuf:"bytes,2,opt,name=last_day,json=lastDay,proto3,oneof" json:"last_day,omitempty"`
+	// The positive and the negative part of `only_in_ledger`.
+	DepositsInTransit string `protobuf:"bytes,3,opt,name=deposits_in_transit,json=depositsInTransit,proto3" json:"deposits_in_transit,omitempty"`
+	PaymentsInTransit string `protobuf:"bytes,4,opt,name=payments_in_transit,json=paymentsInTransit,proto3" json:"payments_in_transit,omitempty"`
+	// `bank` plus the items in transit.
+	AdjustedBank *string `protobuf:"bytes,5,opt,name=adjusted_bank,json=adjustedBank,proto3,oneof" json:"adjusted_bank,omitempty"`
+	// `ledger` plus `only_at_bank` and `dated_later`.
+	AdjustedLedger string `protobuf:"bytes,6,opt,name=adjusted_ledger,json=adjustedLedger,proto3" json:"adjusted_ledger,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReconciliationReport) Reset() {
+	*x = ReconciliationReport{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReconciliationReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReconciliationReport) ProtoMessage() {}
+
+func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReconciliationReport.ProtoReflect.Descriptor instead.
+func (*ReconciliationReport) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ReconciliationReport) GetFirstDay() string {
+	if x != nil && x.FirstDay != nil {
+		return *x.FirstDay
+	}
+	return ""
+}
+
+func (x *ReconciliationReport) GetLastDay() string {
+	if x != nil && x.LastDay != nil {
+		return *x.LastDay
+	}
+	return ""
+}
+
+func (x *ReconciliationReport) GetDepositsInTransit() string {
+	if x != nil {
+		return x.DepositsInTransit
+	}
+	return ""
+}
+
+func (x *ReconciliationReport) GetPaymentsInTransit() string {
+	if x != nil {
+		return x.PaymentsInTransit
+	}
+	return ""
+}
+
+func (x *ReconciliationReport) GetAdjustedBank() string {
+	if x != nil && x.AdjustedBank != nil {
+		return *x.AdjustedBank
+	}
+	return ""
+}
+
+func (x *ReconciliationReport) GetAdjustedLedger() string {
+	if x != nil {
+		return x.AdjustedLedger
+	}
+	return ""
+}
+
 type ReconciledBalances struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The closing balance of the statement. If it has none, `difference` and `unexplained` are absent too.
@@ -2115,7 +2311,7 @@ type ReconciledBalances struct {
 
 func (x *ReconciledBalances) Reset() {
 	*x = ReconciledBalances{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2323,7 @@ func (x *ReconciledBalances) String() string {
 func (*ReconciledBalances) ProtoMessage() {}
 
 func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2336,7 @@ func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciledBalances.ProtoReflect.Descriptor instead.
 func (*ReconciledBalances) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReconciledBalances) GetBank() string {
@@ -2202,7 +2398,7 @@ type AppliedCounts struct {
 
 func (x *AppliedCounts) Reset() {
 	*x = AppliedCounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2410,7 @@ func (x *AppliedCounts) String() string {
 func (*AppliedCounts) ProtoMessage() {}
 
 func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2423,7 @@ func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedCounts.ProtoReflect.Descriptor instead.
 func (*AppliedCounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AppliedCounts) GetLabelled() uint32 {
@@ -2254,14 +2450,16 @@ type MatchedLine struct {
 	Text     string  `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	Transfer string  `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// "reference", "amount", or "earlier" if a label already has the match.
-	By            string `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
+	By string `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
+	// The line number, followed by a position such as ".2" if that line of the file has several payments.
+	Key           string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MatchedLine) Reset() {
 	*x = MatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2471,7 @@ func (x *MatchedLine) String() string {
 func (*MatchedLine) ProtoMessage() {}
 
 func (x *MatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2484,7 @@ func (x *MatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchedLine.ProtoReflect.Descriptor instead.
 func (*MatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MatchedLine) GetLine() uint32 {
@@ -2331,6 +2529,13 @@ func (x *MatchedLine) GetBy() string {
 	return ""
 }
 
+func (x *MatchedLine) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 type UnmatchedLine struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Line   uint32                 `protobuf:"varint,1,opt,name=line,proto3" json:"line,omitempty"`
@@ -2341,14 +2546,16 @@ type UnmatchedLine struct {
 	// the line can be booked.
 	Doubt *string `protobuf:"bytes,5,opt,name=doubt,proto3,oneof" json:"doubt,omitempty"`
 	// The ids of up to 10 transfers or holds that could explain the line.
-	Candidates    []string `protobuf:"bytes,6,rep,name=candidates,proto3" json:"candidates,omitempty"`
+	Candidates []string `protobuf:"bytes,6,rep,name=candidates,proto3" json:"candidates,omitempty"`
+	// As in MatchedLine.
+	Key           string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UnmatchedLine) Reset() {
 	*x = UnmatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2567,7 @@ func (x *UnmatchedLine) String() string {
 func (*UnmatchedLine) ProtoMessage() {}
 
 func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2580,7 @@ func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedLine.ProtoReflect.Descriptor instead.
 func (*UnmatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UnmatchedLine) GetLine() uint32 {
@@ -2418,6 +2625,13 @@ func (x *UnmatchedLine) GetCandidates() []string {
 	return nil
 }
 
+func (x *UnmatchedLine) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 type UnmatchedTransfer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Transfer      string                 `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
@@ -2429,7 +2643,7 @@ type UnmatchedTransfer struct {
 
 func (x *UnmatchedTransfer) Reset() {
 	*x = UnmatchedTransfer{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2655,7 @@ func (x *UnmatchedTransfer) String() string {
 func (*UnmatchedTransfer) ProtoMessage() {}
 
 func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2668,7 @@ func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedTransfer.ProtoReflect.Descriptor instead.
 func (*UnmatchedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UnmatchedTransfer) GetTransfer() string {
@@ -2489,7 +2703,7 @@ type RefusedLine struct {
 
 func (x *RefusedLine) Reset() {
 	*x = RefusedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2715,7 @@ func (x *RefusedLine) String() string {
 func (*RefusedLine) ProtoMessage() {}
 
 func (x *RefusedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2728,7 @@ func (x *RefusedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedLine.ProtoReflect.Descriptor instead.
 func (*RefusedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RefusedLine) GetLine() uint32 {
@@ -2555,7 +2769,7 @@ type ExportJournalRequest struct {
 
 func (x *ExportJournalRequest) Reset() {
 	*x = ExportJournalRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2567,7 +2781,7 @@ func (x *ExportJournalRequest) String() string {
 func (*ExportJournalRequest) ProtoMessage() {}
 
 func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2580,7 +2794,7 @@ func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportJournalRequest.ProtoReflect.Descriptor instead.
 func (*ExportJournalRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExportJournalRequest) GetLedger() string {
@@ -2637,7 +2851,7 @@ type JournalChunk struct {
 
 func (x *JournalChunk) Reset() {
 	*x = JournalChunk{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2863,7 @@ func (x *JournalChunk) String() string {
 func (*JournalChunk) ProtoMessage() {}
 
 func (x *JournalChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2876,7 @@ func (x *JournalChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalChunk.ProtoReflect.Descriptor instead.
 func (*JournalChunk) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JournalChunk) GetData() []byte {
@@ -2716,10 +2930,11 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x0fSetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x125\n" +
-	"\baccounts\x18\x03 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\"c\n" +
+	"\baccounts\x18\x03 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\"}\n" +
 	"\x0fGetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x128\n" +
-	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\x93\x01\n" +
+	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x18\n" +
+	"\aaccount\x18\x03 \x01(\tR\aaccount\"\x93\x01\n" +
 	"\rChartResponse\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x125\n" +
 	"\baccounts\x18\x02 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\x123\n" +
@@ -2830,7 +3045,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x04salt\x18\x03 \x01(\fR\x04salt\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04path\x18\x05 \x03(\fR\x04path\x12)\n" +
-	"\x04seal\x18\x06 \x01(\v2\x15.ledger.v1.SignedSealR\x04seal\"\xb9\x02\n" +
+	"\x04seal\x18\x06 \x01(\v2\x15.ledger.v1.SignedSealR\x04seal\"\xba\x03\n" +
 	"\x10ReconcileRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\fR\x04file\x12\x17\n" +
@@ -2844,8 +3059,16 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x05sheet\x18\n" +
 	" \x01(\tR\x05sheet\x12\x1d\n" +
 	"\n" +
-	"derive_ids\x18\v \x01(\tR\tderiveIdsB\a\n" +
-	"\x05_days\"\xe8\x02\n" +
+	"derive_ids\x18\v \x01(\tR\tderiveIds\x12\x18\n" +
+	"\aconfirm\x18\f \x03(\tR\aconfirm\x12,\n" +
+	"\x05match\x18\r \x03(\v2\x16.ledger.v1.ManualMatchR\x05match\x12\x18\n" +
+	"\aunmatch\x18\x0e \x03(\tR\aunmatch\x12\x1d\n" +
+	"\n" +
+	"book_lines\x18\x0f \x03(\tR\tbookLinesB\a\n" +
+	"\x05_days\"=\n" +
+	"\vManualMatch\x12\x12\n" +
+	"\x04line\x18\x01 \x01(\tR\x04line\x12\x1a\n" +
+	"\btransfer\x18\x02 \x01(\tR\btransfer\"\xe8\x02\n" +
 	"\x11ReconcileResponse\x12:\n" +
 	"\asummary\x18\x01 \x01(\v2 .ledger.v1.ReconciliationSummaryR\asummary\x120\n" +
 	"\amatched\x18\x02 \x03(\v2\x16.ledger.v1.MatchedLineR\amatched\x12:\n" +
@@ -2853,13 +3076,25 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"onlyAtBank\x12B\n" +
 	"\x0eonly_in_ledger\x18\x04 \x03(\v2\x1c.ledger.v1.UnmatchedTransferR\fonlyInLedger\x120\n" +
 	"\arefused\x18\x05 \x03(\v2\x16.ledger.v1.RefusedLineR\arefused\x123\n" +
-	"\bposition\x18\x06 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xe4\x01\n" +
+	"\bposition\x18\x06 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\x9d\x02\n" +
 	"\x15ReconciliationSummary\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12*\n" +
 	"\bmoney_in\x18\x03 \x01(\x0e2\x0f.ledger.v1.SideR\amoneyIn\x129\n" +
 	"\bbalances\x18\x04 \x01(\v2\x1d.ledger.v1.ReconciledBalancesR\bbalances\x122\n" +
-	"\aapplied\x18\x05 \x01(\v2\x18.ledger.v1.AppliedCountsR\aapplied\"\xa2\x02\n" +
+	"\aapplied\x18\x05 \x01(\v2\x18.ledger.v1.AppliedCountsR\aapplied\x127\n" +
+	"\x06report\x18\x06 \x01(\v2\x1f.ledger.v1.ReconciliationReportR\x06report\"\xb8\x02\n" +
+	"\x14ReconciliationReport\x12 \n" +
+	"\tfirst_day\x18\x01 \x01(\tH\x00R\bfirstDay\x88\x01\x01\x12\x1e\n" +
+	"\blast_day\x18\x02 \x01(\tH\x01R\alastDay\x88\x01\x01\x12.\n" +
+	"\x13deposits_in_transit\x18\x03 \x01(\tR\x11depositsInTransit\x12.\n" +
+	"\x13payments_in_transit\x18\x04 \x01(\tR\x11paymentsInTransit\x12(\n" +
+	"\radjusted_bank\x18\x05 \x01(\tH\x02R\fadjustedBank\x88\x01\x01\x12'\n" +
+	"\x0fadjusted_ledger\x18\x06 \x01(\tR\x0eadjustedLedgerB\f\n" +
+	"\n" +
+	"_first_dayB\v\n" +
+	"\t_last_dayB\x10\n" +
+	"\x0e_adjusted_bank\"\xa2\x02\n" +
 	"\x12ReconciledBalances\x12\x17\n" +
 	"\x04bank\x18\x01 \x01(\tH\x00R\x04bank\x88\x01\x01\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12#\n" +
@@ -2877,15 +3112,16 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\f_unexplained\"C\n" +
 	"\rAppliedCounts\x12\x1a\n" +
 	"\blabelled\x18\x01 \x01(\rR\blabelled\x12\x16\n" +
-	"\x06booked\x18\x02 \x01(\rR\x06booked\"\x9b\x01\n" +
+	"\x06booked\x18\x02 \x01(\rR\x06booked\"\xad\x01\n" +
 	"\vMatchedLine\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\rR\x04line\x12\x17\n" +
 	"\x04date\x18\x02 \x01(\tH\x00R\x04date\x88\x01\x01\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\tR\x06amount\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x1a\n" +
 	"\btransfer\x18\x05 \x01(\tR\btransfer\x12\x0e\n" +
-	"\x02by\x18\x06 \x01(\tR\x02byB\a\n" +
-	"\x05_date\"\xb6\x01\n" +
+	"\x02by\x18\x06 \x01(\tR\x02by\x12\x10\n" +
+	"\x03key\x18\a \x01(\tR\x03keyB\a\n" +
+	"\x05_date\"\xc8\x01\n" +
 	"\rUnmatchedLine\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\rR\x04line\x12\x17\n" +
 	"\x04date\x18\x02 \x01(\tH\x00R\x04date\x88\x01\x01\x12\x16\n" +
@@ -2894,7 +3130,8 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x05doubt\x18\x05 \x01(\tH\x01R\x05doubt\x88\x01\x01\x12\x1e\n" +
 	"\n" +
 	"candidates\x18\x06 \x03(\tR\n" +
-	"candidatesB\a\n" +
+	"candidates\x12\x10\n" +
+	"\x03key\x18\a \x01(\tR\x03keyB\a\n" +
 	"\x05_dateB\b\n" +
 	"\x06_doubt\"[\n" +
 	"\x11UnmatchedTransfer\x12\x1a\n" +
@@ -2949,7 +3186,7 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
@@ -2977,94 +3214,98 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(*GetBalanceProofRequest)(nil),    // 23: ledger.v1.GetBalanceProofRequest
 	(*GetBalanceProofResponse)(nil),   // 24: ledger.v1.GetBalanceProofResponse
 	(*ReconcileRequest)(nil),          // 25: ledger.v1.ReconcileRequest
-	(*ReconcileResponse)(nil),         // 26: ledger.v1.ReconcileResponse
-	(*ReconciliationSummary)(nil),     // 27: ledger.v1.ReconciliationSummary
-	(*ReconciledBalances)(nil),        // 28: ledger.v1.ReconciledBalances
-	(*AppliedCounts)(nil),             // 29: ledger.v1.AppliedCounts
-	(*MatchedLine)(nil),               // 30: ledger.v1.MatchedLine
-	(*UnmatchedLine)(nil),             // 31: ledger.v1.UnmatchedLine
-	(*UnmatchedTransfer)(nil),         // 32: ledger.v1.UnmatchedTransfer
-	(*RefusedLine)(nil),               // 33: ledger.v1.RefusedLine
-	(*ExportJournalRequest)(nil),      // 34: ledger.v1.ExportJournalRequest
-	(*JournalChunk)(nil),              // 35: ledger.v1.JournalChunk
-	(*Consistency)(nil),               // 36: ledger.v1.Consistency
-	(Rounding)(0),                     // 37: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 38: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 39: ledger.v1.AccountType
-	(*PointInTime)(nil),               // 40: ledger.v1.PointInTime
-	(TimeBasis)(0),                    // 41: ledger.v1.TimeBasis
-	(Side)(0),                         // 42: ledger.v1.Side
+	(*ManualMatch)(nil),               // 26: ledger.v1.ManualMatch
+	(*ReconcileResponse)(nil),         // 27: ledger.v1.ReconcileResponse
+	(*ReconciliationSummary)(nil),     // 28: ledger.v1.ReconciliationSummary
+	(*ReconciliationReport)(nil),      // 29: ledger.v1.ReconciliationReport
+	(*ReconciledBalances)(nil),        // 30: ledger.v1.ReconciledBalances
+	(*AppliedCounts)(nil),             // 31: ledger.v1.AppliedCounts
+	(*MatchedLine)(nil),               // 32: ledger.v1.MatchedLine
+	(*UnmatchedLine)(nil),             // 33: ledger.v1.UnmatchedLine
+	(*UnmatchedTransfer)(nil),         // 34: ledger.v1.UnmatchedTransfer
+	(*RefusedLine)(nil),               // 35: ledger.v1.RefusedLine
+	(*ExportJournalRequest)(nil),      // 36: ledger.v1.ExportJournalRequest
+	(*JournalChunk)(nil),              // 37: ledger.v1.JournalChunk
+	(*Consistency)(nil),               // 38: ledger.v1.Consistency
+	(Rounding)(0),                     // 39: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 40: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 41: ledger.v1.AccountType
+	(*PointInTime)(nil),               // 42: ledger.v1.PointInTime
+	(TimeBasis)(0),                    // 43: ledger.v1.TimeBasis
+	(Side)(0),                         // 44: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	36, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	37, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	38, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	39, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	38, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	39, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	40, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	41, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
 	4,  // 5: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	36, // 6: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	38, // 6: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
 	4,  // 7: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	38, // 8: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	40, // 9: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	36, // 10: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	38, // 11: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	40, // 8: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	42, // 9: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	38, // 10: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	40, // 11: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
 	0,  // 12: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	41, // 13: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	36, // 14: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
-	39, // 15: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	43, // 13: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	38, // 14: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	41, // 15: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
 	11, // 16: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
 	11, // 17: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
 	11, // 18: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	38, // 19: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	40, // 19: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
 	13, // 20: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
 	14, // 21: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
 	18, // 22: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	39, // 23: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	41, // 23: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
 	17, // 24: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
 	18, // 25: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
 	19, // 26: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	38, // 27: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	40, // 27: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
 	16, // 28: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	36, // 29: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	38, // 29: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
 	19, // 30: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	38, // 31: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	40, // 31: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
 	17, // 32: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	42, // 33: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
-	27, // 34: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
-	30, // 35: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
-	31, // 36: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
-	32, // 37: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
-	33, // 38: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	38, // 39: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	42, // 40: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
-	28, // 41: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
-	29, // 42: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
-	36, // 43: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	1,  // 44: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 45: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 46: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 47: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	10, // 48: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	15, // 49: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	21, // 50: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	23, // 51: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	25, // 52: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	34, // 53: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	3,  // 54: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 55: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 56: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 57: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	12, // 58: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	20, // 59: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	22, // 60: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	24, // 61: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	26, // 62: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	35, // 63: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	54, // [54:64] is the sub-list for method output_type
-	44, // [44:54] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	44, // 33: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	26, // 34: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
+	28, // 35: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
+	32, // 36: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
+	33, // 37: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
+	34, // 38: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
+	35, // 39: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
+	40, // 40: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	44, // 41: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	30, // 42: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
+	31, // 43: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
+	29, // 44: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
+	38, // 45: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	1,  // 46: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	5,  // 47: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	6,  // 48: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	8,  // 49: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	10, // 50: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	15, // 51: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	21, // 52: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	23, // 53: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	25, // 54: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	36, // 55: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	3,  // 56: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 57: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 58: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 59: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	12, // 60: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	20, // 61: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	22, // 62: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	24, // 63: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	27, // 64: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	37, // 65: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	56, // [56:66] is the sub-list for method output_type
+	46, // [46:56] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }
@@ -3079,17 +3320,18 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[22].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[24].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[27].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[29].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[33].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[31].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

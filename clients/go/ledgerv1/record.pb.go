@@ -1644,9 +1644,14 @@ func (x *SetAccessPolicy) GetPolicy() string {
 // Adds a stream to the catalog. Catalog commands are system records of Raft group 0. The new stream's partitions are
 // assigned the next unused Raft group numbers.
 type CreateStream struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Partitions    uint32                 `protobuf:"varint,2,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Name       string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Partitions uint32                 `protobuf:"varint,2,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	// The stream's own retention limits, or 0. These fields and the next require rules version 5.
+	RetentionBytes uint64 `protobuf:"varint,3,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
+	RetentionMs    uint64 `protobuf:"varint,4,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
+	// If true, the command only replaces the limits of an existing stream.
+	IsUpdate      bool `protobuf:"varint,5,opt,name=is_update,json=isUpdate,proto3" json:"is_update,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1693,6 +1698,27 @@ func (x *CreateStream) GetPartitions() uint32 {
 		return x.Partitions
 	}
 	return 0
+}
+
+func (x *CreateStream) GetRetentionBytes() uint64 {
+	if x != nil {
+		return x.RetentionBytes
+	}
+	return 0
+}
+
+func (x *CreateStream) GetRetentionMs() uint64 {
+	if x != nil {
+		return x.RetentionMs
+	}
+	return 0
+}
+
+func (x *CreateStream) GetIsUpdate() bool {
+	if x != nil {
+		return x.IsUpdate
+	}
+	return false
 }
 
 type DeleteStream struct {
@@ -4853,12 +4879,15 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0fRevokeAccessKey\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\")\n" +
 	"\x0fSetAccessPolicy\x12\x16\n" +
-	"\x06policy\x18\x01 \x01(\tR\x06policy\"B\n" +
+	"\x06policy\x18\x01 \x01(\tR\x06policy\"\xab\x01\n" +
 	"\fCreateStream\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x02 \x01(\rR\n" +
-	"partitions\"\"\n" +
+	"partitions\x12'\n" +
+	"\x0fretention_bytes\x18\x03 \x01(\x04R\x0eretentionBytes\x12!\n" +
+	"\fretention_ms\x18\x04 \x01(\x04R\vretentionMs\x12\x1b\n" +
+	"\tis_update\x18\x05 \x01(\bR\bisUpdate\"\"\n" +
 	"\fDeleteStream\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"<\n" +
 	"\n" +

@@ -896,6 +896,111 @@ func (x *CreateStreamResponse) GetStream() *Stream {
 	return nil
 }
 
+type SetStreamRetentionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// See CreateStreamRequest. If both are 0, the stream follows the retention flags of the nodes again.
+	RetentionBytes uint64 `protobuf:"varint,2,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
+	RetentionMs    uint64 `protobuf:"varint,3,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SetStreamRetentionRequest) Reset() {
+	*x = SetStreamRetentionRequest{}
+	mi := &file_log_v1_log_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStreamRetentionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStreamRetentionRequest) ProtoMessage() {}
+
+func (x *SetStreamRetentionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStreamRetentionRequest.ProtoReflect.Descriptor instead.
+func (*SetStreamRetentionRequest) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SetStreamRetentionRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetStreamRetentionRequest) GetRetentionBytes() uint64 {
+	if x != nil {
+		return x.RetentionBytes
+	}
+	return 0
+}
+
+func (x *SetStreamRetentionRequest) GetRetentionMs() uint64 {
+	if x != nil {
+		return x.RetentionMs
+	}
+	return 0
+}
+
+type SetStreamRetentionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        *Stream                `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetStreamRetentionResponse) Reset() {
+	*x = SetStreamRetentionResponse{}
+	mi := &file_log_v1_log_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStreamRetentionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStreamRetentionResponse) ProtoMessage() {}
+
+func (x *SetStreamRetentionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStreamRetentionResponse.ProtoReflect.Descriptor instead.
+func (*SetStreamRetentionResponse) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SetStreamRetentionResponse) GetStream() *Stream {
+	if x != nil {
+		return x.Stream
+	}
+	return nil
+}
+
 type ListStreamsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -904,7 +1009,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[12]
+	mi := &file_log_v1_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +1021,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[12]
+	mi := &file_log_v1_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1034,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{12}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{14}
 }
 
 type ListStreamsResponse struct {
@@ -941,7 +1046,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[13]
+	mi := &file_log_v1_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1058,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[13]
+	mi := &file_log_v1_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1071,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{13}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -986,7 +1091,7 @@ type DescribeStreamRequest struct {
 
 func (x *DescribeStreamRequest) Reset() {
 	*x = DescribeStreamRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[14]
+	mi := &file_log_v1_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +1103,7 @@ func (x *DescribeStreamRequest) String() string {
 func (*DescribeStreamRequest) ProtoMessage() {}
 
 func (x *DescribeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[14]
+	mi := &file_log_v1_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1116,7 @@ func (x *DescribeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeStreamRequest.ProtoReflect.Descriptor instead.
 func (*DescribeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{14}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DescribeStreamRequest) GetName() string {
@@ -1032,7 +1137,7 @@ type DescribeStreamResponse struct {
 
 func (x *DescribeStreamResponse) Reset() {
 	*x = DescribeStreamResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[15]
+	mi := &file_log_v1_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1149,7 @@ func (x *DescribeStreamResponse) String() string {
 func (*DescribeStreamResponse) ProtoMessage() {}
 
 func (x *DescribeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[15]
+	mi := &file_log_v1_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1162,7 @@ func (x *DescribeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeStreamResponse.ProtoReflect.Descriptor instead.
 func (*DescribeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{15}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DescribeStreamResponse) GetStream() *Stream {
@@ -1100,7 +1205,7 @@ type StreamPartition struct {
 
 func (x *StreamPartition) Reset() {
 	*x = StreamPartition{}
-	mi := &file_log_v1_log_proto_msgTypes[16]
+	mi := &file_log_v1_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1217,7 @@ func (x *StreamPartition) String() string {
 func (*StreamPartition) ProtoMessage() {}
 
 func (x *StreamPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[16]
+	mi := &file_log_v1_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1230,7 @@ func (x *StreamPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamPartition.ProtoReflect.Descriptor instead.
 func (*StreamPartition) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{16}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StreamPartition) GetPartition() uint32 {
@@ -1185,7 +1290,7 @@ type ConsumerPosition struct {
 
 func (x *ConsumerPosition) Reset() {
 	*x = ConsumerPosition{}
-	mi := &file_log_v1_log_proto_msgTypes[17]
+	mi := &file_log_v1_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1302,7 @@ func (x *ConsumerPosition) String() string {
 func (*ConsumerPosition) ProtoMessage() {}
 
 func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[17]
+	mi := &file_log_v1_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1315,7 @@ func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerPosition.ProtoReflect.Descriptor instead.
 func (*ConsumerPosition) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{17}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ConsumerPosition) GetConsumer() string {
@@ -1250,7 +1355,7 @@ type DeleteStreamRequest struct {
 
 func (x *DeleteStreamRequest) Reset() {
 	*x = DeleteStreamRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[18]
+	mi := &file_log_v1_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1367,7 @@ func (x *DeleteStreamRequest) String() string {
 func (*DeleteStreamRequest) ProtoMessage() {}
 
 func (x *DeleteStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[18]
+	mi := &file_log_v1_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1380,7 @@ func (x *DeleteStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStreamRequest.ProtoReflect.Descriptor instead.
 func (*DeleteStreamRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{18}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeleteStreamRequest) GetName() string {
@@ -1293,7 +1398,7 @@ type DeleteStreamResponse struct {
 
 func (x *DeleteStreamResponse) Reset() {
 	*x = DeleteStreamResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[19]
+	mi := &file_log_v1_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1410,7 @@ func (x *DeleteStreamResponse) String() string {
 func (*DeleteStreamResponse) ProtoMessage() {}
 
 func (x *DeleteStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[19]
+	mi := &file_log_v1_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1423,7 @@ func (x *DeleteStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStreamResponse.ProtoReflect.Descriptor instead.
 func (*DeleteStreamResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{19}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{21}
 }
 
 type JoinConsumerRequest struct {
@@ -1354,7 +1459,7 @@ type JoinConsumerRequest struct {
 
 func (x *JoinConsumerRequest) Reset() {
 	*x = JoinConsumerRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[20]
+	mi := &file_log_v1_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1366,7 +1471,7 @@ func (x *JoinConsumerRequest) String() string {
 func (*JoinConsumerRequest) ProtoMessage() {}
 
 func (x *JoinConsumerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[20]
+	mi := &file_log_v1_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1379,7 +1484,7 @@ func (x *JoinConsumerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinConsumerRequest.ProtoReflect.Descriptor instead.
 func (*JoinConsumerRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{20}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JoinConsumerRequest) GetConsumer() string {
@@ -1449,7 +1554,7 @@ type PartitionPosition struct {
 
 func (x *PartitionPosition) Reset() {
 	*x = PartitionPosition{}
-	mi := &file_log_v1_log_proto_msgTypes[21]
+	mi := &file_log_v1_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1566,7 @@ func (x *PartitionPosition) String() string {
 func (*PartitionPosition) ProtoMessage() {}
 
 func (x *PartitionPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[21]
+	mi := &file_log_v1_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1579,7 @@ func (x *PartitionPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionPosition.ProtoReflect.Descriptor instead.
 func (*PartitionPosition) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{21}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PartitionPosition) GetPartition() uint32 {
@@ -1510,7 +1615,7 @@ type JoinConsumerResponse struct {
 
 func (x *JoinConsumerResponse) Reset() {
 	*x = JoinConsumerResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[22]
+	mi := &file_log_v1_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1522,7 +1627,7 @@ func (x *JoinConsumerResponse) String() string {
 func (*JoinConsumerResponse) ProtoMessage() {}
 
 func (x *JoinConsumerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[22]
+	mi := &file_log_v1_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1535,7 +1640,7 @@ func (x *JoinConsumerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinConsumerResponse.ProtoReflect.Descriptor instead.
 func (*JoinConsumerResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{22}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JoinConsumerResponse) GetRecord() *Record {
@@ -1593,7 +1698,7 @@ type ResetConsumerRequest struct {
 
 func (x *ResetConsumerRequest) Reset() {
 	*x = ResetConsumerRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[23]
+	mi := &file_log_v1_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1710,7 @@ func (x *ResetConsumerRequest) String() string {
 func (*ResetConsumerRequest) ProtoMessage() {}
 
 func (x *ResetConsumerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[23]
+	mi := &file_log_v1_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1723,7 @@ func (x *ResetConsumerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetConsumerRequest.ProtoReflect.Descriptor instead.
 func (*ResetConsumerRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{23}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResetConsumerRequest) GetConsumer() string {
@@ -1673,7 +1778,7 @@ type ResetConsumerResponse struct {
 
 func (x *ResetConsumerResponse) Reset() {
 	*x = ResetConsumerResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[24]
+	mi := &file_log_v1_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1790,7 @@ func (x *ResetConsumerResponse) String() string {
 func (*ResetConsumerResponse) ProtoMessage() {}
 
 func (x *ResetConsumerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[24]
+	mi := &file_log_v1_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1803,7 @@ func (x *ResetConsumerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetConsumerResponse.ProtoReflect.Descriptor instead.
 func (*ResetConsumerResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{24}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ResetConsumerResponse) GetPositions() []*ConsumerPosition {
@@ -1719,7 +1824,7 @@ type DeleteConsumerRequest struct {
 
 func (x *DeleteConsumerRequest) Reset() {
 	*x = DeleteConsumerRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[25]
+	mi := &file_log_v1_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1836,7 @@ func (x *DeleteConsumerRequest) String() string {
 func (*DeleteConsumerRequest) ProtoMessage() {}
 
 func (x *DeleteConsumerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[25]
+	mi := &file_log_v1_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1849,7 @@ func (x *DeleteConsumerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumerRequest.ProtoReflect.Descriptor instead.
 func (*DeleteConsumerRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{25}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteConsumerRequest) GetConsumer() string {
@@ -1769,7 +1874,7 @@ type DeleteConsumerResponse struct {
 
 func (x *DeleteConsumerResponse) Reset() {
 	*x = DeleteConsumerResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[26]
+	mi := &file_log_v1_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1886,7 @@ func (x *DeleteConsumerResponse) String() string {
 func (*DeleteConsumerResponse) ProtoMessage() {}
 
 func (x *DeleteConsumerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[26]
+	mi := &file_log_v1_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1899,7 @@ func (x *DeleteConsumerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteConsumerResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{26}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{28}
 }
 
 type CreateWebhookRequest struct {
@@ -1813,7 +1918,7 @@ type CreateWebhookRequest struct {
 
 func (x *CreateWebhookRequest) Reset() {
 	*x = CreateWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[27]
+	mi := &file_log_v1_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1930,7 @@ func (x *CreateWebhookRequest) String() string {
 func (*CreateWebhookRequest) ProtoMessage() {}
 
 func (x *CreateWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[27]
+	mi := &file_log_v1_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1943,7 @@ func (x *CreateWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhookRequest.ProtoReflect.Descriptor instead.
 func (*CreateWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{27}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CreateWebhookRequest) GetName() string {
@@ -1879,7 +1984,7 @@ type CreateWebhookResponse struct {
 
 func (x *CreateWebhookResponse) Reset() {
 	*x = CreateWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[28]
+	mi := &file_log_v1_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1996,7 @@ func (x *CreateWebhookResponse) String() string {
 func (*CreateWebhookResponse) ProtoMessage() {}
 
 func (x *CreateWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[28]
+	mi := &file_log_v1_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2009,7 @@ func (x *CreateWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhookResponse.ProtoReflect.Descriptor instead.
 func (*CreateWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{28}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CreateWebhookResponse) GetSecret() string {
@@ -1924,7 +2029,7 @@ type ListWebhooksRequest struct {
 
 func (x *ListWebhooksRequest) Reset() {
 	*x = ListWebhooksRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[29]
+	mi := &file_log_v1_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1936,7 +2041,7 @@ func (x *ListWebhooksRequest) String() string {
 func (*ListWebhooksRequest) ProtoMessage() {}
 
 func (x *ListWebhooksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[29]
+	mi := &file_log_v1_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1949,7 +2054,7 @@ func (x *ListWebhooksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWebhooksRequest.ProtoReflect.Descriptor instead.
 func (*ListWebhooksRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{29}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListWebhooksRequest) GetFullUrls() bool {
@@ -1969,7 +2074,7 @@ type ListWebhooksResponse struct {
 
 func (x *ListWebhooksResponse) Reset() {
 	*x = ListWebhooksResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[30]
+	mi := &file_log_v1_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2086,7 @@ func (x *ListWebhooksResponse) String() string {
 func (*ListWebhooksResponse) ProtoMessage() {}
 
 func (x *ListWebhooksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[30]
+	mi := &file_log_v1_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2099,7 @@ func (x *ListWebhooksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWebhooksResponse.ProtoReflect.Descriptor instead.
 func (*ListWebhooksResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{30}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListWebhooksResponse) GetWebhooks() []*Webhook {
@@ -2031,7 +2136,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_log_v1_log_proto_msgTypes[31]
+	mi := &file_log_v1_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2148,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[31]
+	mi := &file_log_v1_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2161,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{31}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Webhook) GetName() string {
@@ -2145,7 +2250,7 @@ type DeleteWebhookRequest struct {
 
 func (x *DeleteWebhookRequest) Reset() {
 	*x = DeleteWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[32]
+	mi := &file_log_v1_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2262,7 @@ func (x *DeleteWebhookRequest) String() string {
 func (*DeleteWebhookRequest) ProtoMessage() {}
 
 func (x *DeleteWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[32]
+	mi := &file_log_v1_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2275,7 @@ func (x *DeleteWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhookRequest.ProtoReflect.Descriptor instead.
 func (*DeleteWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{32}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteWebhookRequest) GetName() string {
@@ -2188,7 +2293,7 @@ type DeleteWebhookResponse struct {
 
 func (x *DeleteWebhookResponse) Reset() {
 	*x = DeleteWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[33]
+	mi := &file_log_v1_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2305,7 @@ func (x *DeleteWebhookResponse) String() string {
 func (*DeleteWebhookResponse) ProtoMessage() {}
 
 func (x *DeleteWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[33]
+	mi := &file_log_v1_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2318,7 @@ func (x *DeleteWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhookResponse.ProtoReflect.Descriptor instead.
 func (*DeleteWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{33}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
 }
 
 type PauseWebhookRequest struct {
@@ -2225,7 +2330,7 @@ type PauseWebhookRequest struct {
 
 func (x *PauseWebhookRequest) Reset() {
 	*x = PauseWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[34]
+	mi := &file_log_v1_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2342,7 @@ func (x *PauseWebhookRequest) String() string {
 func (*PauseWebhookRequest) ProtoMessage() {}
 
 func (x *PauseWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[34]
+	mi := &file_log_v1_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2355,7 @@ func (x *PauseWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWebhookRequest.ProtoReflect.Descriptor instead.
 func (*PauseWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{34}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PauseWebhookRequest) GetName() string {
@@ -2268,7 +2373,7 @@ type PauseWebhookResponse struct {
 
 func (x *PauseWebhookResponse) Reset() {
 	*x = PauseWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[35]
+	mi := &file_log_v1_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2280,7 +2385,7 @@ func (x *PauseWebhookResponse) String() string {
 func (*PauseWebhookResponse) ProtoMessage() {}
 
 func (x *PauseWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[35]
+	mi := &file_log_v1_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2293,7 +2398,7 @@ func (x *PauseWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWebhookResponse.ProtoReflect.Descriptor instead.
 func (*PauseWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{37}
 }
 
 type ResumeWebhookRequest struct {
@@ -2305,7 +2410,7 @@ type ResumeWebhookRequest struct {
 
 func (x *ResumeWebhookRequest) Reset() {
 	*x = ResumeWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[36]
+	mi := &file_log_v1_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2317,7 +2422,7 @@ func (x *ResumeWebhookRequest) String() string {
 func (*ResumeWebhookRequest) ProtoMessage() {}
 
 func (x *ResumeWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[36]
+	mi := &file_log_v1_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2330,7 +2435,7 @@ func (x *ResumeWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ResumeWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{36}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ResumeWebhookRequest) GetName() string {
@@ -2348,7 +2453,7 @@ type ResumeWebhookResponse struct {
 
 func (x *ResumeWebhookResponse) Reset() {
 	*x = ResumeWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[37]
+	mi := &file_log_v1_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2465,7 @@ func (x *ResumeWebhookResponse) String() string {
 func (*ResumeWebhookResponse) ProtoMessage() {}
 
 func (x *ResumeWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[37]
+	mi := &file_log_v1_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2478,7 @@ func (x *ResumeWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ResumeWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{37}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{39}
 }
 
 type RotateWebhookSecretRequest struct {
@@ -2388,7 +2493,7 @@ type RotateWebhookSecretRequest struct {
 
 func (x *RotateWebhookSecretRequest) Reset() {
 	*x = RotateWebhookSecretRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[38]
+	mi := &file_log_v1_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2400,7 +2505,7 @@ func (x *RotateWebhookSecretRequest) String() string {
 func (*RotateWebhookSecretRequest) ProtoMessage() {}
 
 func (x *RotateWebhookSecretRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[38]
+	mi := &file_log_v1_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2413,7 +2518,7 @@ func (x *RotateWebhookSecretRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecretRequest.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecretRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{38}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RotateWebhookSecretRequest) GetName() string {
@@ -2440,7 +2545,7 @@ type RotateWebhookSecretResponse struct {
 
 func (x *RotateWebhookSecretResponse) Reset() {
 	*x = RotateWebhookSecretResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[39]
+	mi := &file_log_v1_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2452,7 +2557,7 @@ func (x *RotateWebhookSecretResponse) String() string {
 func (*RotateWebhookSecretResponse) ProtoMessage() {}
 
 func (x *RotateWebhookSecretResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[39]
+	mi := &file_log_v1_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2465,7 +2570,7 @@ func (x *RotateWebhookSecretResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecretResponse.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecretResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{39}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RotateWebhookSecretResponse) GetSecret() string {
@@ -2550,6 +2655,12 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x0fretention_bytes\x18\x03 \x01(\x04R\x0eretentionBytes\x12!\n" +
 	"\fretention_ms\x18\x04 \x01(\x04R\vretentionMs\">\n" +
 	"\x14CreateStreamResponse\x12&\n" +
+	"\x06stream\x18\x01 \x01(\v2\x0e.log.v1.StreamR\x06stream\"{\n" +
+	"\x19SetStreamRetentionRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
+	"\x0fretention_bytes\x18\x02 \x01(\x04R\x0eretentionBytes\x12!\n" +
+	"\fretention_ms\x18\x03 \x01(\x04R\vretentionMs\"D\n" +
+	"\x1aSetStreamRetentionResponse\x12&\n" +
 	"\x06stream\x18\x01 \x01(\v2\x0e.log.v1.StreamR\x06stream\"\x14\n" +
 	"\x12ListStreamsRequest\"?\n" +
 	"\x13ListStreamsResponse\x12(\n" +
@@ -2660,8 +2771,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"overlap_ms\x18\x02 \x01(\x04H\x00R\toverlapMs\x88\x01\x01B\r\n" +
 	"\v_overlap_ms\"5\n" +
 	"\x1bRotateWebhookSecretResponse\x12\x16\n" +
-	"\x06secret\x18\x01 \x01(\tR\x06secret2\xc9\n" +
-	"\n" +
+	"\x06secret\x18\x01 \x01(\tR\x06secret2\xa6\v\n" +
 	"\x03Log\x12:\n" +
 	"\aProduce\x12\x16.log.v1.ProduceRequest\x1a\x17.log.v1.ProduceResponse\x12:\n" +
 	"\aConsume\x12\x16.log.v1.ConsumeRequest\x1a\x17.log.v1.ConsumeResponse\x12D\n" +
@@ -2669,7 +2779,8 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\rConsumeStream\x12\x16.log.v1.ConsumeRequest\x1a\x17.log.v1.ConsumeResponse0\x01\x12C\n" +
 	"\n" +
 	"GetServers\x12\x19.log.v1.GetServersRequest\x1a\x1a.log.v1.GetServersResponse\x12I\n" +
-	"\fCreateStream\x12\x1b.log.v1.CreateStreamRequest\x1a\x1c.log.v1.CreateStreamResponse\x12F\n" +
+	"\fCreateStream\x12\x1b.log.v1.CreateStreamRequest\x1a\x1c.log.v1.CreateStreamResponse\x12[\n" +
+	"\x12SetStreamRetention\x12!.log.v1.SetStreamRetentionRequest\x1a\".log.v1.SetStreamRetentionResponse\x12F\n" +
 	"\vListStreams\x12\x1a.log.v1.ListStreamsRequest\x1a\x1b.log.v1.ListStreamsResponse\x12O\n" +
 	"\x0eDescribeStream\x12\x1d.log.v1.DescribeStreamRequest\x1a\x1e.log.v1.DescribeStreamResponse\x12I\n" +
 	"\fDeleteStream\x12\x1b.log.v1.DeleteStreamRequest\x1a\x1c.log.v1.DeleteStreamResponse\x12M\n" +
@@ -2696,7 +2807,7 @@ func file_log_v1_log_proto_rawDescGZIP() []byte {
 	return file_log_v1_log_proto_rawDescData
 }
 
-var file_log_v1_log_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_log_v1_log_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_log_v1_log_proto_goTypes = []any{
 	(*Record)(nil),                      // 0: log.v1.Record
 	(*ProduceRequest)(nil),              // 1: log.v1.ProduceRequest
@@ -2710,34 +2821,36 @@ var file_log_v1_log_proto_goTypes = []any{
 	(*Stream)(nil),                      // 9: log.v1.Stream
 	(*CreateStreamRequest)(nil),         // 10: log.v1.CreateStreamRequest
 	(*CreateStreamResponse)(nil),        // 11: log.v1.CreateStreamResponse
-	(*ListStreamsRequest)(nil),          // 12: log.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),         // 13: log.v1.ListStreamsResponse
-	(*DescribeStreamRequest)(nil),       // 14: log.v1.DescribeStreamRequest
-	(*DescribeStreamResponse)(nil),      // 15: log.v1.DescribeStreamResponse
-	(*StreamPartition)(nil),             // 16: log.v1.StreamPartition
-	(*ConsumerPosition)(nil),            // 17: log.v1.ConsumerPosition
-	(*DeleteStreamRequest)(nil),         // 18: log.v1.DeleteStreamRequest
-	(*DeleteStreamResponse)(nil),        // 19: log.v1.DeleteStreamResponse
-	(*JoinConsumerRequest)(nil),         // 20: log.v1.JoinConsumerRequest
-	(*PartitionPosition)(nil),           // 21: log.v1.PartitionPosition
-	(*JoinConsumerResponse)(nil),        // 22: log.v1.JoinConsumerResponse
-	(*ResetConsumerRequest)(nil),        // 23: log.v1.ResetConsumerRequest
-	(*ResetConsumerResponse)(nil),       // 24: log.v1.ResetConsumerResponse
-	(*DeleteConsumerRequest)(nil),       // 25: log.v1.DeleteConsumerRequest
-	(*DeleteConsumerResponse)(nil),      // 26: log.v1.DeleteConsumerResponse
-	(*CreateWebhookRequest)(nil),        // 27: log.v1.CreateWebhookRequest
-	(*CreateWebhookResponse)(nil),       // 28: log.v1.CreateWebhookResponse
-	(*ListWebhooksRequest)(nil),         // 29: log.v1.ListWebhooksRequest
-	(*ListWebhooksResponse)(nil),        // 30: log.v1.ListWebhooksResponse
-	(*Webhook)(nil),                     // 31: log.v1.Webhook
-	(*DeleteWebhookRequest)(nil),        // 32: log.v1.DeleteWebhookRequest
-	(*DeleteWebhookResponse)(nil),       // 33: log.v1.DeleteWebhookResponse
-	(*PauseWebhookRequest)(nil),         // 34: log.v1.PauseWebhookRequest
-	(*PauseWebhookResponse)(nil),        // 35: log.v1.PauseWebhookResponse
-	(*ResumeWebhookRequest)(nil),        // 36: log.v1.ResumeWebhookRequest
-	(*ResumeWebhookResponse)(nil),       // 37: log.v1.ResumeWebhookResponse
-	(*RotateWebhookSecretRequest)(nil),  // 38: log.v1.RotateWebhookSecretRequest
-	(*RotateWebhookSecretResponse)(nil), // 39: log.v1.RotateWebhookSecretResponse
+	(*SetStreamRetentionRequest)(nil),   // 12: log.v1.SetStreamRetentionRequest
+	(*SetStreamRetentionResponse)(nil),  // 13: log.v1.SetStreamRetentionResponse
+	(*ListStreamsRequest)(nil),          // 14: log.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),         // 15: log.v1.ListStreamsResponse
+	(*DescribeStreamRequest)(nil),       // 16: log.v1.DescribeStreamRequest
+	(*DescribeStreamResponse)(nil),      // 17: log.v1.DescribeStreamResponse
+	(*StreamPartition)(nil),             // 18: log.v1.StreamPartition
+	(*ConsumerPosition)(nil),            // 19: log.v1.ConsumerPosition
+	(*DeleteStreamRequest)(nil),         // 20: log.v1.DeleteStreamRequest
+	(*DeleteStreamResponse)(nil),        // 21: log.v1.DeleteStreamResponse
+	(*JoinConsumerRequest)(nil),         // 22: log.v1.JoinConsumerRequest
+	(*PartitionPosition)(nil),           // 23: log.v1.PartitionPosition
+	(*JoinConsumerResponse)(nil),        // 24: log.v1.JoinConsumerResponse
+	(*ResetConsumerRequest)(nil),        // 25: log.v1.ResetConsumerRequest
+	(*ResetConsumerResponse)(nil),       // 26: log.v1.ResetConsumerResponse
+	(*DeleteConsumerRequest)(nil),       // 27: log.v1.DeleteConsumerRequest
+	(*DeleteConsumerResponse)(nil),      // 28: log.v1.DeleteConsumerResponse
+	(*CreateWebhookRequest)(nil),        // 29: log.v1.CreateWebhookRequest
+	(*CreateWebhookResponse)(nil),       // 30: log.v1.CreateWebhookResponse
+	(*ListWebhooksRequest)(nil),         // 31: log.v1.ListWebhooksRequest
+	(*ListWebhooksResponse)(nil),        // 32: log.v1.ListWebhooksResponse
+	(*Webhook)(nil),                     // 33: log.v1.Webhook
+	(*DeleteWebhookRequest)(nil),        // 34: log.v1.DeleteWebhookRequest
+	(*DeleteWebhookResponse)(nil),       // 35: log.v1.DeleteWebhookResponse
+	(*PauseWebhookRequest)(nil),         // 36: log.v1.PauseWebhookRequest
+	(*PauseWebhookResponse)(nil),        // 37: log.v1.PauseWebhookResponse
+	(*ResumeWebhookRequest)(nil),        // 38: log.v1.ResumeWebhookRequest
+	(*ResumeWebhookResponse)(nil),       // 39: log.v1.ResumeWebhookResponse
+	(*RotateWebhookSecretRequest)(nil),  // 40: log.v1.RotateWebhookSecretRequest
+	(*RotateWebhookSecretResponse)(nil), // 41: log.v1.RotateWebhookSecretResponse
 }
 var file_log_v1_log_proto_depIdxs = []int32{
 	0,  // 0: log.v1.ProduceRequest.record:type_name -> log.v1.Record
@@ -2746,58 +2859,61 @@ var file_log_v1_log_proto_depIdxs = []int32{
 	0,  // 3: log.v1.ConsumeResponse.records:type_name -> log.v1.Record
 	8,  // 4: log.v1.GetServersResponse.servers:type_name -> log.v1.Server
 	9,  // 5: log.v1.CreateStreamResponse.stream:type_name -> log.v1.Stream
-	9,  // 6: log.v1.ListStreamsResponse.streams:type_name -> log.v1.Stream
-	9,  // 7: log.v1.DescribeStreamResponse.stream:type_name -> log.v1.Stream
-	16, // 8: log.v1.DescribeStreamResponse.partitions:type_name -> log.v1.StreamPartition
-	17, // 9: log.v1.DescribeStreamResponse.positions:type_name -> log.v1.ConsumerPosition
-	21, // 10: log.v1.JoinConsumerRequest.done:type_name -> log.v1.PartitionPosition
-	0,  // 11: log.v1.JoinConsumerResponse.record:type_name -> log.v1.Record
-	21, // 12: log.v1.JoinConsumerResponse.assigned:type_name -> log.v1.PartitionPosition
-	17, // 13: log.v1.ResetConsumerResponse.positions:type_name -> log.v1.ConsumerPosition
-	4,  // 14: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
-	31, // 15: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
-	4,  // 16: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
-	1,  // 17: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
-	3,  // 18: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
-	1,  // 19: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
-	3,  // 20: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
-	6,  // 21: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
-	10, // 22: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
-	12, // 23: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
-	14, // 24: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
-	18, // 25: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
-	20, // 26: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
-	23, // 27: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
-	25, // 28: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
-	27, // 29: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
-	29, // 30: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
-	32, // 31: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
-	34, // 32: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
-	36, // 33: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
-	38, // 34: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
-	2,  // 35: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
-	5,  // 36: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
-	2,  // 37: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
-	5,  // 38: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
-	7,  // 39: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
-	11, // 40: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
-	13, // 41: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
-	15, // 42: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
-	19, // 43: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
-	22, // 44: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
-	24, // 45: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
-	26, // 46: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
-	28, // 47: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
-	30, // 48: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
-	33, // 49: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
-	35, // 50: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
-	37, // 51: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
-	39, // 52: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
-	35, // [35:53] is the sub-list for method output_type
-	17, // [17:35] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	9,  // 6: log.v1.SetStreamRetentionResponse.stream:type_name -> log.v1.Stream
+	9,  // 7: log.v1.ListStreamsResponse.streams:type_name -> log.v1.Stream
+	9,  // 8: log.v1.DescribeStreamResponse.stream:type_name -> log.v1.Stream
+	18, // 9: log.v1.DescribeStreamResponse.partitions:type_name -> log.v1.StreamPartition
+	19, // 10: log.v1.DescribeStreamResponse.positions:type_name -> log.v1.ConsumerPosition
+	23, // 11: log.v1.JoinConsumerRequest.done:type_name -> log.v1.PartitionPosition
+	0,  // 12: log.v1.JoinConsumerResponse.record:type_name -> log.v1.Record
+	23, // 13: log.v1.JoinConsumerResponse.assigned:type_name -> log.v1.PartitionPosition
+	19, // 14: log.v1.ResetConsumerResponse.positions:type_name -> log.v1.ConsumerPosition
+	4,  // 15: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
+	33, // 16: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
+	4,  // 17: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
+	1,  // 18: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
+	3,  // 19: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
+	1,  // 20: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
+	3,  // 21: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
+	6,  // 22: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
+	10, // 23: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
+	12, // 24: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
+	14, // 25: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
+	16, // 26: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
+	20, // 27: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
+	22, // 28: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
+	25, // 29: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
+	27, // 30: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
+	29, // 31: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
+	31, // 32: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
+	34, // 33: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
+	36, // 34: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
+	38, // 35: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
+	40, // 36: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
+	2,  // 37: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
+	5,  // 38: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
+	2,  // 39: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
+	5,  // 40: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
+	7,  // 41: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
+	11, // 42: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
+	13, // 43: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
+	15, // 44: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
+	17, // 45: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
+	21, // 46: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
+	24, // 47: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
+	26, // 48: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
+	28, // 49: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
+	30, // 50: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
+	32, // 51: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
+	35, // 52: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
+	37, // 53: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
+	39, // 54: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
+	41, // 55: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
+	37, // [37:56] is the sub-list for method output_type
+	18, // [18:37] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_log_v1_log_proto_init() }
@@ -2806,17 +2922,17 @@ func file_log_v1_log_proto_init() {
 		return
 	}
 	file_log_v1_log_proto_msgTypes[1].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[20].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[23].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[27].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[38].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[22].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[25].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[29].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_v1_log_proto_rawDesc), len(file_log_v1_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

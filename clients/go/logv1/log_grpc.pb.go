@@ -27,6 +27,7 @@ const (
 	Log_ConsumeStream_FullMethodName       = "/log.v1.Log/ConsumeStream"
 	Log_GetServers_FullMethodName          = "/log.v1.Log/GetServers"
 	Log_CreateStream_FullMethodName        = "/log.v1.Log/CreateStream"
+	Log_SetStreamRetention_FullMethodName  = "/log.v1.Log/SetStreamRetention"
 	Log_ListStreams_FullMethodName         = "/log.v1.Log/ListStreams"
 	Log_DescribeStream_FullMethodName      = "/log.v1.Log/DescribeStream"
 	Log_DeleteStream_FullMethodName        = "/log.v1.Log/DeleteStream"
@@ -57,8 +58,10 @@ type LogClient interface {
 	// Lists the cluster's servers that are currently available.
 	GetServers(ctx context.Context, in *GetServersRequest, opts ...grpc.CallOption) (*GetServersResponse, error)
 	// Creates a stream. Each of its partitions is a separate log. Repeating the request returns the existing stream, or
-	// fails with ALREADY_EXISTS if that stream has a different number of partitions.
+	// fails with ALREADY_EXISTS if that stream has a different number of partitions, or other limits than those given.
 	CreateStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error)
+	// Replaces both retention limits of a stream.
+	SetStreamRetention(ctx context.Context, in *SetStreamRetentionRequest, opts ...grpc.CallOption) (*SetStreamRetentionResponse, error)
 	// Lists the streams, sorted by name. The default stream is not included.
 	ListStreams(ctx context.Context, in *ListStreamsRequest, opts ...grpc.CallOption) (*ListStreamsResponse, error)
 	// Returns the nodes and the offset range of each partition of a stream, and the positions of the stream's named
@@ -160,6 +163,16 @@ func (c *logClient) CreateStream(ctx context.Context, in *CreateStreamRequest, o
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CreateStreamResponse)
 	err := c.cc.Invoke(ctx, Log_CreateStream_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *logClient) SetStreamRetention(ctx context.Context, in *SetStreamRetentionRequest, opts ...grpc.CallOption) (*SetStreamRetentionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetStreamRetentionResponse)
+	err := c.cc.Invoke(ctx, Log_SetStreamRetention_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -305,8 +318,10 @@ type LogServer interface {
 	// Lists the cluster's servers that are currently available.
 	GetServers(context.Context, *GetServersRequest) (*GetServersResponse, error)
 	// Creates a stream. Each of its partitions is a separate log. Repeating the request returns the existing stream, or
-	// fails with ALREADY_EXISTS if that stream has a different number of partitions.
+	// fails with ALREADY_EXISTS if that stream has a different number of partitions, or other limits than those given.
 	CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error)
+	// Replaces both retention limits of a stream.
+	SetStreamRetention(context.Context, *SetStreamRetentionRequest) (*SetStreamRetentionResponse, error)
 	// Lists the streams, sorted by name. The default stream is not included.
 	ListStreams(context.Context, *ListStreamsRequest) (*ListStreamsResponse, error)
 	// Returns the nodes and the offset range of each partition of a stream, and the positions of the stream's named
@@ -359,6 +374,9 @@ func (UnimplementedLogServer) GetServers(context.Context, *GetServersRequest) (*
 }
 func (UnimplementedLogServer) CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateStream not implemented")
+}
+func (UnimplementedLogServer) SetStreamRetention(context.Context, *SetStreamRetentionRequest) (*SetStreamRetentionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetStreamRetention not implemented")
 }
 func (UnimplementedLogServer) ListStreams(context.Context, *ListStreamsRequest) (*ListStreamsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListStreams not implemented")
@@ -503,6 +521,24 @@ func _Log_CreateStream_Handler(srv interface{}, ctx context.Context, dec func(in
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(LogServer).CreateStream(ctx, req.(*CreateStreamRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Log_SetStreamRetention_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetStreamRetentionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LogServer).SetStreamRetention(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Log_SetStreamRetention_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LogServer).SetStreamRetention(ctx, req.(*SetStreamRetentionRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -734,6 +770,10 @@ var Log_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CreateStream",
 			Handler:    _Log_CreateStream_Handler,
+		},
+		{
+			MethodName: "SetStreamRetention",
+			Handler:    _Log_SetStreamRetention_Handler,
 		},
 		{
 			MethodName: "ListStreams",

@@ -94,6 +94,7 @@ def start(r: Request) -> object:
         "reverseTransaction": lambda: c.reverse_transaction(r.of, amount, id=r.id),
         "label": lambda: c.label_transfer(r.id or "", r.labels),
         "createStream": lambda: c.create_stream(r.stream, partitions=r.partitions, retention_age=retention),
+        "setRetention": lambda: c.set_retention(r.stream, retention_age=retention),
         "produce": lambda: c.produce(r.value, stream=r.stream, key=r.value, idempotency_key=r.id or ""),
         "balance": lambda: c.balance(
             r.account, consistency=ledger.at_least(c.consistency_token) if r.ownWrites else None

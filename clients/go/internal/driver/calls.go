@@ -63,6 +63,9 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 	case "createStream":
 		stream, err := c.CreateStream(ctx, &logv1.CreateStreamRequest{Name: r.Stream, Partitions: r.Partitions, RetentionMs: r.RetentionMs})
 		return object{"retentionMs": stream.GetRetentionMs()}, err
+	case "setRetention":
+		stream, err := c.SetRetention(ctx, &logv1.SetStreamRetentionRequest{Name: r.Stream, RetentionMs: r.RetentionMs})
+		return object{"retentionMs": stream.GetRetentionMs()}, err
 	case "produce":
 		record := &logv1.Record{Value: []byte(r.Value), Key: []byte(r.Value)}
 		place, err := c.Produce(ctx, &logv1.ProduceRequest{Stream: r.Stream, Record: record, IdempotencyKey: r.ID})

@@ -164,7 +164,11 @@ class Caller:
         state.timeouts += error.reason in ("DEADLINE", "PROJECTION_BEHIND")
         # An avoided node is picked only when all usable nodes have been tried.
         has_tried_all = link in state.avoid
-        if has_tried_all and errors.node_cannot_answer(error) and not state.timeouts:
+        if (
+            has_tried_all
+            and errors.node_cannot_answer(error)
+            and not (state.timeouts or self.directory.is_discovering())
+        ):
             raise error
         is_quota = error.code == StatusCode.RESOURCE_EXHAUSTED
         if not is_quota:

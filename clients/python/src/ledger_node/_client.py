@@ -122,6 +122,7 @@ class Client:
     get_transaction = _blocking(AsyncClient.get_transaction)
     label_transfer = _blocking(AsyncClient.label_transfer)
     create_stream = _blocking(AsyncClient.create_stream)
+    set_retention = _blocking(AsyncClient.set_retention)
     describe_stream = _blocking(AsyncClient.describe_stream)
     produce = _blocking(AsyncClient.produce)
     call = _blocking(AsyncClient.call)

@@ -81,6 +81,10 @@ class Directory:
         self._reads += 1
         return links[self._reads // MAX_BATCH_CALLS % len(links)]
 
+    def is_discovering(self) -> bool:
+        """Whether the first probe of an address is still running."""
+        return not all(node.probed_at for node in self._nodes.values())
+
     def batcher(self, link: Link) -> Batcher:
         batcher = self._links[link]
         if batcher is None or batcher.replace_at <= monotonic():
@@ -110,7 +114,7 @@ class Directory:
     async def _check_seeds(self, deadline: float) -> None:
         await self._until_usable(deadline)
         end = monotonic() + min(_FIRST_PROBE_WAIT, (deadline - monotonic()) / 2)
-        while monotonic() < end and not self.is_closed and not all(node.probed_at for node in self._nodes.values()):
+        while monotonic() < end and not self.is_closed and self.is_discovering():
             await wait_until(self._probed, end)
         for node in self._nodes.values():
             if node.address in self._seeds and node.error and node.error.reason == "OTHER_CLUSTER":
@@ -154,7 +158,8 @@ class Directory:
                 await self._probe(node)
                 node.error, failures = None, 0
             except CallFailed as error:
-                node.error, failures = error, failures + 1
+                # The original's traceback would keep the failed channel alive, and gRPC would go on reconnecting it.
+                node.error, failures = copy(error), failures + 1
                 if error.reason == "CREDENTIALS_INVALID":
                     self.tokens.rejected()
             if self.is_closed:

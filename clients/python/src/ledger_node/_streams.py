@@ -36,6 +36,16 @@ class StreamCalls:
             raise too_old("the retention, and created the stream without it")
         return stream
 
+    async def set_retention(
+        self, name: str, *, retention_bytes: int = 0, retention_age: timedelta | None = None
+    ) -> pb.Stream:
+        """Replaces both limits of a stream. Without a limit, the stream follows the retention flags of the nodes."""
+        request = pb.SetStreamRetentionRequest(
+            name=name, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
+        )
+        method = LOG + "SetStreamRetention"
+        return (await self._caller.call(method, request, pb.SetStreamRetentionResponse, "idempotent")).stream
+
     async def describe_stream(self, name: str = "") -> pb.DescribeStreamResponse:
         """Returns the partitions of a stream and the positions of its consumers."""
         request = pb.DescribeStreamRequest(name=name)

@@ -75,12 +75,14 @@ class SetChartRequest(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., strict: bool = ..., accounts: _Optional[_Iterable[_Union[ChartEntrySpec, _Mapping]]] = ...) -> None: ...
 
 class GetChartRequest(_message.Message):
-    __slots__ = ("ledger", "consistency")
+    __slots__ = ("ledger", "consistency", "account")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     consistency: _ledger_pb2.Consistency
-    def __init__(self, ledger: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+    account: str
+    def __init__(self, ledger: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., account: _Optional[str] = ...) -> None: ...
 
 class ChartResponse(_message.Message):
     __slots__ = ("strict", "accounts", "position")
@@ -318,7 +320,7 @@ class GetBalanceProofResponse(_message.Message):
     def __init__(self, account: _Optional[str] = ..., balance: _Optional[str] = ..., salt: _Optional[bytes] = ..., index: _Optional[int] = ..., path: _Optional[_Iterable[bytes]] = ..., seal: _Optional[_Union[SignedSeal, _Mapping]] = ...) -> None: ...
 
 class ReconcileRequest(_message.Message):
-    __slots__ = ("account", "file", "days", "money_in", "apply", "book", "profile", "options", "format", "sheet", "derive_ids")
+    __slots__ = ("account", "file", "days", "money_in", "apply", "book", "profile", "options", "format", "sheet", "derive_ids", "confirm", "match", "unmatch", "book_lines")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     FILE_FIELD_NUMBER: _ClassVar[int]
     DAYS_FIELD_NUMBER: _ClassVar[int]
@@ -330,6 +332,10 @@ class ReconcileRequest(_message.Message):
     FORMAT_FIELD_NUMBER: _ClassVar[int]
     SHEET_FIELD_NUMBER: _ClassVar[int]
     DERIVE_IDS_FIELD_NUMBER: _ClassVar[int]
+    CONFIRM_FIELD_NUMBER: _ClassVar[int]
+    MATCH_FIELD_NUMBER: _ClassVar[int]
+    UNMATCH_FIELD_NUMBER: _ClassVar[int]
+    BOOK_LINES_FIELD_NUMBER: _ClassVar[int]
     account: str
     file: bytes
     days: int
@@ -341,7 +347,19 @@ class ReconcileRequest(_message.Message):
     format: str
     sheet: str
     derive_ids: str
-    def __init__(self, account: _Optional[str] = ..., file: _Optional[bytes] = ..., days: _Optional[int] = ..., money_in: _Optional[_Union[_ledger_pb2.Side, str]] = ..., apply: bool = ..., book: _Optional[str] = ..., profile: _Optional[str] = ..., options: _Optional[str] = ..., format: _Optional[str] = ..., sheet: _Optional[str] = ..., derive_ids: _Optional[str] = ...) -> None: ...
+    confirm: _containers.RepeatedScalarFieldContainer[str]
+    match: _containers.RepeatedCompositeFieldContainer[ManualMatch]
+    unmatch: _containers.RepeatedScalarFieldContainer[str]
+    book_lines: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, account: _Optional[str] = ..., file: _Optional[bytes] = ..., days: _Optional[int] = ..., money_in: _Optional[_Union[_ledger_pb2.Side, str]] = ..., apply: bool = ..., book: _Optional[str] = ..., profile: _Optional[str] = ..., options: _Optional[str] = ..., format: _Optional[str] = ..., sheet: _Optional[str] = ..., derive_ids: _Optional[str] = ..., confirm: _Optional[_Iterable[str]] = ..., match: _Optional[_Iterable[_Union[ManualMatch, _Mapping]]] = ..., unmatch: _Optional[_Iterable[str]] = ..., book_lines: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ManualMatch(_message.Message):
+    __slots__ = ("line", "transfer")
+    LINE_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    line: str
+    transfer: str
+    def __init__(self, line: _Optional[str] = ..., transfer: _Optional[str] = ...) -> None: ...
 
 class ReconcileResponse(_message.Message):
     __slots__ = ("summary", "matched", "only_at_bank", "only_in_ledger", "refused", "position")
@@ -360,18 +378,36 @@ class ReconcileResponse(_message.Message):
     def __init__(self, summary: _Optional[_Union[ReconciliationSummary, _Mapping]] = ..., matched: _Optional[_Iterable[_Union[MatchedLine, _Mapping]]] = ..., only_at_bank: _Optional[_Iterable[_Union[UnmatchedLine, _Mapping]]] = ..., only_in_ledger: _Optional[_Iterable[_Union[UnmatchedTransfer, _Mapping]]] = ..., refused: _Optional[_Iterable[_Union[RefusedLine, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class ReconciliationSummary(_message.Message):
-    __slots__ = ("account", "ledger", "money_in", "balances", "applied")
+    __slots__ = ("account", "ledger", "money_in", "balances", "applied", "report")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MONEY_IN_FIELD_NUMBER: _ClassVar[int]
     BALANCES_FIELD_NUMBER: _ClassVar[int]
     APPLIED_FIELD_NUMBER: _ClassVar[int]
+    REPORT_FIELD_NUMBER: _ClassVar[int]
     account: str
     ledger: str
     money_in: _ledger_pb2.Side
     balances: ReconciledBalances
     applied: AppliedCounts
-    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., money_in: _Optional[_Union[_ledger_pb2.Side, str]] = ..., balances: _Optional[_Union[ReconciledBalances, _Mapping]] = ..., applied: _Optional[_Union[AppliedCounts, _Mapping]] = ...) -> None: ...
+    report: ReconciliationReport
+    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., money_in: _Optional[_Union[_ledger_pb2.Side, str]] = ..., balances: _Optional[_Union[ReconciledBalances, _Mapping]] = ..., applied: _Optional[_Union[AppliedCounts, _Mapping]] = ..., report: _Optional[_Union[ReconciliationReport, _Mapping]] = ...) -> None: ...
+
+class ReconciliationReport(_message.Message):
+    __slots__ = ("first_day", "last_day", "deposits_in_transit", "payments_in_transit", "adjusted_bank", "adjusted_ledger")
+    FIRST_DAY_FIELD_NUMBER: _ClassVar[int]
+    LAST_DAY_FIELD_NUMBER: _ClassVar[int]
+    DEPOSITS_IN_TRANSIT_FIELD_NUMBER: _ClassVar[int]
+    PAYMENTS_IN_TRANSIT_FIELD_NUMBER: _ClassVar[int]
+    ADJUSTED_BANK_FIELD_NUMBER: _ClassVar[int]
+    ADJUSTED_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    first_day: str
+    last_day: str
+    deposits_in_transit: str
+    payments_in_transit: str
+    adjusted_bank: str
+    adjusted_ledger: str
+    def __init__(self, first_day: _Optional[str] = ..., last_day: _Optional[str] = ..., deposits_in_transit: _Optional[str] = ..., payments_in_transit: _Optional[str] = ..., adjusted_bank: _Optional[str] = ..., adjusted_ledger: _Optional[str] = ...) -> None: ...
 
 class ReconciledBalances(_message.Message):
     __slots__ = ("bank", "ledger", "difference", "only_at_bank", "only_in_ledger", "dated_later", "unexplained")
@@ -400,36 +436,40 @@ class AppliedCounts(_message.Message):
     def __init__(self, labelled: _Optional[int] = ..., booked: _Optional[int] = ...) -> None: ...
 
 class MatchedLine(_message.Message):
-    __slots__ = ("line", "date", "amount", "text", "transfer", "by")
+    __slots__ = ("line", "date", "amount", "text", "transfer", "by", "key")
     LINE_FIELD_NUMBER: _ClassVar[int]
     DATE_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
     BY_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     line: int
     date: str
     amount: str
     text: str
     transfer: str
     by: str
-    def __init__(self, line: _Optional[int] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ..., text: _Optional[str] = ..., transfer: _Optional[str] = ..., by: _Optional[str] = ...) -> None: ...
+    key: str
+    def __init__(self, line: _Optional[int] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ..., text: _Optional[str] = ..., transfer: _Optional[str] = ..., by: _Optional[str] = ..., key: _Optional[str] = ...) -> None: ...
 
 class UnmatchedLine(_message.Message):
-    __slots__ = ("line", "date", "amount", "text", "doubt", "candidates")
+    __slots__ = ("line", "date", "amount", "text", "doubt", "candidates", "key")
     LINE_FIELD_NUMBER: _ClassVar[int]
     DATE_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
     DOUBT_FIELD_NUMBER: _ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     line: int
     date: str
     amount: str
     text: str
     doubt: str
     candidates: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, line: _Optional[int] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ..., text: _Optional[str] = ..., doubt: _Optional[str] = ..., candidates: _Optional[_Iterable[str]] = ...) -> None: ...
+    key: str
+    def __init__(self, line: _Optional[int] = ..., date: _Optional[str] = ..., amount: _Optional[str] = ..., text: _Optional[str] = ..., doubt: _Optional[str] = ..., candidates: _Optional[_Iterable[str]] = ..., key: _Optional[str] = ...) -> None: ...
 
 class UnmatchedTransfer(_message.Message):
     __slots__ = ("transfer", "date", "amount")

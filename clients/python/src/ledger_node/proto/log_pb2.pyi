@@ -152,6 +152,22 @@ class CreateStreamResponse(_message.Message):
     stream: Stream
     def __init__(self, stream: _Optional[_Union[Stream, _Mapping]] = ...) -> None: ...
 
+class SetStreamRetentionRequest(_message.Message):
+    __slots__ = ("name", "retention_bytes", "retention_ms")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    retention_bytes: int
+    retention_ms: int
+    def __init__(self, name: _Optional[str] = ..., retention_bytes: _Optional[int] = ..., retention_ms: _Optional[int] = ...) -> None: ...
+
+class SetStreamRetentionResponse(_message.Message):
+    __slots__ = ("stream",)
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    stream: Stream
+    def __init__(self, stream: _Optional[_Union[Stream, _Mapping]] = ...) -> None: ...
+
 class ListStreamsRequest(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...

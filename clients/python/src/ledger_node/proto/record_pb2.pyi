@@ -338,12 +338,18 @@ class SetAccessPolicy(_message.Message):
     def __init__(self, policy: _Optional[str] = ...) -> None: ...
 
 class CreateStream(_message.Message):
-    __slots__ = ("name", "partitions")
+    __slots__ = ("name", "partitions", "retention_bytes", "retention_ms", "is_update")
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
+    IS_UPDATE_FIELD_NUMBER: _ClassVar[int]
     name: str
     partitions: int
-    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ...) -> None: ...
+    retention_bytes: int
+    retention_ms: int
+    is_update: bool
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., retention_bytes: _Optional[int] = ..., retention_ms: _Optional[int] = ..., is_update: bool = ...) -> None: ...
 
 class DeleteStream(_message.Message):
     __slots__ = ("name",)

@@ -1,0 +1,49 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { PEER_PREFACE } from '../../src/raft/transport/frame';
+
+/** The advertised address of a node. Its faults affect only clients, and never the other nodes. */
+export class ClientProxy {
+  targetPort = 0;
+  /** A `silent` proxy accepts connections and forwards nothing. */
+  mode: 'open' | 'losing-responses' | 'silent' | 'refusing' = 'open';
+  private readonly clients = new Set<Socket>();
+  private readonly server = createServer({ noDelay: true }, (socket) => {
+    socket.on('error', () => socket.destroy());
+    socket.once('data', (first: Buffer) => this.forward(socket, first));
+  });
+
+  get address(): string {
+    return `127.0.0.1:${(this.server.address() as AddressInfo).port}`;
+  }
+
+  async listen(): Promise<void> {
+    await once(this.server.listen(0, '127.0.0.1'), 'listening');
+  }
+
+  /** Drops the connections of all clients, and lets them connect again. */
+  reset(): void {
+    for (const socket of this.clients) socket.destroy();
+    this.clients.clear();
+    this.mode = 'open';
+  }
+
+  close(): void {
+    this.reset();
+    this.server.close();
+  }
+
+  private forward(near: Socket, first: Buffer): void {
+    const isClient = first[0] !== PEER_PREFACE;
+    if (isClient) {
+      this.clients.add(near);
+      if (this.mode === 'refusing') near.destroy();
+      if (this.mode === 'refusing' || this.mode === 'silent') return;
+    }
+    const far = connect({ port: this.targetPort, host: '127.0.0.1', noDelay: true });
+    far.on('error', () => near.destroy()).on('close', () => near.end());
+    far.on('data', (bytes) => (isClient && this.mode === 'losing-responses') || near.write(bytes));
+    far.write(first);
+    near.on('close', () => far.destroy()).pipe(far);
+  }
+}

@@ -1,0 +1,109 @@
+import { renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Connection } from '../../src/client/connection';
+import { ClientCredentials } from '../../src/client/credentials';
+import { clientDefinition } from '../../src/proto/load';
+import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { WallClock } from '../support/wall-clock';
+import { ClientProxy } from './client-proxy';
+
+const TOKEN_SECONDS = 1800;
+const CALL_TIMEOUT_MS = 60_000;
+
+/** Three nodes behind proxies, with TLS, access tokens and a small quota. Only the second node has a projection. */
+export class ScenarioCluster {
+  processes!: ClusterProcess;
+  private issuer!: TokenIssuer;
+  private observer!: Connection;
+  private readonly clock = new WallClock();
+  private readonly proxies = [new ClientProxy(), new ClientProxy(), new ClientProxy()];
+  private secondsAhead = 0;
+
+  /** The events that a scenario can cause. */
+  readonly events: Record<string, () => unknown> = {
+    'the leader is killed': async () => this.processes.kill9(await this.processes.leader()),
+    'responses are lost': () => this.proxies.forEach((proxy) => (proxy.mode = 'losing-responses')),
+    'responses of the leader are lost': async () =>
+      (this.proxies[await this.processes.leader()]!.mode = 'losing-responses'),
+    'connections are reset': () => this.proxies.forEach((proxy) => proxy.reset()),
+    'advertised addresses are unreachable': () =>
+      this.proxies.forEach((proxy, i) => (proxy.mode = i === 1 ? 'refusing' : 'silent')),
+    'tokens expire': () => this.clock.setAhead(1000 * (this.secondsAhead += 2 * TOKEN_SECONDS)),
+    'tokens are renewed': () => this.writeTokens(TOKEN_SECONDS),
+    'tokens are renewed in advance': () => this.writeTokens(3 * TOKEN_SECONDS),
+  };
+
+  /** @param subjects the callers that get an access token */
+  constructor(private readonly subjects: readonly string[]) {}
+
+  async start(partitions: number): Promise<void> {
+    this.issuer = await TokenIssuer.create();
+    for (const proxy of this.proxies) await proxy.listen();
+    const oidc = ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', this.issuer.keys];
+    const environment = jest.replaceProperty(process, 'env', { ...process.env, ...this.clock.environment });
+    this.processes = await ClusterProcess.start({
+      nodes: 3,
+      tls: true,
+      databases: ['off', 'embedded', 'off'],
+      flags: [...STEADY, ...oidc, '--partitions', String(partitions), '--max-calls-per-caller', '12'],
+      flagsOf: (i, rpc) => {
+        this.proxies[i]!.targetPort = Number(rpc.split(':')[1]);
+        return ['--advertise-rpc-addr', this.proxies[i]!.address];
+      },
+    }).finally(() => environment.restore());
+    const events = { leaderNamed: () => undefined, admit: () => undefined };
+    const credentials = new ClientCredentials(this.processes.credentials);
+    this.observer = new Connection(this.processes.addresses[1]!, events, credentials);
+  }
+
+  /** Returns the arguments of `connect`. A client gets one address, and has to discover the others. */
+  async connectArguments(subject: string, { via = 'leader', credentials = 'token', ...rest }): Promise<object> {
+    const leader = await this.processes.leader();
+    return {
+      addresses: [via === 'leader' ? this.proxies[leader]!.address : this.processes.addresses[(leader + 1) % 3]],
+      caFile: this.processes.credentials.caFile,
+      attemptTimeoutMs: CALL_TIMEOUT_MS,
+      timeoutMs: 2 * CALL_TIMEOUT_MS,
+      ...(credentials === 'token' && { tokenFile: join(this.issuer.folder, subject) }),
+      ...(credentials === 'certificate' && this.processes.credentials),
+      ...rest,
+    };
+  }
+
+  /** Reads the state of an account, a stream or the projection, bypassing the proxies and the clients under test. */
+  async observe({ account, stream, history }: Record<string, string>): Promise<object> {
+    const { GetBalance, ListTransfers } = clientDefinition('ledger.v1.Ledger');
+    if (account) return (await this.observer.unary(GetBalance, { account }, CALL_TIMEOUT_MS)).balance!;
+    if (history) return this.observer.unary(ListTransfers, { account: history }, CALL_TIMEOUT_MS);
+    const { DescribeStream } = clientDefinition('log.v1.Log');
+    const { partitions, positions } = await this.observer.unary(DescribeStream, { name: stream }, CALL_TIMEOUT_MS);
+    const total = (list: readonly { next_offset: unknown }[]) =>
+      list.reduce((n, each) => n + Number(each.next_offset), 0);
+    return { records: String(total(partitions)), committed: String(total(positions)) };
+  }
+
+  async quotaRefusals(): Promise<number> {
+    const metrics = await Promise.all(this.processes.nodes.map((node) => node.metrics()));
+    return [...metrics.join('\n').matchAll(/too_many_calls.*\} (\d+)$/gim)].reduce(
+      (n, [, count]) => n + Number(count),
+      0,
+    );
+  }
+
+  async close(): Promise<void> {
+    this.observer?.close();
+    await this.processes?.close();
+    for (const proxy of this.proxies) proxy.close();
+    this.issuer.remove();
+    this.clock.remove();
+  }
+
+  private async writeTokens(seconds: number): Promise<void> {
+    for (const subject of this.subjects) {
+      const file = join(this.issuer.folder, subject);
+      writeFileSync(`${file}.new`, await this.issuer.token(subject, this.secondsAhead + seconds));
+      renameSync(`${file}.new`, file);
+    }
+  }
+}

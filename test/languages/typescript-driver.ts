@@ -1,0 +1,109 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { decodeLedgerRecord, LedgerClient, LedgerError, type RecordView } from '../../src/client';
+import { type Answer, type Driver, type Request } from './driver';
+
+type Call = (client: LedgerClient, request: Request, emit: (item: string) => void) => Promise<object | void>;
+
+interface Outcome {
+  readonly result: string;
+  readonly replayed: boolean;
+  readonly failed?: number | null;
+  readonly amountMoved?: string;
+  readonly transfers?: readonly { readonly amountMoved?: string }[];
+}
+
+function decided(outcome: Outcome): Answer {
+  const { result, replayed, failed, transfers = [outcome] } = outcome;
+  if (result !== 'ok') return { refused: result, index: failed ?? 0 };
+  return { replayed, moved: transfers.map((leg) => leg.amountMoved) };
+}
+
+function allDecided(outcomes: readonly Outcome[]): Answer {
+  const index = outcomes.findIndex(({ result }) => result !== 'ok');
+  return index < 0 ? {} : { refused: outcomes[index]!.result, index };
+}
+
+/** Returns a produced value, or the name of the account that a ledger record opens. */
+function textOf({ type, value }: RecordView): string {
+  return type === 0 ? value.toString() : String(decodeLedgerRecord(value).fields.name ?? '');
+}
+
+const CALLS: Record<string, Call> = {
+  close: (c) => c.close(),
+  createLedger: (c, r) => c.createLedgers([{ code: r.ledger, scale: 2 }]).then(allDecided),
+  open: (c, { accounts, ledger, unlimited }) =>
+    c.openAccounts(accounts.map((name) => ({ name, ledger, ...(unlimited && { minBalance: null }) }))).then(allDecided),
+  closeAccount: (c, { account }) => c.updateAccounts([{ account, closed: true }]).then(allDecided),
+  transfer: (c, { id, from, to, amount, pending, labels }) =>
+    c[pending ? 'hold' : 'transfer']({ id, debitAccount: from, creditAccount: to, amount, labels }).then(decided),
+  post: (c, { of, id, amount }) => c.post(of, { id, amount }).then(decided),
+  adjust: (c, { of, amount }) => c.adjust(of, { amount }).then(decided),
+  void: (c, { of }) => c.void(of).then(decided),
+  reverse: (c, { of, amount }) => c.reverse(of, { amount }).then(decided),
+  transaction(c, { id, from, to, fee, amount }) {
+    const transfers = [
+      { debitAccount: from, creditAccount: to, amount },
+      { debitAccount: from, creditAccount: fee, amount: '1' },
+    ];
+    return c.transaction({ id, transfers }).then(decided);
+  },
+  send(c, { id, from, to, fee, amount, pending }) {
+    const shares = [
+      { account: to, share: '90%' },
+      { account: fee, share: 'remaining' },
+    ];
+    return c.send({ id, amount, pending, from: [{ account: from }], to: shares }).then(decided);
+  },
+  postTransaction: (c, { of, id, amount }) => c.postTransaction(of, { id, amount }).then(decided),
+  voidTransaction: (c, { of, id, amount }) => c.voidTransaction(of, { id, amount }).then(decided),
+  reverseTransaction: (c, { of, id, amount }) => c.reverseTransaction(of, { id, amount }).then(decided),
+  label: (c, r) => c.labelTransfer(r.id, r.labels),
+  createStream: (c, { stream, partitions, retentionMs }) => c.createStream(stream, partitions, { retentionMs }),
+  setRetention: (c, { stream, retentionMs }) => c.stream(stream).setRetention({ retentionMs }),
+  produce: (c, r) => c.stream(r.stream).produce(r.value, { key: r.value, idempotencyKey: r.id }),
+  balance: (c, r) => c.balance(r.account, r.ownWrites ? { consistency: 'at-least' } : {}),
+  balances: async (c, r) => ({ posted: (await c.balances(r.accounts)).balances.map((balance) => balance?.posted) }),
+  account: async (c, r) => (await c.account(r.account)).account,
+  getTransfer: (c, r) => c.getTransfer(r.id),
+  getTransaction: (c, r) => c.getTransaction(r.id),
+  async accounts(c, r, emit) {
+    for await (const { account } of c.iterateAccounts({ prefix: r.prefix, pageSize: 2 })) emit(account.name);
+  },
+  async statement(c, { account, labels }, emit) {
+    for await (const { entry } of c.iterateTransfers({ account, labels, pageSize: 2 })) emit(entry!.change);
+  },
+  async watch(c, r, emit) {
+    for await (const { balances } of c.watchBalances([r.account])) emit(balances[0]!.posted);
+  },
+  async consume(c, r, emit) {
+    for await (const record of c.stream(r.stream).consume()) emit(textOf(record));
+  },
+  async join(c, { stream, consumer, start, failAt, delayMs }, emit) {
+    for await (const record of c.stream(stream).join(consumer, { start })) {
+      if (textOf(record) === failAt) break;
+      if (delayMs) await pause(delayMs);
+      emit(textOf(record));
+    }
+  },
+};
+
+export function typescriptDriver(): Driver {
+  const clients = new Map<string, LedgerClient>();
+  return {
+    name: 'typescript',
+    async call(request, onItem) {
+      const { call, client, addresses, tokenFile, ...options } = request;
+      try {
+        if (call !== 'connect') return { ...(await CALLS[call]!(clients.get(client)!, request, onItem)) };
+        clients.set(client, await LedgerClient.connect({ ...options, addresses, accessTokenFile: tokenFile }));
+        return {};
+      } catch (error) {
+        if (error instanceof LedgerError) return { error: error.reason, message: error.message, id: error.id };
+        throw error;
+      }
+    },
+    async stop() {
+      for (const client of clients.values()) await client.close();
+    },
+  };
+}
