@@ -15,6 +15,8 @@ export interface MemberView {
   readonly gossipAddress: string;
   /** `voter`, `learner`, or `none` if the node is known only through gossip. */
   readonly suffrage: string;
+  /** Absent if the member has no `--zone`, or if its zone is not known. */
+  readonly zone?: string;
   /** `alive`, `suspect`, `failed`, `left` or `unknown`. */
   readonly liveness: string;
   readonly isLeader: boolean;
@@ -57,6 +59,8 @@ export interface NodeStatus {
   readonly archiveLagMs: number;
   /** True if the disk of the data directory is full. If the node is the leader, it rejects writes. */
   readonly diskFull: boolean;
+  /** Present while a sync has been pending for more than 3 seconds. */
+  readonly diskStalled?: true;
   readonly diskFreeBytes: number;
   /** The Ed25519 public key that verifies the node's signed log heads, in base64. Empty if the node has no key. */
   readonly publicKey: string;
@@ -207,6 +211,7 @@ export function memberView(member: Member): MemberView {
     rpcAddress: rpc_addr,
     gossipAddress: gossip_addr,
     suffrage,
+    ...(member.zone && { zone: member.zone }),
     liveness,
     isLeader: is_leader,
   };
@@ -224,6 +229,7 @@ function nodeStatus(response: wire.StatusResponse): NodeStatus {
     archiveLagMs: Number(response.archive_lag_ms),
     projectionLagRecords: Number(response.projection_lag_records),
     diskFull: response.disk_full,
+    ...(response.disk_stalled && { diskStalled: true }),
     diskFreeBytes: Number(response.disk_free_bytes),
     publicKey: response.public_key.toString('base64'),
     groups: response.groups.map(groupStatus),

@@ -183,6 +183,7 @@ export interface Member {
   suffrage: string;
   liveness: string;
   is_leader: boolean;
+  zone: string;
 }
 
 export interface MemberOut {
@@ -193,6 +194,7 @@ export interface MemberOut {
   suffrage?: string;
   liveness?: string;
   is_leader?: boolean;
+  zone?: string;
 }
 
 export type MembersRequest = object;
@@ -326,6 +328,7 @@ export interface StatusResponse<N = string> {
   disk_full: boolean;
   disk_free_bytes: N;
   public_key: Buffer;
+  disk_stalled: boolean;
   archive: string;
   archive_lag_ms: N;
   forwards_calls: boolean;
@@ -342,6 +345,7 @@ export interface StatusResponseOut {
   disk_full?: boolean;
   disk_free_bytes?: Int64;
   public_key?: Buffer;
+  disk_stalled?: boolean;
   archive?: string;
   archive_lag_ms?: Int64;
   forwards_calls?: boolean;

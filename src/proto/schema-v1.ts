@@ -2227,6 +2227,7 @@ export const SCHEMA: object = {
                 projection: {"type":"string","id":7},
                 disk_full: {"type":"bool","id":8},
                 disk_free_bytes: {"type":"uint64","id":9},
+                disk_stalled: {"type":"bool","id":11},
                 public_key: {"type":"bytes","id":10},
                 archive: {"type":"string","id":85},
                 archive_lag_ms: {"type":"uint64","id":86},
@@ -2264,6 +2265,7 @@ export const SCHEMA: object = {
                 suffrage: {"type":"string","id":5},
                 liveness: {"type":"string","id":6},
                 is_leader: {"type":"bool","id":7},
+                zone: {"type":"string","id":8},
               },
             },
             MembersResponse: {

@@ -236,6 +236,8 @@ type StatusResponse struct {
 	// True if the disk that holds the data directory is full. The node then rejects writes but still serves reads.
 	DiskFull      bool   `protobuf:"varint,8,opt,name=disk_full,json=diskFull,proto3" json:"disk_full,omitempty"`
 	DiskFreeBytes uint64 `protobuf:"varint,9,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	// True while a sync on that disk has been pending for more than 3 seconds. The node is then not ready.
+	DiskStalled bool `protobuf:"varint,11,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
 	// Ed25519 public key (32 bytes) that verifies the log heads signed by this node.
 	PublicKey []byte `protobuf:"bytes,10,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	// State of the archive: `off`, `running` or `failing: <reason>`.
@@ -340,6 +342,13 @@ func (x *StatusResponse) GetDiskFreeBytes() uint64 {
 		return x.DiskFreeBytes
 	}
 	return 0
+}
+
+func (x *StatusResponse) GetDiskStalled() bool {
+	if x != nil {
+		return x.DiskStalled
+	}
+	return false
 }
 
 func (x *StatusResponse) GetPublicKey() []byte {
@@ -576,8 +585,10 @@ type Member struct {
 	// One of `voter`, `learner` or `none` (discovered through gossip, but not a member of the cluster).
 	Suffrage string `protobuf:"bytes,5,opt,name=suffrage,proto3" json:"suffrage,omitempty"`
 	// One of `alive`, `suspect`, `failed`, `left` or `unknown`.
-	Liveness      string `protobuf:"bytes,6,opt,name=liveness,proto3" json:"liveness,omitempty"`
-	IsLeader      bool   `protobuf:"varint,7,opt,name=is_leader,json=isLeader,proto3" json:"is_leader,omitempty"`
+	Liveness string `protobuf:"bytes,6,opt,name=liveness,proto3" json:"liveness,omitempty"`
+	IsLeader bool   `protobuf:"varint,7,opt,name=is_leader,json=isLeader,proto3" json:"is_leader,omitempty"`
+	// The member's --zone. Empty if it has none, or has been down since the node that answers started.
+	Zone          string `protobuf:"bytes,8,opt,name=zone,proto3" json:"zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -659,6 +670,13 @@ func (x *Member) GetIsLeader() bool {
 		return x.IsLeader
 	}
 	return false
+}
+
+func (x *Member) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
 }
 
 type MembersResponse struct {
@@ -2138,7 +2156,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"state_hash\x18\v \x01(\tR\tstateHash\x12#\n" +
 	"\rrules_version\x18\f \x01(\rR\frulesVersion\x12\x1f\n" +
 	"\vrules_known\x18\r \x01(\rR\n" +
-	"rulesKnown\"\xd1\x03\n" +
+	"rulesKnown\"\xf4\x03\n" +
 	"\x0eStatusResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
@@ -2151,7 +2169,8 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"projection\x18\a \x01(\tR\n" +
 	"projection\x12\x1b\n" +
 	"\tdisk_full\x18\b \x01(\bR\bdiskFull\x12&\n" +
-	"\x0fdisk_free_bytes\x18\t \x01(\x04R\rdiskFreeBytes\x12\x1d\n" +
+	"\x0fdisk_free_bytes\x18\t \x01(\x04R\rdiskFreeBytes\x12!\n" +
+	"\fdisk_stalled\x18\v \x01(\bR\vdiskStalled\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\n" +
 	" \x01(\fR\tpublicKey\x12\x18\n" +
@@ -2167,7 +2186,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x06advice\x18\x05 \x01(\tR\x06advice\"L\n" +
 	"\x13CheckHealthResponse\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.cluster.v1.HealthProblemR\bproblems\"\x10\n" +
-	"\x0eMembersRequest\"\xc6\x01\n" +
+	"\x0eMembersRequest\"\xda\x01\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x19\n" +
@@ -2176,7 +2195,8 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"gossipAddr\x12\x1a\n" +
 	"\bsuffrage\x18\x05 \x01(\tR\bsuffrage\x12\x1a\n" +
 	"\bliveness\x18\x06 \x01(\tR\bliveness\x12\x1b\n" +
-	"\tis_leader\x18\a \x01(\bR\bisLeader\"?\n" +
+	"\tis_leader\x18\a \x01(\bR\bisLeader\x12\x12\n" +
+	"\x04zone\x18\b \x01(\tR\x04zone\"?\n" +
 	"\x0fMembersResponse\x12,\n" +
 	"\amembers\x18\x01 \x03(\v2\x12.cluster.v1.MemberR\amembers\"8\n" +
 	"\x19TransferLeadershipRequest\x12\x1b\n" +

@@ -82,6 +82,7 @@ function memberToWire(view: MemberView): MembersResponse['members'][number] {
     rpc_addr: view.rpcAddr,
     gossip_addr: view.gossipAddr,
     suffrage: view.suffrage,
+    zone: view.zone ?? '',
     liveness: view.liveness,
     is_leader: view.isLeader,
   };

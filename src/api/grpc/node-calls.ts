@@ -51,6 +51,7 @@ function status(node: Backend, request: StatusRequest): StatusResponse<Int64> {
     projection: view.projection,
     archive: view.archive?.state ?? 'off',
     archive_lag_ms: view.archive?.lagMs ?? 0,
+    disk_stalled: view.disk?.stalled ?? false,
     disk_full: view.disk?.full ?? false,
     disk_free_bytes: view.disk?.freeBytes ?? 0,
     public_key: info.publicKey ?? Buffer.alloc(0),

@@ -49,6 +49,7 @@ describe('operator calls', () => {
         rpc_addr: '127.0.0.1:8300',
         gossip_addr: '127.0.0.1:8301',
         suffrage: 'voter',
+        zone: '',
         liveness: 'alive',
         is_leader: true,
       },

@@ -20,6 +20,7 @@ describe('the configuration of a node', () => {
   test('has the defaults of the contract', () => {
     expect(configOf({ 'node-name': 'n1' })).toEqual({
       archiveInterval: 30_000,
+      replaceFailedAfter: 1_800_000,
       bootstrap: false,
       bootstrapExpect: undefined,
       clusterName: '',

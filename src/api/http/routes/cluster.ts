@@ -19,6 +19,7 @@ const MEMBER_VIEW = view<MemberView>()({
   rpc_addr: [Text, (member) => member.rpcAddr],
   gossip_addr: [Text, (member) => member.gossipAddr],
   page_url: [Text.nullable().describe('URL of its console; null if unknown.'), (member) => member.pageUrl ?? null],
+  zone: [Text.optional().describe('Its --zone, if it has one and that is known.'), (member) => member.zone],
   suffrage: [z.enum(['voter', 'learner', 'none']), (member) => member.suffrage],
   liveness: [z.enum(['alive', 'suspect', 'failed', 'left', 'unknown']), (member) => member.liveness],
   is_leader: [z.boolean(), (member) => member.isLeader],

@@ -83,9 +83,10 @@ async function runSnapshot(session: Session, node: string): Promise<void> {
 
 async function printMembers(session: Session): Promise<void> {
   const list = await session.withClient((client) => client.members());
+  const hasZones = list.some(({ zone }) => zone !== undefined);
   session.output.list(
     { members: list },
-    ['node', 'leads', 'suffrage', 'liveness', 'rpc', 'gossip', 'id'],
+    ['node', 'leads', 'suffrage', 'liveness', 'rpc', 'gossip', 'id', ...(hasZones ? ['zone'] : [])],
     list.map((member) => [
       member.name,
       member.isLeader ? 'yes' : '',
@@ -94,6 +95,7 @@ async function printMembers(session: Session): Promise<void> {
       member.rpcAddress,
       member.gossipAddress,
       member.nodeId,
+      ...(hasZones ? [member.zone ?? ''] : []),
     ]),
   );
 }
@@ -152,7 +154,7 @@ async function status(session: Session, options: StatusOptions): Promise<void> {
 function statusRows(server: MemberStatus, options: StatusOptions, hasArchive: boolean): Cell[][] {
   const { stateHash } = options;
   if (!server.status) return [[server.name ?? '-', server.address, server.error.reason.toLowerCase()]];
-  const { nodeName, groups, projection, projectionLagRecords, diskFull, diskFreeBytes } = server.status;
+  const { nodeName, groups, projection, projectionLagRecords, diskFull, diskStalled, diskFreeBytes } = server.status;
   const { archive, archiveLagMs } = server.status;
   const archiveText = archiveLagMs >= 1_000 ? `${Math.floor(archiveLagMs / 1_000)} s behind, ${archive}` : archive;
   const shownGroups = options.groups ? groups : groups.slice(0, 1);
@@ -171,7 +173,7 @@ function statusRows(server: MemberStatus, options: StatusOptions, hasArchive: bo
     `${group.rulesVersion} of ${group.rulesKnown}`,
     projectionLagRecords > 0 ? `${projection}, ${projectionLagRecords} behind` : projection,
     ...(hasArchive ? [archiveText] : []),
-    diskFull ? `FULL, ${formatMebibytes(diskFreeBytes)}` : formatMebibytes(diskFreeBytes),
+    `${diskStalled ? 'STALLED, ' : ''}${diskFull ? 'FULL, ' : ''}${formatMebibytes(diskFreeBytes)}`,
     ...(stateHash ? [group.stateHash] : []),
   ]);
 }

@@ -93,7 +93,7 @@ function rowOf({ address, status, error }: ServerStatus, leaderCommitIndex: numb
     group?.nextOffset,
     Math.max(0, leaderCommitIndex - (group?.appliedIndex ?? 0)),
     status.projectionLagRecords,
-    status.diskFull ? `FULL, ${freeDiskText}` : freeDiskText,
+    `${status.diskStalled ? 'STALLED, ' : ''}${status.diskFull ? 'FULL, ' : ''}${freeDiskText}`,
   ];
 }
 

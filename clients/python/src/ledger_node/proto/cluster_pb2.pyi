@@ -45,7 +45,7 @@ class GroupStatus(_message.Message):
     def __init__(self, group: _Optional[int] = ..., role: _Optional[str] = ..., term: _Optional[int] = ..., leader: _Optional[str] = ..., first_index: _Optional[int] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., next_offset: _Optional[int] = ..., state_hash: _Optional[str] = ..., rules_version: _Optional[int] = ..., rules_known: _Optional[int] = ...) -> None: ...
 
 class StatusResponse(_message.Message):
-    __slots__ = ("cluster_id", "node_name", "node_id", "version", "groups", "projection_lag_records", "projection", "disk_full", "disk_free_bytes", "public_key", "archive", "archive_lag_ms", "forwards_calls")
+    __slots__ = ("cluster_id", "node_name", "node_id", "version", "groups", "projection_lag_records", "projection", "disk_full", "disk_free_bytes", "disk_stalled", "public_key", "archive", "archive_lag_ms", "forwards_calls")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     NODE_NAME_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
@@ -55,6 +55,7 @@ class StatusResponse(_message.Message):
     PROJECTION_FIELD_NUMBER: _ClassVar[int]
     DISK_FULL_FIELD_NUMBER: _ClassVar[int]
     DISK_FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DISK_STALLED_FIELD_NUMBER: _ClassVar[int]
     PUBLIC_KEY_FIELD_NUMBER: _ClassVar[int]
     ARCHIVE_FIELD_NUMBER: _ClassVar[int]
     ARCHIVE_LAG_MS_FIELD_NUMBER: _ClassVar[int]
@@ -68,11 +69,12 @@ class StatusResponse(_message.Message):
     projection: str
     disk_full: bool
     disk_free_bytes: int
+    disk_stalled: bool
     public_key: bytes
     archive: str
     archive_lag_ms: int
     forwards_calls: bool
-    def __init__(self, cluster_id: _Optional[str] = ..., node_name: _Optional[str] = ..., node_id: _Optional[str] = ..., version: _Optional[str] = ..., groups: _Optional[_Iterable[_Union[GroupStatus, _Mapping]]] = ..., projection_lag_records: _Optional[int] = ..., projection: _Optional[str] = ..., disk_full: bool = ..., disk_free_bytes: _Optional[int] = ..., public_key: _Optional[bytes] = ..., archive: _Optional[str] = ..., archive_lag_ms: _Optional[int] = ..., forwards_calls: bool = ...) -> None: ...
+    def __init__(self, cluster_id: _Optional[str] = ..., node_name: _Optional[str] = ..., node_id: _Optional[str] = ..., version: _Optional[str] = ..., groups: _Optional[_Iterable[_Union[GroupStatus, _Mapping]]] = ..., projection_lag_records: _Optional[int] = ..., projection: _Optional[str] = ..., disk_full: bool = ..., disk_free_bytes: _Optional[int] = ..., disk_stalled: bool = ..., public_key: _Optional[bytes] = ..., archive: _Optional[str] = ..., archive_lag_ms: _Optional[int] = ..., forwards_calls: bool = ...) -> None: ...
 
 class CheckHealthRequest(_message.Message):
     __slots__ = ()
@@ -103,7 +105,7 @@ class MembersRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class Member(_message.Message):
-    __slots__ = ("name", "node_id", "rpc_addr", "gossip_addr", "suffrage", "liveness", "is_leader")
+    __slots__ = ("name", "node_id", "rpc_addr", "gossip_addr", "suffrage", "liveness", "is_leader", "zone")
     NAME_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     RPC_ADDR_FIELD_NUMBER: _ClassVar[int]
@@ -111,6 +113,7 @@ class Member(_message.Message):
     SUFFRAGE_FIELD_NUMBER: _ClassVar[int]
     LIVENESS_FIELD_NUMBER: _ClassVar[int]
     IS_LEADER_FIELD_NUMBER: _ClassVar[int]
+    ZONE_FIELD_NUMBER: _ClassVar[int]
     name: str
     node_id: str
     rpc_addr: str
@@ -118,7 +121,8 @@ class Member(_message.Message):
     suffrage: str
     liveness: str
     is_leader: bool
-    def __init__(self, name: _Optional[str] = ..., node_id: _Optional[str] = ..., rpc_addr: _Optional[str] = ..., gossip_addr: _Optional[str] = ..., suffrage: _Optional[str] = ..., liveness: _Optional[str] = ..., is_leader: bool = ...) -> None: ...
+    zone: str
+    def __init__(self, name: _Optional[str] = ..., node_id: _Optional[str] = ..., rpc_addr: _Optional[str] = ..., gossip_addr: _Optional[str] = ..., suffrage: _Optional[str] = ..., liveness: _Optional[str] = ..., is_leader: bool = ..., zone: _Optional[str] = ...) -> None: ...
 
 class MembersResponse(_message.Message):
     __slots__ = ("members",)
