@@ -16,6 +16,8 @@ import type { SnapshotFileInfo } from './snapshot-audit';
  * frees the memory.
  */
 const RUN_SIZE = { runRows: 1 << 18, runExtras: 16 << 20, keptRows: 0, keptExtras: 0 };
+/** A shorter log leaves too little garbage to be worth a full collection. */
+const MIN_GARBAGE_BYTES = 4 << 20;
 
 interface GroupFiles {
   readonly files: FileSystem;
@@ -84,10 +86,12 @@ export class BoundedState {
  */
 async function addIdsAfter(index: number, source: GroupFiles, wantedIds: WantedIds): Promise<void> {
   const collector = new IdCollector();
+  let readBytes = 0;
   for await (const item of auditLog(source)) {
+    if (item.kind === 'batch') readBytes += item.header.length;
     if (item.kind !== 'batch' || item.header.index <= index) continue;
     const { kind } = item.header;
     if (kind === BatchKind.Records || kind === BatchKind.System) wantedIds.add(collector.collect(chunksOf(item.bytes)));
   }
-  collectGarbage();
+  if (readBytes >= MIN_GARBAGE_BYTES) collectGarbage();
 }
