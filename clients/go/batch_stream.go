@@ -52,6 +52,8 @@ type batchStream struct {
 	link        *link
 	wake        signal
 	replaceable atomic.Bool
+	// waking counts the callers that the latest response has woken, and that have not run yet.
+	waking atomic.Pointer[sync.WaitGroup]
 
 	mu sync.Mutex
 	// pending has the calls without a result. It is nil once the stream has ended.
@@ -59,10 +61,14 @@ type batchStream struct {
 	// The calls from nextToSend up to nextID are queued.
 	nextToSend, nextID uint32
 	isSweeping         bool
+	// notReturned is the number of results in the latest response, less the calls made since.
+	notReturned uint32
+	allReturned signal
 }
 
 func openBatchStream(l *link) *batchStream {
 	b := &batchStream{link: l, wake: newSignal(), pending: map[uint32]*batchedCall{}}
+	b.waking.Store(new(sync.WaitGroup))
 	go func() { b.end(b.run()) }()
 	return b
 }
@@ -101,6 +107,11 @@ func (b *batchStream) enqueue(call *batchedCall) (uint32, bool) {
 	b.pending[id] = call
 	if id == b.nextToSend {
 		b.wake.notify()
+	}
+	if b.notReturned > 0 {
+		if b.notReturned--; b.notReturned == 0 {
+			b.allReturned.notify()
+		}
 	}
 	if !b.isSweeping {
 		b.isSweeping = true
@@ -167,8 +178,9 @@ func (b *batchStream) deliver(results []*ledgerv1.BatchedResult) {
 			waking.Add(1)
 		}
 	}
+	b.notReturned = uint32(len(results))
 	b.mu.Unlock()
-	b.link.directory.waking.Store(waking)
+	b.waking.Store(waking)
 	for i, call := range calls {
 		if call == nil {
 			continue
@@ -211,12 +223,29 @@ func (b *batchStream) send(ctx context.Context, stream ledgerv1.Ledger_BatchCall
 		case <-ctx.Done():
 			return
 		}
-		// Callers that have just got a result often call again at once. Letting them run keeps the batches full.
-		b.link.directory.waking.Load().Wait()
-		runtime.Gosched()
+		b.gather()
 		if calls := b.takeBatch(); len(calls) > 0 && stream.Send(&ledgerv1.BatchCallsRequest{Calls: calls}) != nil {
 			return // Recv reports the error.
 		}
+	}
+}
+
+// gather lets the callers that have just got a result call again, which keeps the batches full. If nearly all of them
+// have done so, it waits briefly for the rest, whose batch would otherwise need a commit of its own.
+func (b *batchStream) gather() {
+	b.waking.Load().Wait()
+	runtime.Gosched()
+	b.mu.Lock()
+	if b.notReturned == 0 || 8*b.notReturned > b.nextID-b.nextToSend {
+		b.mu.Unlock()
+		return
+	}
+	allReturned := newSignal()
+	b.allReturned = allReturned
+	b.mu.Unlock()
+	select {
+	case <-allReturned:
+	case <-time.After(time.Millisecond):
 	}
 }
 

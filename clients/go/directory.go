@@ -2,10 +2,10 @@ package ledger
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -20,6 +20,8 @@ const (
 	// firstProbeWait is how long a new client waits for the other addresses after the first has answered.
 	firstProbeWait = 250 * time.Millisecond
 	maxNodes       = 64
+	// Each change of follower splits a batch of reads, and each batch costs a confirmation by the leader.
+	readsPerTurn = 4096
 )
 
 type node struct {
@@ -42,8 +44,6 @@ type directory struct {
 	tokens *tokenCache
 	ctx    context.Context
 	close  context.CancelFunc
-	// waking counts the callers that the latest batch of results has woken, and that have not run yet.
-	waking atomic.Pointer[sync.WaitGroup]
 
 	mu        sync.Mutex
 	nodes     []*node
@@ -57,7 +57,7 @@ type directory struct {
 func newDirectory(config Config, tokens *tokenCache) *directory {
 	d := &directory{config: config, tokens: tokens, clusterID: config.ClusterID, changed: make(chan struct{})}
 	d.ctx, d.close = context.WithCancel(context.Background())
-	d.waking.Store(new(sync.WaitGroup))
+	d.reads = rand.Uint() // Different clients start with different followers.
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, address := range config.Addresses {
@@ -151,8 +151,7 @@ func (d *directory) bestLocked(wantsLeader bool, avoid []*link) *link {
 	if wantsLeader {
 		return best[0]
 	}
-	// A follower gets a whole batch of reads in a row, because each batch costs a confirmation by the leader.
-	turn := d.reads / maxBatchCalls
+	turn := d.reads / readsPerTurn
 	d.reads++
 	return best[turn%uint(len(best))]
 }

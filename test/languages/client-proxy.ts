@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { PEER_PREFACE } from '../../src/raft/transport/frame';
 
 /** The advertised address of a node. Its faults affect only clients, and never the other nodes. */
@@ -19,6 +20,12 @@ export class ClientProxy {
 
   async listen(): Promise<void> {
     await once(this.server.listen(0, '127.0.0.1'), 'listening');
+  }
+
+  async holdRequests(ms: number): Promise<void> {
+    for (const socket of this.clients) socket.pause();
+    await pause(ms);
+    for (const socket of this.clients) socket.resume();
   }
 
   /** Drops the connections of all clients, and lets them connect again. */

@@ -83,6 +83,11 @@ export class ScenarioCluster {
     return { records: String(total(partitions)), committed: String(total(positions)) };
   }
 
+  /** Makes the next requests arrive together, even if the nodes are faster than the client. */
+  async bunchRequests(): Promise<void> {
+    await Promise.all(this.proxies.map((proxy) => proxy.holdRequests(200)));
+  }
+
   async quotaRefusals(): Promise<number> {
     const metrics = await Promise.all(this.processes.nodes.map((node) => node.metrics()));
     return [...metrics.join('\n').matchAll(/too_many_calls.*\} (\d+)$/gim)].reduce(

@@ -10,7 +10,7 @@ const REPEAT_PAUSE_MS = 20;
 const MAX_REPEATS = 10_000;
 /** Calls that a repeating step makes after it is told to finish, so that some of them follow every fault. */
 const FINAL_REPEATS = 5;
-const BURST_CALLS = 40;
+const BURST_CALLS = 20;
 const MAX_BURSTS = 50;
 
 interface Activity {
@@ -71,7 +71,8 @@ export class ScenarioRun {
     const before = await this.cluster.quotaRefusals();
     for (let bursts = 0; (await this.cluster.quotaRefusals()) === before; bursts++) {
       expect(bursts).toBeLessThan(MAX_BURSTS);
-      await Promise.all(Array.from({ length: BURST_CALLS }, () => this.call(step, activity)));
+      const calls = Array.from({ length: BURST_CALLS }, () => this.call(step, activity));
+      await Promise.all([this.cluster.bunchRequests(), ...calls]);
     }
   }
 

@@ -61,7 +61,8 @@ class Directory:
         self._links: dict[Link, Batcher | None] = {}
         self._usable: list[Link] = []
         self._leader = ""
-        self._reads = 0
+        # Different clients start with different followers.
+        self._reads = random.randrange(_MAX_NODES) * MAX_BATCH_CALLS
         self._probed = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
 
