@@ -16,6 +16,7 @@ import type { MemberPosition } from '../../group/peers/member-position';
 import type { GroupBackup } from '../../group/storage/group-backup';
 import { prepareRemoteBackup } from '../../group/storage/remote-backup';
 import type { Cluster, HealthProblem, NodeStatus } from '../../service/backend';
+import { waitAtMost } from '../../platform/waiting';
 import { backupOfNode } from '../groups/node-backup';
 import { hasReached, partitionTarget } from '../groups/partition-target';
 import type { ClusterHealth } from '../health/cluster-health';
@@ -36,6 +37,9 @@ const REMOVAL_POLL_INTERVAL_MS = 250;
 
 /** Answers questions about the cluster, and carries out the operations that an operator requests. */
 export class NodeCluster implements Cluster {
+  /** The result of the latest check before a removal, if it found an obstacle. */
+  private lastObstacle: { readonly name: string; readonly text: string } | undefined;
+
   constructor(
     private readonly state: ServingState,
     private readonly options: NodeClusterOptions,
@@ -127,16 +131,29 @@ export class NodeCluster implements Cluster {
     const { first } = this.state.running();
     const deadline = performance.now() + deadlineMs;
     for (;;) {
-      const startedAt = performance.now();
-      const obstacle = await this.state.running().others?.obstacleToRemoving(name);
+      const obstacle = await this.obstacleToRemoving(name, deadline - performance.now());
       if (obstacle === undefined) break;
-      // A check waits for nodes that are down. If it ended after the deadline, the caller would not learn the reason.
-      const now = performance.now();
-      if (now + 2 * (now - startedAt + REMOVAL_POLL_INTERVAL_MS) >= deadline)
+      if (performance.now() + 2 * REMOVAL_POLL_INTERVAL_MS >= deadline)
         throw new NodeError('MEMBERSHIP_BUSY', obstacle, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
       await first.leaderSignal.next(REMOVAL_POLL_INTERVAL_MS);
     }
-    await first.memberChanges.make('remove', name, deadline - performance.now());
+    // With thousands of groups, the check may use up the time of every attempt.
+    await first.memberChanges.make('remove', name, Math.max(REMOVAL_POLL_INTERVAL_MS, deadline - performance.now()));
+  }
+
+  /**
+   * A check waits for nodes that are down, which may take longer than a client's last attempt. The previous obstacle is
+   * then repeated, so that the caller learns the reason instead of an unknown outcome.
+   */
+  private async obstacleToRemoving(name: string, remainingMs: number): Promise<string | undefined> {
+    const previous = this.lastObstacle;
+    const check = async (): Promise<{ readonly text: string | undefined }> => {
+      const text = await this.state.running().others?.obstacleToRemoving(name);
+      this.lastObstacle = text === undefined ? undefined : { name, text };
+      return { text };
+    };
+    if (previous?.name !== name) return (await check()).text;
+    return ((await waitAtMost(check(), remainingMs - REMOVAL_POLL_INTERVAL_MS)) ?? previous).text;
   }
 
   async takeSnapshot(): Promise<number> {

@@ -56,6 +56,8 @@ interface NodeGroupsOptions {
 
 const CATCH_UP_TIMEOUT_MS = 30_000;
 const QUERY_TIMEOUT_MS = 2_000;
+/** Timeout of a probe of a node that gossip does not list as alive. It must fit well into one attempt of a client. */
+const SHORT_PROBE_TIMEOUT_MS = 300;
 const LEAVE_POLL_INTERVAL_MS = 50;
 
 /** Runs all groups other than group 0, according to the catalog in group 0. */
@@ -254,11 +256,11 @@ export class NodeGroups {
   }
 
   private async responds(id: NodeId): Promise<boolean> {
-    const { first, data, optionsOf } = this.options;
+    const { first, data, optionsOf, alive } = this.options;
     if (id === data.nodeId) return true;
     try {
       await optionsOf(first.id).transport.call(id, first.id, PEER_CALLS.identify, encodeJson({}), {
-        deadlineMs: QUERY_TIMEOUT_MS,
+        deadlineMs: alive().has(id) ? QUERY_TIMEOUT_MS : SHORT_PROBE_TIMEOUT_MS,
       });
       return true;
     } catch (error) {

@@ -2,6 +2,7 @@
  * Finds a partition of the ledger or of a stream that the removal of a node would leave without a majority. A removed
  * node never serves again, and only a majority of a partition's voters can replace it.
  */
+import { NodeError } from '../../errors/node-error';
 import type { MemberPosition } from '../../group/peers/member-position';
 import type { CatalogPartition } from '../../ledger/metadata/catalog-table';
 import type { Configuration, NodeId, Server } from '../../raft/core';
@@ -23,42 +24,64 @@ export interface RemovalView {
 
 const CONCURRENT_QUERIES = 64;
 
-/** Explains which partition still needs the node. Resolves to undefined if none does. */
+/**
+ * Explains which partition still needs the node. Resolves to undefined if none does. Rejects with a NodeError instead
+ * if group 0 needs the node too, because no move of a partition would change that.
+ */
 export async function obstacleToRemoving(node: Server, view: RemovalView): Promise<string | undefined> {
   const { configuration, partitions, responds } = view;
-  if (partitions.length === 0) return undefined;
+  const remainingVoters = configuration.voters.filter((id) => id !== node.id);
+  // MemberChanges refuses to remove the last voter.
+  if (partitions.length === 0 || remainingVoters.length === 0) return undefined;
   const answers = await Promise.all(configuration.servers.map(async ({ id }) => ((await responds(id)) ? [id] : [])));
   const live = new Set(answers.flat());
-  const remainingVoters = configuration.voters.filter((id) => id !== node.id);
-  // MemberChanges refuses a removal that group 0 cannot afford, without waiting.
-  if (2 * remainingVoters.filter((id) => live.has(id)).length <= remainingVoters.length) return undefined;
+  const dependant = await findDependant(view, (voters) => dependOn(node.id, voters, live));
+  if (!dependant) return undefined;
+  const obstacle = explain(dependant, node, live, configuration.servers);
+  if (2 * remainingVoters.filter((id) => live.has(id)).length > remainingVoters.length) return obstacle;
+  throw new NodeError('QUORUM_AT_RISK', obstacle);
+}
+
+interface Dependant {
+  readonly partition: Partition;
+  readonly voters: readonly NodeId[];
+}
+
+/** Checks both the assigned and the current voters, because a move in progress may finish at any moment, or never. */
+async function findDependant(
+  view: RemovalView,
+  needNode: (voters: readonly NodeId[]) => boolean,
+): Promise<Dependant | undefined> {
+  const { configuration, partitions, isSpread, membersOf } = view;
+  for (const partition of partitions) {
+    const voters = partition.members.filter(
+      (id) => partition.stream !== '' || isSpread || configuration.voters.includes(id),
+    );
+    if (needNode(voters)) return { partition, voters };
+  }
+  const withCurrentVoters = async (partition: Partition): Promise<Dependant> => {
+    const { members = [], learners = [] } = (await membersOf(partition.group)) ?? {};
+    return { partition, voters: members.filter((id) => !learners.includes(id)) };
+  };
   for (let from = 0; from < partitions.length; from += CONCURRENT_QUERIES) {
-    const some = partitions.slice(from, from + CONCURRENT_QUERIES);
-    const obstacles = await Promise.all(some.map((partition) => obstacleIn(partition, node, live, view)));
-    const obstacle = obstacles.find((text) => text !== undefined);
-    if (obstacle !== undefined) return obstacle;
+    const some = await Promise.all(partitions.slice(from, from + CONCURRENT_QUERIES).map(withCurrentVoters));
+    const dependant = some.find(({ voters }) => needNode(voters));
+    if (dependant) return dependant;
   }
   return undefined;
 }
 
-async function obstacleIn(
-  partition: Partition,
+function explain(
+  { partition, voters }: Dependant,
   node: Server,
   live: ReadonlySet<NodeId>,
-  view: RemovalView,
-): Promise<string | undefined> {
-  const { configuration, isSpread, membersOf } = view;
+  servers: readonly Server[],
+): string {
   const { group, stream } = partition;
-  const { members = [], learners = [] } = (await membersOf(group)) ?? {};
-  const currentVoters = members.filter((id) => !learners.includes(id));
-  // A move in progress may finish at any moment.
-  const futureVoters = partition.members.filter((id) => stream !== '' || isSpread || configuration.voters.includes(id));
-  const voters = [currentVoters, futureVoters].find((ids) => dependOn(node.id, ids, live));
-  if (!voters) return undefined;
   const what = stream === '' ? `${group} of the ledger` : `${partition.partition} of the stream "${stream}"`;
   if (voters.length === 1 && live.has(node.id))
     return `"${node.name}" is still the only voter of partition ${what}. Try again when another node has copied the partition.`;
-  const down = configuration.servers.filter(({ id }) => voters.includes(id) && !live.has(id)).map(({ name }) => name);
+  const down = servers.filter(({ id }) => voters.includes(id) && !live.has(id)).map(({ name }) => name);
   const problem = `Partition ${what} would have no majority without "${node.name}"`;
   if (down.length === 0) return `${problem}, because another of its nodes is still being replaced. Try again later.`;
   const lastResort = stream === '' ? 'see "ledger-node recover --help"' : 'delete the stream';

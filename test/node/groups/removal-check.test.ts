@@ -38,3 +38,7 @@ test('a ledger partition that is on all nodes needs a dead node until the new vo
   expect(await obstacle('ab', 'abcdef', 'a', '')).toMatch(/Partition 2 of the ledger/);
   expect(await obstacle('abdef', 'abcdef', 'abc', '')).toBeUndefined();
 });
+
+test('the refusal is final if the cluster would have no majority either', async () => {
+  await expect(obstacle('abc', 'abc', 'bd')).rejects.toMatchObject({ reason: 'QUORUM_AT_RISK' });
+});
