@@ -72,9 +72,9 @@ export class History implements ProjectionSource {
     this.append(BatchKind.Records, [encodeValues(RecordType.Ledger, records)], records.length);
   }
 
-  /** Switches to the newest rules version, which records the subject of each write. */
-  switchRules(): void {
-    this.append(BatchKind.Version, [encodeRulesVersion(RULES_VERSIONS.length)]);
+  /** Switches the rules, by default to the newest version. */
+  switchRules(version: number = RULES_VERSIONS.length): void {
+    this.append(BatchKind.Version, [encodeRulesVersion(version)]);
   }
 
   /** Appends one batch with a chunk for each subject. An empty subject means an unauthenticated write. */

@@ -20,13 +20,13 @@ export function transfer(id: string, from: string, to: string, amount: string): 
   };
 }
 
-/** The logs of two partitions. */
+/** The logs of two partitions under rules version 4. */
 export class TwoLogs {
   readonly logs = [new History(0), new History(1)] as const;
 
   constructor() {
     for (const [partition, log] of this.logs.entries()) {
-      log.switchRules();
+      log.switchRules(4);
       log.appendCommands(
         {
           kind: 'create_ledger',

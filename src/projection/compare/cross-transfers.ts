@@ -11,6 +11,7 @@ import { keyOf } from '../rows/cross-transfer-cache';
 import { type HiddenSides } from './visible-state';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable, comparedTable, type ExpectedRow } from './table';
+import { timeText } from './text';
 
 const ENDED_COLUMNS = [
   'side',
@@ -102,6 +103,10 @@ export class CrossTransferSteps {
         const { multiPayer, transfer } = command;
         if (multiPayer && !multiPayer.proposal) return {};
         const subject = multiPayer?.proposal?.subject ?? record.subject;
+        if ('start' in command && typeof command.start === 'number') {
+          const side = { side: 'payer', from: this.group, start: command.start, transfer, amount, subject } as const;
+          return endingStep(side, isOk ? 'posted' : 'cancelled', 'own');
+        }
         if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
           return { row: { transfer, role: 'own', remote: 'credit' }, caller: { subject } };
         }
@@ -110,6 +115,8 @@ export class CrossTransferSteps {
       }
       case 'decide_crossing':
         if (outcome.creditHandle === 0) return {};
+        if (outcome.result === ResultCode.PARTITION_UNAVAILABLE && timeText(outcome.timestamp) !== time)
+          return endingStep({ ...this.take('payer', this.group, command.start), subject: '' }, 'postponed', 'crossing');
         return endingStep(this.take('payer', this.group, command.start), isOk ? 'posted' : 'cancelled', 'own');
       case 'reserve_crossing': {
         const { from, start, subject, transfer } = command;

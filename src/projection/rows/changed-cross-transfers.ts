@@ -7,9 +7,10 @@ import type { UpdateRow } from './update-rows';
 
 /**
  * The status of one side of a cross-partition transfer. Until the transfer is decided, the payer's side is `trying` and
- * the payee's side is `held`. If the payee's side is `refused`, that side ends immediately.
+ * the payee's side is `held`. If the payee's side is `refused`, that side ends immediately. A `postponed`
+ * attempt has left the transfer to the coordinator.
  */
-export type CrossTransferStatus = 'trying' | 'held' | 'refused' | 'posted' | 'cancelled';
+export type CrossTransferStatus = 'trying' | 'held' | 'refused' | 'posted' | 'cancelled' | 'postponed';
 
 /** The state of one side after a record. */
 interface SideState {

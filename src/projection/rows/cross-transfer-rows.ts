@@ -57,8 +57,8 @@ export class CrossTransferRows {
   }
 
   /**
-   * Handles the first step. If there is a problem on the payer's side, the transfer is refused immediately, just like a
-   * local transfer.
+   * Handles the payer's first step. It is also the last one if the coordinator has decided the transfer, or if the
+   * payer's side refuses it at once.
    */
   private start(
     command: CommandOf<'start_crossing'>,
@@ -74,6 +74,8 @@ export class CrossTransferRows {
     this.ensureInTransitAccount(outcome.creditHandle, from, to, outcome.ledgerNumber, context);
     if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
       transferRows.transfer(transfer, outcome, context, { kind: 'own', remote: 'credit' });
+      if ('start' in command && typeof command.start === 'number')
+        this.addDecidedSide({ side: 'payer', from, start: command.start, transfer, subject }, to, outcome, context);
       return this.addCaller({ subject }, context, writer);
     }
     if (!outcome.isHiddenStep)
@@ -157,6 +159,10 @@ export class CrossTransferRows {
     if (outcome.creditHandle === 0) return;
     const { changed, cache } = this.dependencies;
     const crossTransfer = cache.end('payer', context.group, start);
+    // Only under rules version 5 does a decision have the time of its start. This result then hands the request to the
+    // coordinator, so the caller never sees it, and the history must not show a refusal.
+    if (outcome.result === ResultCode.PARTITION_UNAVAILABLE && context.time !== context.batchTime)
+      return changed.end(crossTransfer, { status: 'postponed', result: resultName(outcome.result), place: context });
     this.addLastStep(crossTransfer, outcome, context, { kind: 'own', remote: 'credit' });
     this.addCaller(crossTransfer, context, writer);
     const status = outcome.result === ResultCode.OK ? 'posted' : 'cancelled';
@@ -229,15 +235,32 @@ export class CrossTransferRows {
     writer: string,
   ): void {
     const { from, start, subject, transfer } = command;
-    const { changed, ledgers, transferRows } = this.dependencies;
+    const { transferRows } = this.dependencies;
     if (transfer === undefined) return transferRows.addExpiry(outcome, context, 'arrival_expiry');
-    const crossTransfer = { side: 'payee', from, start, transfer, amount: outcome.amount, subject } as const;
+    const crossTransfer = { side: 'payee', from, start, transfer, subject } as const;
     transferRows.transfer(transfer, outcome, context, { kind: 'arrival', remote: 'debit' });
     this.addCaller(crossTransfer, context, writer);
+    this.addDecidedSide(crossTransfer, context.group, outcome, context);
+  }
+
+  /** Adds a side that one record both starts and ends. */
+  private addDecidedSide(
+    side: Omit<CachedCrossTransfer, 'amount'>,
+    to: number,
+    outcome: OutcomeRow,
+    context: RecordContext,
+  ): void {
+    const { changed, ledgers } = this.dependencies;
     const { code, scale } = ledgers.get(outcome.ledgerNumber);
-    const details = { to: context.group, id: formatId(transfer.id), ledger: code, scale };
-    const state = { status: 'posted', result: resultName(outcome.result), place: context } as const;
-    changed.begin({ ...crossTransfer, ...details }, state);
+    const isOk = outcome.result === ResultCode.OK;
+    const amount = isOk ? outcome.amount : requestedAmount(side.transfer, scale);
+    const crossTransfer = { ...side, amount, to, id: formatId(side.transfer.id), ledger: code, scale };
+    const state = {
+      status: isOk ? 'posted' : 'cancelled',
+      result: resultName(outcome.result),
+      place: context,
+    } as const;
+    changed.begin(crossTransfer, state);
     changed.end(crossTransfer, state);
   }
 

@@ -180,7 +180,7 @@ SELECT p.id,
   LEFT JOIN ledger.crossings q
     ON q.side = 'payee' AND q.payer_partition = p.payer_partition AND q.start_offset = p.start_offset
   LEFT JOIN ledger.holds h ON h.partition = p.payer_partition AND h.log_offset = p.ended_offset
- WHERE p.side = 'payer';
+ WHERE p.side = 'payer' AND p.status <> 'postponed';
 COMMENT ON VIEW ledger.sagas IS 'Cross-partition transfers, with the progress of both sides.';
 `;
 
