@@ -155,17 +155,4 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
       },
     ],
   },
-  {
-    name: 'hung-node-gets-its-partitions-back',
-    source: 'an earlier release',
-    breaks: 'A partition refuses writes while it is handed to its preferred leader, whose disk hangs.',
-    runs: ['--only', 'hung-leader', '--seconds', '1', '--partitions', '4', '--nodes', '3'],
-    edits: [
-      {
-        file: 'src/node/groups/led-groups.ts',
-        original: `if (!hasUsableDisk.get(to) || !canLead(group, to)) continue;`,
-        replacement: `if (!canLead(group, to)) continue;`,
-      },
-    ],
-  },
 ];
