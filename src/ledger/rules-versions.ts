@@ -35,7 +35,7 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
   {
     version: 5,
-    description: 'requests that span partitions are decided in one place and have one time',
+    description: 'retention limits of streams',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];
