@@ -39,6 +39,14 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     const packed = Buffer.from('a0eebc999c0b4ef8bb6d000000000001', 'hex');
     expect(reader.transferById({ kind: 'uuid', bytes: packed })?.subject).toBe('shop');
   },
+  'stream-retention': ({ reader }) => {
+    const limits = reader.catalog.streams().map((stream) => [stream.name, stream.retentionBytes, stream.retentionMs]);
+    expect(limits).toEqual([
+      ['clicks', 2 ** 30, undefined],
+      ['audit', undefined, 86_400_000],
+      ['plain', undefined, undefined],
+    ]);
+  },
   'money-flows': ({ reader }) => {
     const id = (text: string) => ({ kind: 'text', text }) as const;
     expect(reader.account('a')?.labels).toEqual({ tier: 'gold' });

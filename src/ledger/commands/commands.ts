@@ -152,7 +152,7 @@ export interface SetDedupAgeCommand {
 
 /**
  * Makes the cluster assign each account to a partition by the key in the account's name; see
- * partitions/account-placement.ts. This command is written when a cluster is created.
+ * placement/account-placement.ts. This command is written when a cluster is created.
  */
 export interface UsePlacementKeysCommand {
   readonly kind: 'use_placement_keys';
