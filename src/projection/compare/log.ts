@@ -128,12 +128,10 @@ export class LogComparison {
     );
     await expectRows(CHART_TABLE, chartRows(events));
     await expectRows(LABEL_CHANGE_TABLE, labelChangeRows(events));
-    const malformedRows = events
-      .filter(isMalformed)
-      .map(({ bytes, offset, outcome }) => ({
-        offset,
-        values: [String(this.group), context.timeOf(outcome), bytesText(bytes)],
-      }));
+    const malformedRows = events.filter(isMalformed).map(({ bytes, offset, outcome }) => ({
+      offset,
+      values: [String(this.group), context.timeOf(outcome), bytesText(bytes)],
+    }));
     await expectRows(MALFORMED_TABLE, malformedRows);
   }
 
