@@ -64,7 +64,7 @@ COMMENT ON COLUMN ledger.crossings.start_offset IS 'The offset of the record in 
 COMMENT ON COLUMN ledger.crossings.began_at IS 'Like ended_at, the time at which this partition logged the step. The time of the transfer is in ledger.transfers.';
 COMMENT ON FUNCTION ledger.offset_at(timestamptz, integer) IS 'The offset of the last record that was logged at or before a time; -1 if there is none.';
 
--- Whoever could call the balance functions must still be able to.
+-- Roles that could call the balance functions keep that permission.
 DO $grants$
 DECLARE
   reader oid;
