@@ -165,6 +165,7 @@ export class GroupRuntime {
     this.syncs = options.syncs ?? new SyncMonitor(environment.clock, events);
     this.log = log;
     this.machine = machine;
+    machine.isOnlyPartition = () => data.clusterId !== '' && data.partitions === 1;
     this.archive = options.openArchive?.(() => startOf(log));
     if (this.archive) storage.unread.keepUnarchived(this.archive.archivedIndex);
     this.snapshotTransfer = this.makeSnapshotTransfer();

@@ -1,4 +1,5 @@
 import { EntryKind, type NodeId } from '../raft/core';
+import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { type Committed, type SubmitRequest, type WriteTrace } from './node-port';
 
@@ -29,6 +30,8 @@ const NO_OUTCOMES = Buffer.alloc(0);
 /** Creates the leader's write function, which proposes a chunk to the replica and waits until the chunk is applied. */
 export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): LeaderWrite {
   return async ({ type, kind, chunk, count, trace }, deadlineMs) => {
+    if (kind === 'request')
+      throw new ReplicaError('NOT_LEADER', 'This group does not coordinate cross-partition requests.');
     const startedAt = trace && tracing ? tracing.now() : 0;
     const entryKind = kind === 'system' ? EntryKind.system : EntryKind.records;
     const appliedEntry = await replica.submit(entryKind, chunk, count, deadlineMs);

@@ -30,6 +30,8 @@ export function firstRulesOf(group: number): number {
  * together with its outcome.
  */
 export class LedgerMachine implements StateMachine {
+  /** See LedgerBatch. */
+  isOnlyPartition = (): boolean => false;
   private state: LedgerState;
   private recordCount = 0;
   /** Log index of the most recent batch whose ids were looked up. */
@@ -126,7 +128,11 @@ export class LedgerMachine implements StateMachine {
       this.ids?.afterBatch(this.state.transfers);
       return outcomes;
     }
-    const rows = this.rules.apply(this.state, { time, baseOffset, kind: 'records', count }, payloadOf(batch));
+    const rows = this.rules.apply(
+      this.state,
+      { time, baseOffset, kind: 'records', count, isOnlyPartition: this.isOnlyPartition() },
+      payloadOf(batch),
+    );
     if (rows.length !== count * OUTCOME_ROW_BYTES) {
       throw new Error(
         `Batch ${header.index} has ${count} records, but the ledger gave ${rows.length} bytes of outcomes.`,

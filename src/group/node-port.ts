@@ -41,8 +41,8 @@ export type Consistency =
 export interface SubmitRequest {
   /** 0 for producer values, 1 for ledger commands. */
   readonly type: 0 | 1;
-  /** The kind of entry. `system` records have no offsets. */
-  readonly kind: 'records' | 'system';
+  /** The kind of entry. `system` records have no offsets. A `request` goes to the coordinator instead of the log. */
+  readonly kind: 'records' | 'system' | 'request';
   /** One encoded chunk, see src/log/chunk.ts. */
   readonly chunk: Buffer;
   /** Number of records in the chunk, at least 1. */

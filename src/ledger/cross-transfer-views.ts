@@ -13,7 +13,7 @@ import {
   type OpenCrossTransfer,
   type MultiPayerInfo,
 } from './tables/cross-transfer-table';
-import { type Tables } from './tables/tables';
+import { type Tables, COORDINATOR_VERSION } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
 import { type ProposalFields, unpackProposal } from './legacy/proposal-table';
 
@@ -57,6 +57,8 @@ export interface CrossTransferState {
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
+  /** Whether the transfer started under rules version 5 or later. */
+  readonly isCurrent: boolean;
   /** Whether the transfer has a condition that is checked in a step of its own. */
   readonly hasDeferredCondition: boolean;
   /** Set only for a proposal. Contains the fields of the proposal's record that later steps need. */
@@ -83,6 +85,11 @@ export interface IncomingTransferView {
   readonly scale: number;
   /** Minor units. */
   readonly amount: bigint;
+}
+
+/** A proposal always belongs to the older rules, which still use it to answer retries. */
+export function followsCurrentRules({ rulesVersion, rounds }: Tables, { start, kind }: OpenCrossTransfer): boolean {
+  return rulesVersion >= COORDINATOR_VERSION && start >= rounds.firstOffset && kind !== 'proposal';
 }
 
 export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransfer): CrossTransferView {
@@ -114,6 +121,7 @@ export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTrans
     earlierChanges: earlierChangesOf(tables, crossTransfer),
     decision,
     multiPayer,
+    isCurrent: followsCurrentRules(tables, crossTransfer),
     hasDeferredCondition: hasDeferredCondition(conditionsOf(transfer)),
     proposal: kind === 'proposal' ? unpackProposal(crossTransfer) : undefined,
   };

@@ -19,7 +19,9 @@ export interface HeldAmount {
 export function isCrossTransactionId({ notes }: Tables, { words }: IdFields): boolean {
   return (
     notes.count > 0 &&
-    (notes.find(NoteKind.TRANSACTION_MEMBER, words) ?? notes.find(NoteKind.TRANSACTION_REFUSAL, words)) !== undefined
+    (notes.find(NoteKind.DECIDED_TRANSACTION, words) ??
+      notes.find(NoteKind.TRANSACTION_MEMBER, words) ??
+      notes.find(NoteKind.TRANSACTION_REFUSAL, words)) !== undefined
   );
 }
 

@@ -3,7 +3,7 @@
  * everything read in one turn of the event loop is consistent. Results are copies.
  */
 import { type Books } from './accounting/accounting-table';
-import { formatMinor, type Rounding } from './commands/amounts';
+import { formatMinor, type Rounding, decimalText } from './commands/amounts';
 import { formatUuid, normaliseId, type TransferId } from './commands/identifiers';
 import { RESULT_CODE_COUNT, ResultCode } from './commands/result-codes';
 import {
@@ -15,6 +15,7 @@ import {
 import { IdKind, TransferFlag } from './commands/transfer-fields';
 import { toBigInt64, word } from './commands/words';
 import { invariant } from './invariant';
+import { RoundReader, type RoundView } from './participant/round-reader';
 import { noteKey, NoteKind } from './tables/note-table';
 import { findIncomingTransfer } from './tables/incoming-transfer';
 import { type AccessKey } from './metadata/access-table';
@@ -237,6 +238,7 @@ export interface LedgerReader {
   readonly catalog: CatalogReader;
   readonly producers: ProducerReader;
   readonly inFlight: InFlightView;
+  readonly rounds: RoundView;
   /** @param handles the accounts whose incoming holds are included */
   inFlightCopy(handles: ReadonlySet<number>): InFlightCopy;
   ledger(code: string): LedgerView | undefined;
@@ -321,12 +323,14 @@ const idExtras = new TransferExtras();
 export class StateReader implements LedgerReader {
   private ledgerList: readonly LedgerView[] = [];
   readonly inFlight: InFlightReader;
+  readonly rounds: RoundView;
   readonly catalog: CatalogReader;
   private readonly posts: PostFinder;
 
   constructor(private readonly tables: Tables) {
     this.posts = new PostFinder(tables);
     this.inFlight = new InFlightReader(tables);
+    this.rounds = new RoundReader(tables, this.inFlight);
     this.catalog = catalogReader(tables);
   }
 
@@ -704,16 +708,6 @@ function referenceText(extras: TransferExtras): string | undefined {
   const { referenceKind, referenceStart: start, referenceLength: length } = extras;
   if (referenceKind === IdKind.NONE) return undefined;
   return referenceKind === IdKind.TEXT ? extras.text(start, length) : formatUuid(extras.bytes(start, length));
-}
-
-/**
- * Formats the amount of a transfer that was refused before it was converted to minor units. The text has at least as
- * many decimal places as the ledger's scale.
- */
-function decimalText(coefficient: bigint, digits: number, ledger: LedgerEntry | undefined): string {
-  const scale = Math.max(digits, ledger?.scale ?? 0);
-  const paddedDigits = (coefficient * 10n ** BigInt(scale - digits)).toString().padStart(scale + 1, '0');
-  return scale === 0 ? paddedDigits : `${paddedDigits.slice(0, -scale)}.${paddedDigits.slice(-scale)}`;
 }
 
 function catalogReader({ catalog, positions, webhooks }: Tables): CatalogReader {

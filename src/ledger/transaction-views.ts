@@ -77,7 +77,7 @@ export function findTransaction(tables: Tables, id: TransferId): StoredTransacti
   };
 }
 
-function membersOf(
+export function membersOf(
   { notes, transactions, transfers }: Tables,
   id: TransferId,
 ): Pick<StoredTransaction<number>, 'size' | 'members'> {

@@ -563,6 +563,7 @@ export class LedgerNode {
       count,
       group: (partition) => this.backend.state.runtime(partition),
       port: (partition) => this.backend.state.stepPort(partition),
+      source: this.backend.state,
       emptyReader: this.emptyReader,
       scheduler: maintenanceTimers,
       events: this.events,

@@ -4,14 +4,15 @@
  * contains only such transfers can be written in one round, without claiming ids.
  */
 import { CommandRange, writeEncodedStart } from '../ledger/commands/command-codec';
-import { type TransferId } from '../ledger/commands/identifiers';
+import { type TransferCommand } from '../ledger/commands/commands';
 import { decodeTransfer } from '../ledger/commands/transfer-codec';
 import { type AccountFields, IdKind, TransferFields } from '../ledger/commands/transfer-fields';
 import { WireReader, WireWriter } from '../ledger/commands/wire';
 import { word } from '../ledger/commands/words';
+import { isPlainTransfer } from '../ledger/participant/plain-transfer-steps';
 import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
+import { type WantedId } from './id-claims';
 import { HOME_PARTITION_BYTE_AT } from './id-placement';
-import { type LedgerRoutes, type Parties } from './legacy/ledger-routes';
 
 const LENGTH_BYTES = 4;
 const UUID_BYTES = 16;
@@ -28,11 +29,12 @@ export interface DirectPart {
   readonly crossTransfers: DirectCrossTransfer[];
 }
 
+/** The accounts of a transfer, and the ledger if the transfer names a ledger. */
+export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger' | 'group'>;
+
 export interface DirectCrossTransfer extends Parties {
   /** The index of the transfer in its part. */
   readonly index: number;
-  /** The global handle of the payee, if `areConfirmedBy` has found that account. */
-  payeeHandle: number | undefined;
 }
 
 const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
@@ -73,26 +75,12 @@ export class DirectRoutes {
     return this.partsByPartition.filter((part) => part !== undefined);
   }
 
-  /**
-   * Whether the direct routes are valid in the router's current state. The routes are invalid if a transfer is expected
-   * to be refused, or if another partition has used one of the ids.
-   * @param reliesOnClaims whether each id's home partition knows about every use of the id. If so, the ids need not be
-   * looked up.
-   */
-  areConfirmedBy(router: LedgerRoutes, reliesOnClaims: boolean): boolean {
-    let isConfirmed = true;
-    // Neither loop stops early, so that everything that is missing on this node is fetched together.
-    for (const transfer of this.parts.flatMap(({ crossTransfers }) => crossTransfers)) {
-      const lacksLedger = transfer.ledger === '' && !router.accountOf(transfer.debit);
-      if (lacksLedger || router.payeeRefusal(transfer) !== undefined) isConfirmed = false;
-      const payee = router.accountOf(transfer.credit);
-      transfer.payeeHandle = payee?.isProvisional ? undefined : payee?.handle;
-    }
-    for (const at of reliesOnClaims ? [] : this.idPositions) {
-      const id: TransferId = { kind: 'uuid', bytes: this.records.subarray(at, at + UUID_BYTES) };
-      if (router.otherOwner(id, false, this.homeOfIdAt(at)) !== undefined) isConfirmed = false;
-    }
-    return isConfirmed;
+  ids(): WantedId[] {
+    return this.idPositions.map((at) => ({
+      id: { kind: 'uuid', bytes: this.records.subarray(at, at + UUID_BYTES) },
+      isTransaction: false,
+      partition: this.homeOfIdAt(at),
+    }));
   }
 
   /** Adds the record whose length prefix is at `at`. Returns false if the record has no direct route. */
@@ -140,9 +128,7 @@ export class DirectRoutes {
 }
 
 function isSimple(fields: TransferFields): boolean {
-  const { id, debit, credit, groupSize, conditions } = fields;
-  const standsAlone = groupSize === 0 && conditions.length === 0 && !fields.hasReference;
-  return standsAlone && id.kind === IdKind.UUID && debit.hasName && credit.hasName;
+  return fields.id.kind === IdKind.UUID && isPlainTransfer(fields);
 }
 
 function crossTransferOf(fields: TransferFields, index: number): DirectCrossTransfer {
@@ -152,6 +138,5 @@ function crossTransferOf(fields: TransferFields, index: number): DirectCrossTran
     debit: { name: fields.text(debit.nameStart, debit.nameLength) },
     credit: { name: fields.text(credit.nameStart, credit.nameLength) },
     ledger: fields.text(ledgerStart, ledgerLength),
-    payeeHandle: undefined,
   };
 }

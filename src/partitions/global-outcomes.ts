@@ -3,10 +3,8 @@ import { type AccountRef } from '../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
-import { legCommand } from '../ledger/splits/split';
 import { globalHandle } from '../placement/account-placement';
-import { type DirectPart } from './direct-routes';
-import { type Parties, type Route } from './legacy/ledger-routes';
+import { type DirectPart, type Parties } from './direct-routes';
 
 /** Result codes that apply to a whole transaction. An outcome with such a code names no accounts and no ledger. */
 const TRANSACTION_LEVEL_RESULTS: ReadonlySet<ResultCode> = new Set([
@@ -16,31 +14,15 @@ const TRANSACTION_LEVEL_RESULTS: ReadonlySet<ResultCode> = new Set([
 
 type WritableRow = { -readonly [Key in keyof OutcomeRow]: OutcomeRow[Key] };
 
-/**
- * Converts the partition-local handles in an outcome row to global handles.
- * @param row may be changed in place, because copying it would be the most expensive step
- * @param reader the combined view of all partitions
- */
-export function withGlobalHandles(
-  { partition, command: routed, split }: Route,
-  row: WritableRow,
-  reader: LedgerReader,
-): OutcomeRow {
-  const command =
-    split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
-  if (command.kind === 'start_crossing')
-    return globalOutcomeOfCrossTransfer(command.from, command.transfer, row, reader);
-  return globalOutcomeOfLocalTransfer(partition, row);
-}
-
-/** Like `withGlobalHandles`, but converts all outcomes of one `DirectPart`. */
+/** Decodes the outcomes of one part, and gives them global handles. */
 export function outcomesOfDirectPart(part: DirectPart, rows: Buffer, reader: LedgerReader): readonly OutcomeRow[] {
   const { partition, callIndexes, crossTransfers } = part;
   const outcomes = callIndexes.map((_, i) =>
     globalOutcomeOfLocalTransfer(partition, decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES)),
   );
   for (const transfer of crossTransfers) {
-    const { index, payeeHandle } = transfer;
+    const { index, credit } = transfer;
+    const payeeHandle = 'name' in credit ? reader.account(credit.name)?.handle : undefined;
     const row: WritableRow = outcomes[index] as OutcomeRow;
     if (row.result === ResultCode.OK && payeeHandle !== undefined) row.creditHandle = payeeHandle;
     else
@@ -54,13 +36,13 @@ export function outcomesOfDirectPart(part: DirectPart, rows: Buffer, reader: Led
   return outcomes;
 }
 
-function globalOutcomeOfLocalTransfer(partition: number, row: WritableRow): OutcomeRow {
+export function globalOutcomeOfLocalTransfer(partition: number, row: WritableRow): OutcomeRow {
   row.debitHandle = globalHandle(partition, row.debitHandle);
   row.creditHandle = globalHandle(partition, row.creditHandle);
   return row;
 }
 
-function globalOutcomeOfCrossTransfer(
+export function globalOutcomeOfCrossTransfer(
   from: number,
   transfer: Parties,
   row: OutcomeRow,

@@ -14,6 +14,7 @@ import { type ClaimIdCommand } from '../ledger/commands/commands';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
+import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
 import { homeOfId } from './id-placement';
 import { type PartitionSet } from './partition-set';
 import { NodeError } from '../errors/node-error';
@@ -58,30 +59,36 @@ const LINGER_MS = 1_000;
 const RULES_POLL_MS = 20;
 
 export class IdClaims {
-  private isActive = false;
+  /** The rules version that all partitions are known to have, or 0 until they support claims. */
+  private version = 0;
   private readonly batchers = new Map<number, CrossTransferBatcher>();
 
   constructor(private readonly partitions: PartitionSet) {}
 
   /**
-   * Resolves to whether all partitions support claims. This method also brings this node's replicas up to date. Only
+   * Resolves to the rules version that all partitions have. This method also brings this node's replicas up to date. Only
    * the replicas show the ids that have no claim (after an upgrade, a restore or `repartition`). The replicas are
    * updated before every write until claims are supported. After that, no update is needed.
    */
-  async prepare(remainingMs: () => number): Promise<boolean> {
+  async prepare(remainingMs: () => number): Promise<number> {
     const { partitions } = this;
-    const supportsClaims = (partition: number): boolean => partitions.reader(partition).inFlight.supportsClaims;
-    while (!this.isActive) {
+    while (this.version === 0 || (this.version < COORDINATOR_VERSION && partitions.hasCoordinator)) {
       await partitions.catchUp(remainingMs());
-      if (!supportsClaims(0)) return false;
-      if (partitions.all.every(supportsClaims)) this.isActive = true;
+      const version = Math.min(partitions.reader(0).rulesVersion(), COORDINATOR_VERSION);
+      if (version < PARTITION_GUARANTEES_VERSION) return version;
+      if (
+        partitions.all.every(
+          (partition) => Math.min(partitions.reader(partition).rulesVersion(), COORDINATOR_VERSION) === version,
+        )
+      )
+        this.version = version;
       else if (remainingMs() > RULES_POLL_MS) await pause(partitions.time, RULES_POLL_MS);
       else {
         const message = 'The partitions of the ledger are switching to newer rules. The write was not done; try again.';
         throw new NodeError('NOT_READY', message, { retryAfterMs: 200 });
       }
     }
-    return true;
+    return this.version;
   }
 
   /**

@@ -9,6 +9,8 @@ import {
 import { WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
 import { type LedgerReader } from '../ledger/reader';
+import { type DryRunPartition } from './dry-run-partition';
+import { dryRunCommands } from './ledger-dry-run';
 import { AccountsPort } from './reads/accounts-port';
 import { type CrossTransferClock, systemCrossTransferClock } from './cross/cross-transfer-clock';
 import {
@@ -20,7 +22,6 @@ import {
   type WriteOptions,
 } from './ledger';
 import { checkRemoteDryRun } from './reads/remote-dry-run';
-import { dryRunCommands, type DryRunPartition } from './legacy/ledger-dry-run';
 import { LedgerWrite } from './ledger-write';
 import { IdClaims } from './id-claims';
 import { PartitionSet, type PartitionSource } from './partition-set';
@@ -124,12 +125,17 @@ export class PartitionedLedger implements Ledger {
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {
     const { partitions } = this;
     const { attempts } = partitions;
-    if (attempts) checkRemoteDryRun(commands, partitions.combinedReader);
+    if (attempts && !partitions.hasCoordinator) checkRemoteDryRun(commands, partitions.combinedReader);
     // Each recursive call of `dryRunIn` adds one more partition to the dry run, and rolls that partition back before
     // returning.
     const beginRemainingDryRuns = (begun: readonly DryRunPartition[]): T => {
       const partition = begun.length;
-      if (partition === partitions.count) return inspect(dryRunCommands(commands, begun, partitions.combinedReader));
+      if (partition === partitions.count)
+        return inspect(
+          dryRunCommands(commands, begun, partitions.combinedReader, {
+            endIfIncomplete: attempts && (() => attempts.endIfIncomplete()),
+          }),
+        );
       const port = attempts?.partition(partition) ?? partitions.port(partition);
       if (!port.runDryRun) throw new Error(`Partition ${partition} does not support dry runs outside a read.`);
       return port.runDryRun((apply) =>

@@ -1,6 +1,7 @@
 import { type Books } from '../ledger/accounting/accounting-table';
 import { NodeError } from '../errors/node-error';
 import { formatId, type TransferId } from '../ledger/commands/identifiers';
+import { type RoundView } from '../ledger/participant/round-reader';
 import {
   type AccountView,
   type BalanceView,
@@ -103,6 +104,14 @@ export class PartitionedReader implements LedgerReader {
 
   get inFlight(): InFlightView {
     return this.inFlightIn(0);
+  }
+
+  get rounds(): RoundView {
+    return this.roundsIn(0);
+  }
+
+  roundsIn(partition: number): RoundView {
+    return this.at(partition).rounds;
   }
 
   inFlightIn(partition: number): InFlightView {

@@ -113,7 +113,7 @@ async function createLedgers(
   return { index };
 }
 
-function creationOf(ledger: LedgerView): Command {
+export function creationOf(ledger: LedgerView): Command {
   const { code, scale, autoOpen, defaultMinBalance, defaultMaxBalance } = ledger;
   const rounding = ROUNDING_NUMBERS[ledger.rounding];
   return { kind: 'create_ledger', code, scale, autoOpen, rounding, defaultMinBalance, defaultMaxBalance };

@@ -1,3 +1,4 @@
+import { COORDINATOR_VERSION } from '../ledger/tables/tables';
 import { decodePositions, encodePositions, invalidTokenError } from '../placement/consistency-token';
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
@@ -64,6 +65,11 @@ export class PartitionSet {
   /** Whether it is known that every id that is used outside its home partition has a claim. */
   get hasOnlyClaimedIds(): boolean {
     return this.source.reader(0).inFlight.hasOnlyClaimedIds(this.source.clusterId);
+  }
+
+  /** Whether this node knows of a partition that has switched to rules version 5. */
+  get hasCoordinator(): boolean {
+    return this.all.some((partition) => this.source.reader(partition).rulesVersion() >= COORDINATOR_VERSION);
   }
 
   get count(): number {

@@ -220,6 +220,20 @@ export interface AppliedCountsOut {
   booked?: number;
 }
 
+export interface ApplyRound<N = string> {
+  number: N;
+  time: N;
+  effects: RoundEffect[];
+  moved_ids: MovedId[];
+}
+
+export interface ApplyRoundOut {
+  number?: Int64;
+  time?: Int64;
+  effects?: RoundEffectOut[];
+  moved_ids?: MovedIdOut[];
+}
+
 export interface Balance<N = string> {
   account: string;
   ledger: string;
@@ -466,6 +480,16 @@ export interface CommitPositionsOut {
   consumer?: string;
   stream?: string;
   positions?: ConsumerPositionOut[];
+}
+
+export interface CommitRound<N = string> {
+  epoch: N;
+  deliveries: RoundDelivery<N>[];
+}
+
+export interface CommitRoundOut {
+  epoch?: Int64;
+  deliveries?: RoundDeliveryOut[];
 }
 
 export interface Condition<N = string> {
@@ -1410,6 +1434,20 @@ export interface ListedTransferOut {
   amount_held?: string;
 }
 
+export interface LockRows<N = string> {
+  epoch: N;
+  sequence: N;
+  keys: string[];
+  uses: Buffer;
+}
+
+export interface LockRowsOut {
+  epoch?: Int64;
+  sequence?: Int64;
+  keys?: string[];
+  uses?: Buffer;
+}
+
 export interface LogRecord<N = string> {
   create_ledger?: CreateLedger | null;
   open_account?: OpenAccount<N> | null;
@@ -1442,6 +1480,9 @@ export interface LogRecord<N = string> {
   check_crossing?: CheckCrossing<N> | null;
   split?: Split<N> | null;
   label_transfer?: LabelTransfer<N> | null;
+  lock_rows?: LockRows<N> | null;
+  commit_round?: CommitRound<N> | null;
+  apply_round?: ApplyRound<N> | null;
   set_chart?: SetChart<N> | null;
   close_period?: ClosePeriod<N> | null;
   seal_period?: SealPeriod<N> | null;
@@ -1481,6 +1522,9 @@ export interface LogRecordOut {
   check_crossing?: CheckCrossingOut | null;
   split?: SplitOut | null;
   label_transfer?: LabelTransferOut | null;
+  lock_rows?: LockRowsOut | null;
+  commit_round?: CommitRoundOut | null;
+  apply_round?: ApplyRoundOut | null;
   set_chart?: SetChartOut | null;
   close_period?: ClosePeriodOut | null;
   seal_period?: SealPeriodOut | null;
@@ -1532,6 +1576,18 @@ export interface MatchedLineOut {
   transfer?: string;
   by?: string;
   key?: string;
+}
+
+export interface MovedId {
+  id: string;
+  transaction: boolean;
+  to: number;
+}
+
+export interface MovedIdOut {
+  id?: string;
+  transaction?: boolean;
+  to?: number;
 }
 
 export interface OpenAccount<N = string> {
@@ -1843,6 +1899,7 @@ export interface ReserveCrossing<N = string> {
   amount_minor: Buffer;
   subject: string;
   settles: boolean;
+  time: N;
   allowance_minor: Buffer;
 }
 
@@ -1857,6 +1914,7 @@ export interface ReserveCrossingOut {
   amount_minor?: Buffer;
   subject?: string;
   settles?: boolean;
+  time?: Int64;
   allowance_minor?: Buffer;
 }
 
@@ -1868,6 +1926,7 @@ export interface ResolveCrossing<N = string> {
   amount_minor: Buffer;
   transfer: TransferCommand<N> | null;
   subject: string;
+  time: N;
 }
 
 export interface ResolveCrossingOut {
@@ -1878,6 +1937,7 @@ export interface ResolveCrossingOut {
   amount_minor?: Buffer;
   transfer?: TransferCommandOut | null;
   subject?: string;
+  time?: Int64;
 }
 
 export interface RevokeAccessKey {
@@ -1898,6 +1958,48 @@ export interface RotateWebhookSecretOut {
   name?: string;
   secret?: Buffer;
   overlap_ms?: Int64;
+}
+
+export interface RoundDelivery<N = string> {
+  partition: number;
+  number: N;
+  may_open_accounts: boolean;
+  chunks: Buffer;
+}
+
+export interface RoundDeliveryOut {
+  partition?: number;
+  number?: Int64;
+  may_open_accounts?: boolean;
+  chunks?: Buffer;
+}
+
+export interface RoundEffect {
+  result: number;
+  stored: boolean;
+  has_debit: boolean;
+  has_credit: boolean;
+  ledger_number: number;
+  requested_units: string;
+  moved_units: string;
+  detail: number;
+  pending_units: string;
+  transaction_note: Buffer;
+  split_note: Buffer;
+}
+
+export interface RoundEffectOut {
+  result?: number;
+  stored?: boolean;
+  has_debit?: boolean;
+  has_credit?: boolean;
+  ledger_number?: number;
+  requested_units?: string;
+  moved_units?: string;
+  detail?: number;
+  pending_units?: string;
+  transaction_note?: Buffer;
+  split_note?: Buffer;
 }
 
 export interface RowAmount {
@@ -2265,6 +2367,8 @@ export interface StartCrossing<N = string> {
   proposal: Proposal<N> | null;
   transaction_digest: Buffer;
   payee_refusal: number;
+  plain: boolean;
+  start: N;
   is_tentative: boolean;
   allowance_minor: Buffer;
   follows: N;
@@ -2287,6 +2391,8 @@ export interface StartCrossingOut {
   proposal?: ProposalOut | null;
   transaction_digest?: Buffer;
   payee_refusal?: number;
+  plain?: boolean;
+  start?: Int64;
   is_tentative?: boolean;
   allowance_minor?: Buffer;
   follows?: Int64;
@@ -2745,6 +2851,7 @@ export interface Messages {
   'ledger.v1.AccountSpec': MessageTypeDefinition<AccountSpecOut, AccountSpec>;
   'ledger.v1.AccountUpdate': MessageTypeDefinition<AccountUpdateOut, AccountUpdate>;
   'ledger.v1.AppliedCounts': MessageTypeDefinition<AppliedCountsOut, AppliedCounts>;
+  'ledger.v1.ApplyRound': MessageTypeDefinition<ApplyRoundOut, ApplyRound>;
   'ledger.v1.Balance': MessageTypeDefinition<BalanceOut, Balance>;
   'ledger.v1.BatchCallsRequest': MessageTypeDefinition<BatchCallsRequestOut, BatchCallsRequest>;
   'ledger.v1.BatchCallsResponse': MessageTypeDefinition<BatchCallsResponseOut, BatchCallsResponse>;
@@ -2762,6 +2869,7 @@ export interface Messages {
   'ledger.v1.ClosePreview': MessageTypeDefinition<ClosePreviewOut, ClosePreview>;
   'ledger.v1.ClosedPeriodInfo': MessageTypeDefinition<ClosedPeriodInfoOut, ClosedPeriodInfo>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
+  'ledger.v1.CommitRound': MessageTypeDefinition<CommitRoundOut, CommitRound>;
   'ledger.v1.Condition': MessageTypeDefinition<ConditionOut, Condition>;
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;
@@ -2831,10 +2939,12 @@ export interface Messages {
   'ledger.v1.ListTransfersRequest': MessageTypeDefinition<ListTransfersRequestOut, ListTransfersRequest>;
   'ledger.v1.ListTransfersResponse': MessageTypeDefinition<ListTransfersResponseOut, ListTransfersResponse>;
   'ledger.v1.ListedTransfer': MessageTypeDefinition<ListedTransferOut, ListedTransfer>;
+  'ledger.v1.LockRows': MessageTypeDefinition<LockRowsOut, LockRows>;
   'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
   'ledger.v1.LoggedCondition': MessageTypeDefinition<LoggedConditionOut, LoggedCondition>;
   'ledger.v1.ManualMatch': MessageTypeDefinition<ManualMatchOut, ManualMatch>;
   'ledger.v1.MatchedLine': MessageTypeDefinition<MatchedLineOut, MatchedLine>;
+  'ledger.v1.MovedId': MessageTypeDefinition<MovedIdOut, MovedId>;
   'ledger.v1.OpenAccount': MessageTypeDefinition<OpenAccountOut, OpenAccount>;
   'ledger.v1.OpenAccountResult': MessageTypeDefinition<OpenAccountResultOut, OpenAccountResult>;
   'ledger.v1.OpenAccountsRequest': MessageTypeDefinition<OpenAccountsRequestOut, OpenAccountsRequest>;
@@ -2856,6 +2966,8 @@ export interface Messages {
   'ledger.v1.ResolveCrossing': MessageTypeDefinition<ResolveCrossingOut, ResolveCrossing>;
   'ledger.v1.RevokeAccessKey': MessageTypeDefinition<RevokeAccessKeyOut, RevokeAccessKey>;
   'ledger.v1.RotateWebhookSecret': MessageTypeDefinition<RotateWebhookSecretOut, RotateWebhookSecret>;
+  'ledger.v1.RoundDelivery': MessageTypeDefinition<RoundDeliveryOut, RoundDelivery>;
+  'ledger.v1.RoundEffect': MessageTypeDefinition<RoundEffectOut, RoundEffect>;
   'ledger.v1.RowAmount': MessageTypeDefinition<RowAmountOut, RowAmount>;
   'ledger.v1.RowResult': MessageTypeDefinition<RowResultOut, RowResult>;
   'ledger.v1.Saga': MessageTypeDefinition<SagaOut, Saga>;

@@ -1247,7 +1247,7 @@ export const SCHEMA: object = {
             LogRecord: {
               oneofs: {
                 command: {
-                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","use_placement_keys","set_replication"],
+                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication"],
                 },
               },
               fields: {
@@ -1283,6 +1283,9 @@ export const SCHEMA: object = {
                 check_crossing: {"type":"CheckCrossing","id":37},
                 split: {"type":"Split","id":40},
                 label_transfer: {"type":"LabelTransfer","id":41},
+                lock_rows: {"type":"LockRows","id":50},
+                commit_round: {"type":"CommitRound","id":51},
+                apply_round: {"type":"ApplyRound","id":52},
                 use_placement_keys: {"type":"UsePlacementKeys","id":70},
                 set_replication: {"type":"SetReplication","id":110},
                 outcome: {"type":"Outcome","id":15},
@@ -1458,6 +1461,8 @@ export const SCHEMA: object = {
                 payee_ledger: {"type":"uint32","id":108},
                 payee_allowance_minor: {"type":"bytes","id":109},
                 is_computed: {"type":"bool","id":111},
+                plain: {"type":"bool","id":9},
+                start: {"type":"uint64","id":10},
               },
               reserved: [[110,110]],
             },
@@ -1502,6 +1507,7 @@ export const SCHEMA: object = {
                 subject: {"type":"string","id":9},
                 settles: {"type":"bool","id":10},
                 allowance_minor: {"type":"bytes","id":101},
+                time: {"type":"uint64","id":11},
               },
               reserved: [[100,100]],
             },
@@ -1535,6 +1541,7 @@ export const SCHEMA: object = {
                 amount_minor: {"type":"bytes","id":5},
                 transfer: {"type":"TransferCommand","id":6},
                 subject: {"type":"string","id":7},
+                time: {"type":"uint64","id":8},
               },
             },
             FinishCrossings: {
@@ -1732,6 +1739,58 @@ export const SCHEMA: object = {
                 root: {"type":"bytes","id":3},
                 accounts: {"type":"uint64","id":4},
                 totals: {"rule":"repeated","type":"string","id":5},
+              },
+            },
+            LockRows: {
+              fields: {
+                epoch: {"type":"uint64","id":1},
+                sequence: {"type":"uint64","id":2},
+                keys: {"rule":"repeated","type":"string","id":3},
+                uses: {"type":"bytes","id":4},
+              },
+            },
+            CommitRound: {
+              fields: {
+                epoch: {"type":"uint64","id":1},
+                deliveries: {"rule":"repeated","type":"RoundDelivery","id":2},
+              },
+            },
+            RoundDelivery: {
+              fields: {
+                partition: {"type":"uint32","id":1},
+                number: {"type":"uint64","id":2},
+                may_open_accounts: {"type":"bool","id":3},
+                chunks: {"type":"bytes","id":4},
+              },
+            },
+            ApplyRound: {
+              fields: {
+                number: {"type":"uint64","id":1},
+                time: {"type":"uint64","id":2},
+                effects: {"rule":"repeated","type":"RoundEffect","id":3},
+                moved_ids: {"rule":"repeated","type":"MovedId","id":4},
+              },
+            },
+            RoundEffect: {
+              fields: {
+                result: {"type":"ResultCode","id":1},
+                stored: {"type":"bool","id":2},
+                has_debit: {"type":"bool","id":3},
+                has_credit: {"type":"bool","id":4},
+                ledger_number: {"type":"uint32","id":5},
+                requested_units: {"type":"string","id":6},
+                moved_units: {"type":"string","id":7},
+                detail: {"type":"uint32","id":8},
+                pending_units: {"type":"string","id":9},
+                transaction_note: {"type":"bytes","id":10},
+                split_note: {"type":"bytes","id":11},
+              },
+            },
+            MovedId: {
+              fields: {
+                id: {"type":"string","id":1},
+                transaction: {"type":"bool","id":2},
+                to: {"type":"uint32","id":3},
               },
             },
             Accounting: {

@@ -1,11 +1,13 @@
 /** Builds the event that a webhook posts for a log record. */
 import { recordJson } from '../api/http/record-json';
 import { type LogRecordView } from '../group/node-port';
+import { type Command } from '../ledger/commands/commands';
 import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
 import { RecordType } from '../log/chunk';
 import { type Ledger } from '../partitions/ledger';
 import { ResultCode } from '../ledger/commands/result-codes';
 
+const ROUND_KINDS: ReadonlySet<Command['kind']> = new Set(['lock_rows', 'commit_round', 'apply_round']);
 const READ_TIMEOUT_MS = 5_000;
 
 /** The event for one record. It is identical in every delivery attempt. */
@@ -27,6 +29,8 @@ export async function eventOf(
 ): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   if (content?.outcome?.replayed || content?.outcome?.result === ResultCode.RECORD_UNUSED) return undefined;
+  // These records only repeat or prepare the transfers that have records of their own.
+  if (content?.command && ROUND_KINDS.has(content.command.kind)) return undefined;
   const isPartitioned = ledger.partitionCount > 1;
   const startRecord = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;

@@ -4,11 +4,13 @@ import { type Command } from '../../src/ledger/commands/commands';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { iterateChunks } from '../../src/log/chunk';
+import { Coordinator } from '../../src/partitions/coordinator/coordinator';
 import { systemCrossTransferClock as time } from '../../src/partitions/cross/cross-transfer-clock';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { type Outcome } from '../../src/partitions/ledger';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
+import { PartitionSet } from '../../src/partitions/partition-set';
 import { SingleNodePort } from '../support/single-node-port';
 
 const DEADLINE_MS = 20_000;
@@ -27,6 +29,7 @@ export class InMemoryPartitions {
   readonly ledger: PartitionedLedger;
   /** What the drivers have logged as errors. A driver retries after an error, so the results alone would hide it. */
   readonly errors: unknown[] = [];
+  private readonly coordinator: Coordinator;
   private readonly drivers: CrossTransferDriver[];
 
   constructor(partitionCount: number, rulesVersion?: number) {
@@ -34,7 +37,9 @@ export class InMemoryPartitions {
     this.groups = groups;
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
-      const submit = completingWrite((...write) => group.submit(...write), this.drivers[partition]!, time);
+      const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!, time);
+      const submit: typeof write = (request, deadlineMs) =>
+        (request.kind === 'request' ? this.coordinator.decide : write)(request, deadlineMs);
       return new Proxy(group, {
         get: (target, name): unknown => {
           const value: unknown = name === 'submit' ? submit : Reflect.get(target, name);
@@ -43,13 +48,22 @@ export class InMemoryPartitions {
       });
     });
     const { ledger: single } = groups[0]!.backend;
+    const source = {
+      partitionCount,
+      clusterId: groups[0]!.info.clusterId,
+      port: (number: number) => ports[number]!,
+      reader: (number: number) => groups[number]!.reader,
+    };
+    const events = { ...QUIET, error: (fields: unknown) => this.errors.push(fields) };
+    this.coordinator = new Coordinator({
+      partitions: new PartitionSet(source, time),
+      port: source.port,
+      isLeader: () => true,
+      events,
+    });
+    this.coordinator.start();
     this.ledger = new PartitionedLedger({
-      source: {
-        partitionCount,
-        clusterId: groups[0]!.info.clusterId,
-        port: (number) => ports[number]!,
-        reader: (number) => groups[number]!.reader,
-      },
+      source,
       history: single.history,
       readRows: single.readRows,
       beginDryRun: single.beginDryRun,
@@ -108,6 +122,7 @@ export class InMemoryPartitions {
   }
 
   stop(): void {
+    this.coordinator.stop();
     for (const driver of this.drivers) driver.stop();
   }
 }

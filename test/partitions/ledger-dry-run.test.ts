@@ -4,7 +4,8 @@ import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { type ApplyChunk, LedgerDryRun } from '../../src/partitions/legacy/ledger-dry-run';
+import { type ApplyChunk } from '../../src/partitions/dry-run-partition';
+import { LedgerDryRun } from '../../src/partitions/legacy/ledger-dry-run';
 import { type Route } from '../../src/partitions/legacy/ledger-routes';
 
 const NOTHING = Buffer.alloc(0);

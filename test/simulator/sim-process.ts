@@ -241,6 +241,7 @@ export class SimProcess {
       count,
       group: (partition) => (partition === FIRST_GROUP ? this.first : this.others?.get(partition)),
       port: (partition) => world.lateSteps.around(service.ledger.partition(partition), partition, life),
+      source: service.state,
       emptyReader: EMPTY_READER,
       scheduler: life.scheduler,
       events: this.eventsReporting((error) => machine.unforeseen(error)),

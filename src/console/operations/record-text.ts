@@ -46,6 +46,9 @@ const COMMAND_TITLES: Readonly<Record<string, string>> = {
   decide_crossing: 'Cross-partition decision',
   settle_crossing: 'Cross-partition settlement',
   resolve_crossing: 'Cross-partition end of a hold',
+  lock_rows: 'Cross-partition locks',
+  commit_round: 'Cross-partition commit',
+  apply_round: 'Cross-partition effects',
   check_crossing: 'Cross-partition condition check',
   finish_crossings: 'Cross-partition completion',
 };

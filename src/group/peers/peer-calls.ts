@@ -100,7 +100,7 @@ export function encodeSubmit(request: SubmitRequest): Buffer {
   const subject = Buffer.from(request.subject, 'utf8');
   const body = Buffer.allocUnsafe(SUBMIT_HEADER_BYTES + subject.length + request.chunk.length);
   body.writeUInt8(request.type, 0);
-  body.writeUInt8(request.kind === 'system' ? 1 : 0, 1);
+  body.writeUInt8(WRITE_KINDS.indexOf(request.kind), 1);
   body.writeUInt16LE(subject.length, 2);
   body.writeUInt32LE(request.count, 4);
   body.writeUInt32LE(request.chunk.length, 8);
@@ -113,7 +113,7 @@ export function encodeSubmit(request: SubmitRequest): Buffer {
 export function decodeSubmit(body: Buffer): SubmitRequest {
   requireBytes(body, 0, SUBMIT_HEADER_BYTES);
   const type = body.readUInt8(0);
-  const kind = body.readUInt8(1);
+  const kind = WRITE_KINDS[body.readUInt8(1)];
   const chunkAt = SUBMIT_HEADER_BYTES + body.readUInt16LE(2);
   const count = body.readUInt32LE(4);
   const end = chunkAt + body.readUInt32LE(8);
@@ -121,14 +121,15 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
     throw new PeerBodyError(`A forwarded write should have ${end} bytes, but has ${body.length}.`);
   if (type !== 0 && type !== 1)
     throw new PeerBodyError(`A forwarded write has record type ${type}; only 0 and 1 exist.`);
-  if (kind !== 0 && kind !== 1) throw new PeerBodyError(`A forwarded write has kind ${kind}; only 0 and 1 exist.`);
+  if (kind === undefined)
+    throw new PeerBodyError(`A forwarded write has kind ${body.readUInt8(1)}; only 0 to 2 exist.`);
   const chunk = body.subarray(chunkAt, end);
   const actualCount = countChunkRecords(chunk);
   if (actualCount !== count || count === 0) {
     throw new PeerBodyError(`A forwarded write should have ${count} records, but has ${actualCount}.`);
   }
   const subject = body.toString('utf8', SUBMIT_HEADER_BYTES, chunkAt);
-  return { type, kind: kind === 1 ? 'system' : 'records', subject, count, chunk };
+  return { type, kind, subject, count, chunk };
 }
 
 /**
@@ -158,6 +159,7 @@ function countChunkRecords(chunk: Buffer): number {
   }
 }
 
+const WRITE_KINDS = ['records', 'system', 'request'] as const;
 const COMMITTED_HEADER_BYTES = 36;
 const REPLAYED_FLAG = 1;
 const OTHER_POSITIONS_FLAG = 2;

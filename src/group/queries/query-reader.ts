@@ -3,6 +3,7 @@ import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type InFlightCopy, originKey } from '../../ledger/in-flight-copy';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
+import { type RoundStatus, type RoundView } from '../../ledger/participant/round-reader';
 import { type BalanceView, type InFlightView, type LedgerReader } from '../../ledger/reader';
 import {
   CrossTransferTable,
@@ -10,7 +11,7 @@ import {
   type MultiPayerInfo,
   type OpenCrossTransfer,
 } from '../../ledger/tables/cross-transfer-table';
-import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
+import { PARTITION_GUARANTEES_VERSION, COORDINATOR_VERSION } from '../../ledger/tables/tables';
 import { type AnswerOf, type ArgumentsOf, type ChartData, type QueryName } from './state-queries';
 
 /** Where a QueryReader gets its answers. */
@@ -41,6 +42,7 @@ const NO_TOTALS = { debitsPosted: 0n, creditsPosted: 0n, debitsPending: 0n, cred
 /** Reads the state of a ledger partition through queries. */
 export class QueryReader implements LedgerReader {
   readonly inFlight: InFlightView;
+  readonly rounds: RoundView;
 
   /**
    * Creates a reader for one partition.
@@ -51,6 +53,7 @@ export class QueryReader implements LedgerReader {
     private readonly source: AnswerSource,
     private readonly firstPartitionReader: () => LedgerReader,
   ) {
+    this.rounds = queryRoundView(source, firstPartitionReader);
     this.inFlight = new QueryInFlightView(source);
   }
 
@@ -119,6 +122,36 @@ export class QueryReader implements LedgerReader {
     const { chart, periods } = this.source.answer('books', [code], NO_BOOKS);
     return { chart: chartOf(chart), periods: periods.map((period) => ({ ...period, chart: chartOf(period.chart) })) };
   }
+}
+
+const NO_ROUNDS: RoundStatus = {
+  epoch: 0,
+  sequence: 0,
+  applied: 0,
+  usedStarts: 0,
+  firstOffset: 0,
+  hasLocks: false,
+  time: 0,
+  nextOffset: 0,
+  setup: '',
+  hasTransfersInFlight: false,
+  hasLegacyInFlight: false,
+};
+
+function queryRoundView(source: AnswerSource, first: () => LedgerReader): RoundView {
+  // Replicas of older releases do not know these queries. There are none once a partition has rules version 5.
+  const hasRounds = (): boolean => Math.max(first().rulesVersion(), source.rulesVersion()) >= COORDINATOR_VERSION;
+  return {
+    status: () => (hasRounds() ? source.answer('roundStatus', [], { value: NO_ROUNDS }) : NO_ROUNDS),
+    decisions: () => first().rounds.decisions(),
+    lastChanges: (partition) => source.answer('lastChanges', [partition], NOT_FOUND),
+    isLocked: (name) => source.answer('isLocked', [name], FALSE_PLACEHOLDER),
+    account: (account) => source.answer('copyAccount', [account], NOT_FOUND),
+    transfer: (id) => source.answer('copyTransfer', [formatId(id)], { value: {} }),
+    incoming: (id, from, start) => source.answer('copyIncoming', [formatId(id), from, start], NOT_FOUND),
+    transaction: (id) => source.answer('copyTransaction', [formatId(id)], { value: {} }),
+    members: (id) => source.answer('copyMembers', [formatId(id)], EMPTY_LIST),
+  };
 }
 
 function chartOf(data: ChartData | undefined): StoredChart | undefined {

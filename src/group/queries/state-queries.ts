@@ -4,6 +4,7 @@
  * a script are answered from the same state.
  */
 import { type StoredChart } from '../../ledger/accounting/accounting-table';
+import { type AccountRef } from '../../ledger/commands/commands';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type InFlightCopy } from '../../ledger/in-flight-copy';
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
@@ -26,6 +27,14 @@ const QUERIES = {
   isInFlight: (reader, id: string, isTransaction: boolean) => reader.inFlight.isInFlight(idOf(id), isTransaction),
   stateAt: (reader, start: number) => reader.inFlight.stateAt(start),
   dependencies: (reader): ReadonlyMap<number, number> => new Map(reader.inFlight.dependencies),
+  roundStatus: (reader) => reader.rounds.status(),
+  lastChanges: (reader, partition: number) => reader.rounds.lastChanges(partition),
+  isLocked: (reader, name: string) => reader.rounds.isLocked(name),
+  copyAccount: (reader, account: AccountRef) => reader.rounds.account(account),
+  copyTransfer: (reader, id: string) => reader.rounds.transfer(idOf(id)),
+  copyIncoming: (reader, id: string, from: number, start: number) => reader.rounds.incoming(idOf(id), from, start),
+  copyTransaction: (reader, id: string) => reader.rounds.transaction(idOf(id)),
+  copyMembers: (reader, id: string) => reader.rounds.members(idOf(id)),
   nextOffset: (reader) => reader.nextOffset,
   counts: (reader) => reader.counts(),
   nextExpiry: (reader) => reader.nextExpiry(),

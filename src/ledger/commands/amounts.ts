@@ -216,3 +216,17 @@ function assertScale(scale: number): void {
     throw new RangeError(`A scale is a whole number from 0 to ${MAX_SCALE}, not ${scale}.`);
   }
 }
+
+/**
+ * Formats the amount of a transfer that was refused before it was converted to minor units. The text has at least as
+ * many decimal places as the ledger's scale.
+ */
+export function decimalText(
+  coefficient: bigint,
+  digits: number,
+  ledger: { readonly scale: number } | undefined,
+): string {
+  const scale = Math.max(digits, ledger?.scale ?? 0);
+  const paddedDigits = (coefficient * 10n ** BigInt(scale - digits)).toString().padStart(scale + 1, '0');
+  return scale === 0 ? paddedDigits : `${paddedDigits.slice(0, -scale)}.${paddedDigits.slice(-scale)}`;
+}

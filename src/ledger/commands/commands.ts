@@ -6,6 +6,7 @@ import { type AccountingCommand } from '../accounting/accounting-commands';
 import { type TransferId } from './identifiers';
 import { type LabelChange, type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
+import { type RoundCommand } from './round-commands';
 import { type SplitCommand } from './split-command';
 import { type TransferAttributes } from './transfer-attributes';
 import { type ResultCode } from './result-codes';
@@ -328,8 +329,13 @@ export interface StartCrossTransferCommand {
   /** The partitions of the payer and of the payee. */
   readonly from: number;
   readonly to: number;
+  /** Set if the record starts a plain transfer under rules version 5; see participant/plain-transfer-steps.ts. */
+  readonly isPlain?: boolean | undefined;
+  /** Set if the coordinator has decided the transfer. This number identifies it in place of the record's offset. */
+  readonly start?: number | undefined;
   /** For a reversal: the offset in partition `to` at which the reversed transfer started. */
   readonly reversed?: number | undefined;
+  /** Only rules versions 3 and 4 use this field and the following ones. */
   readonly multiPayer?: MultiPayerTransaction | undefined;
   /**
    * The `transactionDigest` of the transaction, set if all of its payers are in one partition. Requires rules version
@@ -433,6 +439,8 @@ export interface ReserveCrossTransferCommand extends CrossTransferOrigin {
    * follows.
    */
   readonly settles?: boolean;
+  /** The time of the start, which is the transfer's time in both partitions. Requires rules version 5. */
+  readonly time?: number | undefined;
   /** The amount that earlier transfers of the transaction take from the payee, in minor units. Requires rules version 4. */
   readonly allowance?: bigint | undefined;
 }
@@ -479,6 +487,8 @@ export interface ResolveCrossTransferCommand extends CrossTransferOrigin {
   readonly amount: bigint;
   /** The post or void; undefined if the hold has expired. */
   readonly transfer: CrossTransferRequest | undefined;
+  /** The time of the expiry in the payer's partition. Requires rules version 5. */
+  readonly time?: number | undefined;
   readonly subject: string;
 }
 
@@ -544,4 +554,5 @@ export type Command =
   | AccessCommand
   | CatalogCommand
   | WebhookCommand
+  | RoundCommand
   | CrossTransferCommand;

@@ -1,5 +1,5 @@
 import { type Chunk, RecordType } from '../../log/chunk';
-import { CommandRange, decodeEncodedStep, decodeNonTransfer, type EncodedStep, LogRecordField } from './command-codec';
+import { CommandRange, decodeEncodedStep, type EncodedStep, LogRecordField } from './command-codec';
 import { writeOriginKey } from './origin-key';
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from './packed-rows';
 import { decodeTransfer } from './transfer-codec';
@@ -90,7 +90,7 @@ export class IdCollector {
   /** @param remaining the number of records left in the chunk. The result must keep enough room for their ids. */
   private addOtherCommand(body: Buffer, remaining: number): void {
     const { range } = this;
-    const command = decodeNonTransfer(range.field, body, range.start, range.end);
+    const command = range.decode(body);
     if (command?.kind !== 'split' && command?.kind !== 'label_transfer' && command?.kind !== 'claim_id') return;
     const order = command.kind === 'split' ? command.request?.order : undefined;
     const ids: TransferId[] = order === undefined || order.action === 'send' ? [] : order.targets.map(({ id }) => id);

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { PARTITION_LIMIT } from './conditions';
 
 const PREFIX = 'ledger-node/crossing/v1\0';
 const COLON = 0x3a;
@@ -48,4 +49,11 @@ function writeDecimal(at: number, value: number): number {
     rest = tens;
   }
   return end;
+}
+
+/** Exclusive upper bound for offsets, which rows store as signed 48-bit integers. */
+const OFFSET_LIMIT = 2 ** 47;
+
+export function isValidOrigin({ from, start, oldest }: { from: number; start: number; oldest: number }): boolean {
+  return from < PARTITION_LIMIT && start < OFFSET_LIMIT && oldest <= start;
 }

@@ -1,7 +1,7 @@
 /**
  * Decodes the `start` and `reserve` steps of a standalone cross-partition transfer, which every replica applies for
  * each such transfer. A step with any other field or encoding is declined, and is left to the general decoder in
- * command-codec.ts.
+ * step-codec.ts.
  */
 import { u128FromBytes } from './amounts';
 import { ByteRange, CanonicalReader } from './canonical-reader';
@@ -22,8 +22,14 @@ export function decodePlainStart(
   if (!reader.range(1, range)) return undefined;
   const from = reader.number(2);
   const to = reader.number(3);
-  if (!reader.isAtEnd) return undefined;
-  return { kind: 'start_crossing', transfer: copyOf(bytes, range.start, range.start + range.length), from, to };
+  if (reader.number(9) === 0 || !reader.isAtEnd) return undefined;
+  return {
+    kind: 'start_crossing',
+    transfer: copyOf(bytes, range.start, range.start + range.length),
+    from,
+    to,
+    isPlain: true,
+  };
 }
 
 /**
@@ -36,6 +42,7 @@ class PlainReservation {
   from!: number;
   start = Number.NaN;
   oldest = Number.NaN;
+  time = Number.NaN;
   to!: number;
   transfer!: Buffer;
   ledger!: string;
@@ -61,7 +68,9 @@ export function decodePlainReservation(
   command.scale = reader.number(7);
   if (!reader.range(8, ranges.amount) || ranges.amount.length !== AMOUNT_BYTES) return undefined;
   command.subject = reader.text(9) ?? '';
-  if (reader.number(10) === 0 || !reader.isAtEnd) return undefined;
+  if (reader.number(10) === 0) return undefined;
+  command.time = reader.number(11);
+  if (command.time === 0 || !reader.isAtEnd) return undefined;
   command.transfer = bytes.subarray(ranges.transfer.start, ranges.transfer.start + ranges.transfer.length);
   command.amount = u128FromBytes(bytes, ranges.amount.start);
   return command;

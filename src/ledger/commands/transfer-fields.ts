@@ -187,7 +187,11 @@ export class TransferFields {
 
   /** The canonical id of the transfer's transaction, or an empty string if it has none. */
   get transactionId(): string {
-    const { kind, textStart, textLength, words } = this.group;
+    return this.canonical(this.group);
+  }
+
+  /** Returns one of the ids in canonical form, or an empty string if it is absent. */
+  canonical({ kind, textStart, textLength, words }: IdFields): string {
     if (kind === IdKind.TEXT) return this.text(textStart, textLength);
     return kind === IdKind.UUID ? formatUuid(new Uint8Array(words.buffer, words.byteOffset, 16)) : '';
   }

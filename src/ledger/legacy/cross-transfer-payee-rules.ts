@@ -21,8 +21,8 @@ import { type AccountRules, isAccountName } from '../rules/account-rules';
 import { type ApplyContext } from '../rules/apply-context';
 import { InTransitAccounts } from '../participant/in-transit-accounts';
 import { type Posting } from '../rules/posting';
-import { type TransferRules } from '../rules/transfer-rules';
 import { isValidStep } from './cross-transfer-validity';
+import { LegacyTransferRules } from './legacy-transfer-rules';
 import { hiddenStepFlag } from './provisional-accounts';
 
 type ReserveCommand = Encoded<ReserveCrossTransferCommand>;
@@ -50,7 +50,7 @@ export class CrossTransferPayeeRules {
     private readonly tables: Tables,
     private readonly accountRules: AccountRules,
     private readonly posting: Posting,
-    private readonly rules: TransferRules,
+    private readonly rules: LegacyTransferRules,
   ) {
     this.inTransit = new InTransitAccounts(tables);
   }
@@ -119,9 +119,11 @@ export class CrossTransferPayeeRules {
     const { nameStart, nameLength } = fields.credit;
     const payee = tables.accounts.findName(fields.source, nameStart, nameLength);
     const { provisional } = this.rules;
-    const result = provisional.blocks(payee, fields, fields.credit, fields.ledgerLength > 0 ? ledger : undefined, true)
-      ? ResultCode.PARTITION_UNAVAILABLE
-      : this.checkAccount(payee, ledger, command);
+    const result =
+      this.rules.waiting.isRetired ||
+      provisional.blocks(payee, fields, fields.credit, fields.ledgerLength > 0 ? ledger : undefined, true)
+        ? ResultCode.PARTITION_UNAVAILABLE
+        : this.checkAccount(payee, ledger, command);
     if (result !== ResultCode.OK) return this.refuseAndReturn(result, context);
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
@@ -355,6 +357,7 @@ export class CrossTransferPayeeRules {
     fromBigInt128(plan.moved, 0, amount);
     plan.isInMinorUnits = true;
     plan.isBalancing = (fields.flags & TransferFlag.BALANCING) !== 0;
+    plan.mayExpire = false;
     plan.remote = { isDebit: true, partition: from, start };
     return fields;
   }

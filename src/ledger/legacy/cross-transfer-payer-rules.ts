@@ -2,7 +2,6 @@ import { decodeTransferCommand, encodeTransfer } from '../commands/command-codec
 import {
   type DecideCrossTransferCommand,
   type Encoded,
-  type FinishCrossTransfersCommand,
   type ProposalRef,
   type MultiPayerTransaction,
   type StartCrossTransferCommand,
@@ -32,8 +31,8 @@ import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from '../rules/apply-context';
 import { InTransitAccounts } from '../participant/in-transit-accounts';
 import { type Posting } from '../rules/posting';
+import { LegacyTransferRules, type SenderKnowledge } from './legacy-transfer-rules';
 import { MultiPayerRules } from './multi-payer-rules';
-import { type SenderKnowledge, type TransferRules } from '../rules/transfer-rules';
 import { decodeLabels, type Labels, ownLabelBytes } from '../labels/labels';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
@@ -59,7 +58,7 @@ export class CrossTransferPayerRules {
   constructor(
     private readonly tables: Tables,
     private readonly posting: Posting,
-    private readonly rules: TransferRules,
+    private readonly rules: LegacyTransferRules,
   ) {
     this.inTransit = new InTransitAccounts(tables);
     this.transactionIds = new TransactionIdRules(tables, rules);
@@ -602,53 +601,6 @@ export class CrossTransferPayerRules {
     const isPartial =
       kind === 'post' && (flags & OutcomeFlag.KEEPS_HOLD) === 0 && moved < this.tables.holds.amount(hold);
     return OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
-  }
-
-  /**
-   * Starts releasing an expired hold in the payee's partition. An expiry cannot be refused, so its entry is created as
-   * already decided.
-   */
-  startExpiry(hold: number, context: ApplyContext): void {
-    const { crossTransfers, holds } = this.tables;
-    const remoteHold = crossTransfers.findHold(hold);
-    if (remoteHold === undefined) return;
-    crossTransfers.endHold(hold);
-    const { offset, time } = context;
-    const amount = holds.amount(hold);
-    crossTransfers.putOpen({
-      start: offset,
-      time,
-      to: remoteHold.partition,
-      debit: holds.debit(hold),
-      credit: holds.credit(hold),
-      amount,
-      moved: amount,
-      subject: 0,
-      id: NO_ID,
-      kind: 'expiry',
-      transfer: Buffer.alloc(0),
-      group: undefined,
-      hold,
-      holdStart: remoteHold.start,
-      reversed: -1,
-      decision: { result: ResultCode.OK, offset, time },
-    });
-  }
-
-  /**
-   * Stops tracking transfers that are settled on both sides. Undecided transfers are kept even if the command lists
-   * them.
-   */
-  finish({ starts }: FinishCrossTransfersCommand, context: ApplyContext): boolean {
-    const { crossTransfers } = this.tables;
-    for (const start of starts) {
-      const crossTransfer = crossTransfers.openAt(start);
-      if (crossTransfer?.decision === undefined) continue;
-      crossTransfers.finish(start);
-      if (crossTransfer.hold !== 0 && locksHold(crossTransfer)) this.tables.queueExpiry(crossTransfer.hold);
-    }
-    context.write(ResultCode.OK, 0, 0, 0, undefined);
-    return true;
   }
 
   private ledgerOf({ debit }: OpenCrossTransfer): LedgerEntry | undefined {

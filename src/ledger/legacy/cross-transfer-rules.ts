@@ -1,13 +1,13 @@
-import { type CrossTransferStep } from '../commands/commands';
+import { type CrossTransferStep, type FinishCrossTransfersCommand } from '../commands/commands';
+import { isValidOrigin } from '../commands/origin-key';
 import { type Tables } from '../tables/tables';
 import { type AccountRules } from '../rules/account-rules';
 import { type ApplyContext } from '../rules/apply-context';
 import { CrossTransferPayeeRules } from './cross-transfer-payee-rules';
 import { CrossTransferPayerRules } from './cross-transfer-payer-rules';
-import { isValidOrigin } from './cross-transfer-validity';
 import { checkDeferredCondition } from './deferred-conditions';
 import { type Posting } from '../rules/posting';
-import { type TransferRules } from '../rules/transfer-rules';
+import { LegacyTransferRules } from './legacy-transfer-rules';
 
 /**
  * Rules for cross-partition transfers (src/partitions/cross/cross-transfer.ts describes the protocol). Every step is
@@ -22,22 +22,21 @@ export class CrossTransferRules {
     private readonly tables: Tables,
     accountRules: AccountRules,
     posting: Posting,
-    transferRules: TransferRules,
+    transferRules: LegacyTransferRules,
   ) {
     this.payer = new CrossTransferPayerRules(tables, posting, transferRules);
     this.payee = new CrossTransferPayeeRules(tables, accountRules, posting, transferRules);
   }
 
   /** Returns false if the command is malformed. In that case nothing is changed and no outcome is written. */
-  apply(command: CrossTransferStep, context: ApplyContext): boolean {
+  apply(command: Exclude<CrossTransferStep, FinishCrossTransfersCommand>, context: ApplyContext): boolean {
     if ('oldest' in command && !isValidOrigin(command)) return false;
     switch (command.kind) {
       case 'start_crossing':
         return this.payer.start(command, context);
       case 'decide_crossing':
         return this.payer.decide(command, context);
-      case 'finish_crossings':
-        return this.payer.finish(command, context);
+
       case 'reserve_crossing':
         return this.payee.reserve(command, context);
       case 'check_crossing':
@@ -48,10 +47,5 @@ export class CrossTransferRules {
       case 'resolve_crossing':
         return this.payee.resolve(command, context);
     }
-  }
-
-  /** @param hold number of a hold that has expired; 0 for none */
-  onHoldExpired(hold: number, context: ApplyContext): void {
-    if (hold !== 0) this.payer.startExpiry(hold, context);
   }
 }

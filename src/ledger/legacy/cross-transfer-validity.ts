@@ -2,13 +2,10 @@
 import { MAX_MINOR } from '../commands/amounts';
 import { type EncodedStep } from '../commands/commands';
 import { hasDeferredCondition, PARTITION_LIMIT } from '../commands/conditions';
+import { isValidOrigin } from '../commands/origin-key';
+import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../commands/round-commands';
 import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { MONEY_FLOWS_VERSION } from '../tables/tables';
-
-/** Exclusive upper bound for offsets, which rows store as signed 48-bit integers. */
-const OFFSET_LIMIT = 2 ** 47;
-/** Maximum number of transfers in a transaction that spans several partitions. */
-export const MAX_CROSS_TRANSFERS_PER_TRANSACTION = 1_000;
 
 /**
  * Whether a start or reserve step is well-formed.
@@ -16,6 +13,7 @@ export const MAX_CROSS_TRANSFERS_PER_TRANSACTION = 1_000;
  */
 export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVersion: number): boolean {
   const { from, to } = step;
+  if ((step.kind === 'start_crossing' ? (step.isPlain ?? step.start) : step.time) !== undefined) return false;
   // Both accounts must be given by name, because handles are local to a partition.
   const hasNames = fields.debit.hasName && fields.credit.hasName;
   const isLocal = step.kind === 'start_crossing' && step.isLocal === true;
@@ -76,8 +74,4 @@ function hasValidMultiPayerFields(
   if (step.available !== undefined && (step.available > MAX_MINOR || !fields.hasReference)) return false;
   if ((step.payeeAllowance ?? 0n) > MAX_MINOR) return false;
   return fields.groupSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
-}
-
-export function isValidOrigin({ from, start, oldest }: { from: number; start: number; oldest: number }): boolean {
-  return from < PARTITION_LIMIT && start < OFFSET_LIMIT && oldest <= start;
 }

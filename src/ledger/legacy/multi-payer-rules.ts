@@ -18,13 +18,13 @@ import {
 } from '../tables/cross-transfer-table';
 import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
+import { LegacyTransferRules } from './legacy-transfer-rules';
 import { packProposal, unpackProposal } from './proposal-table';
 import { encodeMember } from '../transaction-views';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from '../rules/apply-context';
-import { type TransferRules } from '../rules/transfer-rules';
 import { isCrossTransactionId } from '../in-flight-reader';
 
 /**
@@ -39,7 +39,7 @@ export class MultiPayerRules {
 
   constructor(
     private readonly tables: Tables,
-    private readonly rules: TransferRules,
+    private readonly rules: LegacyTransferRules,
   ) {}
 
   /**

@@ -2,9 +2,10 @@ import { immediateConditions } from '../commands/conditions';
 import { ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
+import { type Side } from '../rules/transfer-rules';
 import { findClaim } from '../tables/claim-rows';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
-import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
+import { PARTITION_GUARANTEES_VERSION, type Tables, COORDINATOR_VERSION } from '../tables/tables';
 import { type TransferPlan } from '../rules/transfer-plan';
 
 /**
@@ -103,15 +104,20 @@ export class WaitingRules {
   }
 
   /** Whether a transfer's result or amount could change once the transfers in flight have ended. */
-  dependsOnTransfersInFlight(result: ResultCode, fields: TransferFields, plan: TransferPlan): boolean {
+  dependsOnTransfersInFlight(
+    result: ResultCode,
+    fields: TransferFields,
+    plan: TransferPlan,
+    allowances: Readonly<Record<Side, bigint>>,
+  ): boolean {
     if (plan.hold !== 0 && this.isActive && this.tables.crossTransfers.isLocked(plan.hold)) return true;
     if (result === ResultCode.OK) return plan.isBalancing && this.isCappedByTemporaryHold(fields, plan);
     if (result === ResultCode.INSUFFICIENT_FUNDS) {
       const amount = plan.isBalancing ? 1n : toBigInt128(plan.moved, 0);
-      return this.couldDebit(plan.debit, amount - plan.allowance, fields.transactionId);
+      return this.couldDebit(plan.debit, amount - allowances.debit, fields.transactionId);
     }
     if (result === ResultCode.EXCEEDS_MAX_BALANCE) {
-      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0) - plan.payeeAllowance, fields.transactionId);
+      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0) - allowances.credit, fields.transactionId);
     }
     return false;
   }
@@ -175,6 +181,11 @@ export class WaitingRules {
     for (const [{ amount }, transaction] of crossTransfers.incomingReservations.of(handle)) {
       if (ownTransaction === '' || transaction !== ownTransaction) yield amount;
     }
+  }
+
+  /** From version 5 on, the older rules finish what they have started and answer retries, but accept nothing new. */
+  get isRetired(): boolean {
+    return this.tables.rulesVersion >= COORDINATOR_VERSION;
   }
 
   /** Whether transfers can be postponed. A dry run cannot wait, so it decides on the current state. */

@@ -35,19 +35,19 @@ const STREAM_FIELDS = {
   isUpdate: convertedField<boolean, boolean | undefined>(bool(5), Boolean, (stored) => stored || undefined),
 };
 
-export const METADATA_CODECS = [
-  commandCodec('create_access_key', 8, { name: text(1), hash: blob(2), createdBy: text(3) }),
-  commandCodec('revoke_access_key', 9, { name: text(1) }),
-  commandCodec('set_access_policy', 10, { policy: text(1) }),
-  commandCodec('create_stream', 20, STREAM_FIELDS),
-  commandCodec('delete_stream', 21, { name: text(1) }),
-  commandCodec('place_group', 22, { group: uint(1), members: texts(2) }),
-  commandCodec('commit_positions', 23, {
+export const METADATA_CODECS = {
+  create_access_key: commandCodec('create_access_key', 8, { name: text(1), hash: blob(2), createdBy: text(3) }),
+  revoke_access_key: commandCodec('revoke_access_key', 9, { name: text(1) }),
+  set_access_policy: commandCodec('set_access_policy', 10, { policy: text(1) }),
+  create_stream: commandCodec('create_stream', 20, STREAM_FIELDS),
+  delete_stream: commandCodec('delete_stream', 21, { name: text(1) }),
+  place_group: commandCodec('place_group', 22, { group: uint(1), members: texts(2) }),
+  commit_positions: commandCodec('commit_positions', 23, {
     consumer: text(1),
     stream: text(2),
     positions: messageListField(3, POSITION_CODEC),
   }),
-  commandCodec('create_webhook', 24, {
+  create_webhook: commandCodec('create_webhook', 24, {
     name: text(1),
     url: text(2),
     secret: blob(3),
@@ -61,11 +61,15 @@ export const METADATA_CODECS = [
     createdBy: text(6),
     others: convertedField(blob(7), encodeOffsets, decodeOffsets),
   }),
-  commandCodec('delete_webhook', 25, { name: text(1) }),
-  commandCodec('report_webhook', 26, { name: text(1), state: uint(2), reason: text(3) }),
-  commandCodec('rotate_webhook_secret', 27, { name: text(1), secret: blob(2), overlapMs: safeUint(3) }),
-  commandCodec('delete_consumer', 28, { consumer: text(1), stream: text(2) }),
-  commandCodec('set_replication', 110, {
+  delete_webhook: commandCodec('delete_webhook', 25, { name: text(1) }),
+  report_webhook: commandCodec('report_webhook', 26, { name: text(1), state: uint(2), reason: text(3) }),
+  rotate_webhook_secret: commandCodec('rotate_webhook_secret', 27, {
+    name: text(1),
+    secret: blob(2),
+    overlapMs: safeUint(3),
+  }),
+  delete_consumer: commandCodec('delete_consumer', 28, { consumer: text(1), stream: text(2) }),
+  set_replication: commandCodec('set_replication', 110, {
     replicas: uint(1),
     clusterId: convertedField(
       text(2),
@@ -73,4 +77,4 @@ export const METADATA_CODECS = [
       (stored) => stored || undefined,
     ),
   }),
-];
+};

@@ -10,7 +10,7 @@ import { commitPositions, deleteConsumer } from './position-rules';
 import { setReplication } from './replication';
 import { createWebhook, deleteWebhook, reportWebhook, rotateWebhookSecret } from './webhook-rules';
 
-type MetadataCommand = AccessCommand | CatalogCommand | WebhookCommand;
+export type MetadataCommand = AccessCommand | CatalogCommand | WebhookCommand;
 type Rule<C> = (command: C, tables: Tables, time: number) => MetadataDecision;
 
 const RULES: { readonly [C in MetadataCommand as C['kind']]: Rule<C> } = {

@@ -1,7 +1,7 @@
 import { type ClaimIdCommand } from '../commands/commands';
 import { ResultCode } from '../commands/result-codes';
 import { InFlightReader } from '../in-flight-reader';
-import { type Claim, findClaim, storeClaim } from '../tables/claim-rows';
+import { type Claim, findClaim, storeClaim, USED_GENERATION } from '../tables/claim-rows';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransferRules } from '../rules/transfer-rules';
@@ -41,6 +41,8 @@ export class ClaimRules {
     const ageResult = this.rules.checkAge(source, id, time);
     if (ageResult !== ResultCode.OK) return ageResult;
     const existingClaim = findClaim(tables.transfers, id, isTransaction);
+    // The owner may not have applied its part of the coordinator's round yet, so it must not be given the id.
+    if (existingClaim?.generation === USED_GENERATION) return ResultCode.EXISTS;
     if (existingClaim?.isElsewhere === true && existingClaim.generation > command.generation) return existingClaim;
     // This partition owns the id. The partition may have given the id away earlier, and may now be getting the id back.
     const generation = Math.max(command.generation, existingClaim?.generation ?? 0);

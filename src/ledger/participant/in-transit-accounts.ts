@@ -30,6 +30,15 @@ export class InTransitAccounts {
     return handle;
   }
 
+  /** Whether the account is known to exist. */
+  isOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry): boolean {
+    const isCached = this.handles.get(ledger)?.has(localPartition * 0x1_0000 + remotePartition) === true;
+    return (
+      isCached ||
+      this.tables.accounts.findText(inTransitAccountName(localPartition, remotePartition, ledger.code)) !== 0
+    );
+  }
+
   private findOrOpenByName(name: Buffer, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;
     const existingHandle = accounts.findName(name, 0, name.length);

@@ -13,7 +13,6 @@ import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
-import { ProvisionalAccounts } from '../legacy/provisional-accounts';
 import { encodeLabels } from '../labels/labels';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
 import { NoteKind, noteKey } from '../tables/note-table';
@@ -31,11 +30,7 @@ interface Limits {
  * ledger's code or the account's name.
  */
 export class AccountRules {
-  private readonly provisional: ProvisionalAccounts;
-
-  constructor(private readonly tables: Tables) {
-    this.provisional = new ProvisionalAccounts(tables);
-  }
+  constructor(protected readonly tables: Tables) {}
 
   createLedger(command: CreateLedgerCommand, context: ApplyContext): void {
     const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max } = command;
@@ -68,19 +63,12 @@ export class AccountRules {
   openAccount(command: OpenAccountCommand, context: ApplyContext): void {
     const { accounts, ledgers } = this.tables;
     const name = Buffer.from(command.name, 'utf8');
-    if (
-      !isAccountName(name, 0, name.length) ||
-      !isLedgerCode(command.ledger) ||
-      command.metadata.length > METADATA_MAX_BYTES ||
-      !isValidLimitSpec(command.min, 'min') ||
-      !isValidLimitSpec(command.max, 'max')
-    ) {
+    if (!isValidOpening(command, name)) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
     }
     const ledger = ledgers.find(command.ledger);
     const handle = accounts.findName(name, 0, name.length);
-    if (this.provisional.isInDoubt(handle)) return context.writeResult(ResultCode.PARTITION_UNAVAILABLE);
     if (handle !== 0) {
       this.writeExistingAccountOutcome(handle, ledger, command, context);
       return;
@@ -123,7 +111,6 @@ export class AccountRules {
       context.write(ResultCode.ACCOUNT_NOT_FOUND, 0, 0, 0, undefined);
       return;
     }
-    if (this.provisional.isInDoubt(handle)) return context.writeResult(ResultCode.PARTITION_UNAVAILABLE);
     const ledger = ledgers.byNumber(accounts.ledgerOf(handle)) as LedgerEntry;
     if (accounts.isInTransit(handle)) {
       context.write(ResultCode.CREDIT_ACCOUNT_CLOSED, 0, 0, handle, ledger);
@@ -151,7 +138,7 @@ export class AccountRules {
     context.write(ResultCode.OK, 0, 0, handle, ledger);
   }
 
-  private find(account: AccountRef): number {
+  find(account: AccountRef): number {
     const { accounts } = this.tables;
     if ('name' in account) {
       const name = Buffer.from(account.name, 'utf8');
@@ -313,7 +300,17 @@ export function isAccountName(bytes: Uint8Array, start: number, length: number):
   return isUtf8Range(bytes, start, start + length);
 }
 
-function isValidUpdate({ account, min, max }: UpdateAccountCommand): boolean {
+export function isValidOpening({ ledger, metadata, min, max }: OpenAccountCommand, name: Buffer): boolean {
+  return (
+    isAccountName(name, 0, name.length) &&
+    isLedgerCode(ledger) &&
+    metadata.length <= METADATA_MAX_BYTES &&
+    isValidLimitSpec(min, 'min') &&
+    isValidLimitSpec(max, 'max')
+  );
+}
+
+export function isValidUpdate({ account, min, max }: UpdateAccountCommand): boolean {
   if ('name' in account) {
     const name = Buffer.from(account.name, 'utf8');
     if (!isAccountName(name, 0, name.length)) return false;

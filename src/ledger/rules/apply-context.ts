@@ -20,13 +20,17 @@ export class ApplyContext {
   private offsetStep = 0;
 
   begin(time: number, firstOffset: number, takesOffsets: boolean, records: number): void {
-    this.time = time;
-    this.timeLow = lowWord(time);
-    this.timeHigh = highWord(time);
+    this.setTime(time);
     this.offset = takesOffsets ? firstOffset : -1;
     this.offsetStep = takesOffsets ? 1 : 0;
     this.rows = new Uint32Array(rarelyCountedMemory(records * OUTCOME_ROW_BYTES));
     this.at = 0;
+  }
+
+  setTime(time: number): void {
+    this.time = time;
+    this.timeLow = lowWord(time);
+    this.timeHigh = highWord(time);
   }
 
   nextRecord(): void {

@@ -1,8 +1,7 @@
-import { compareWithDecimal, type Condition, immediateConditions } from '../commands/conditions';
+import { compareWithDecimal, type Condition, type ConditionTest, decodeConditions } from '../commands/conditions';
 import { ResultCode } from '../commands/result-codes';
 import { type AccountFields, type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
-import { movesMoney } from '../tables/cross-transfer-table';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
@@ -25,7 +24,7 @@ interface ConditionAccount {
 
 /** Evaluates conditions without changing the state. A condition on an account that does not exist fails. */
 export class ConditionRules {
-  constructor(private readonly tables: Tables) {}
+  constructor(protected readonly tables: Tables) {}
 
   /**
    * Checks the conditions of a transfer, and stores the number of the first failed condition in the plan.
@@ -36,13 +35,9 @@ export class ConditionRules {
   check(fields: TransferFields, plan: TransferPlan, result: ResultCode): ResultCode {
     const isAboutBalances = result === ResultCode.INSUFFICIENT_FUNDS || result === ResultCode.EXCEEDS_MAX_BALANCE;
     if (result !== ResultCode.OK && !isAboutBalances) return result;
-    const conditions = immediateConditions(fields.conditions);
+    const conditions = this.conditionsOf(fields);
     const fails = (condition: Condition): boolean =>
-      !this.isConditionMet(
-        condition,
-        this.subjectOf(condition.account, fields, plan),
-        plan.remote && fields.transactionId,
-      );
+      !this.isConditionMet(condition, this.subjectOf(condition.account, fields, plan));
     const failedCondition =
       conditions.find((condition) => condition.test === 'version' && fails(condition)) ??
       (isAboutBalances ? undefined : conditions.find(fails));
@@ -54,49 +49,32 @@ export class ConditionRules {
   /** Returns the first condition that the current state does not meet. Version conditions are checked first. */
   firstUnmet(conditions: readonly Condition[]): Condition | undefined {
     const unmetConditions = conditions.filter(
-      (condition) => !this.isConditionMet(condition, this.existingAccount(condition.account), undefined),
+      (condition) => !this.isConditionMet(condition, this.existingAccount(condition.account)),
     );
     return unmetConditions.find(({ test }) => test === 'version') ?? unmetConditions[0];
   }
 
-  /**
-   * Whether an account meets the condition.
-   * @param transaction the id of the transfer's transaction, if the transaction spans partitions
-   */
-  private isConditionMet(
-    { test, value }: Condition,
-    subject: ConditionAccount | undefined,
-    transaction: string | undefined,
-  ): boolean {
+  protected conditionsOf(fields: TransferFields): readonly Condition[] {
+    return decodeConditions(fields.conditions) ?? [];
+  }
+
+  protected postedBalance(handle: number, _test: ConditionTest): bigint {
+    return this.tables.accounts.creditsPosted(handle) - this.tables.accounts.debitsPosted(handle);
+  }
+
+  private isConditionMet({ test, value }: Condition, subject: ConditionAccount | undefined): boolean {
     if (subject === undefined) return false;
     const { accounts, limits } = this.tables;
     const { handle, scale, change } = subject;
     // Row 0 of the account table is all zeros, like a new account.
     if (test === 'version') return compareWithDecimal(BigInt(accounts.version(handle)), 0, value) === 0n;
-    const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) + change.posted;
-    if (test === 'posted_gte') return compareWithDecimal(posted - this.debitsInFlight(handle), scale, value) >= 0n;
-    if (test === 'posted_lte')
-      return (
-        compareWithDecimal(posted - (transaction ? this.debitsInFlight(handle, transaction) : 0n), scale, value) <= 0n
-      );
+    const posted = this.postedBalance(handle, test) + change.posted;
+    if (test === 'posted_gte') return compareWithDecimal(posted, scale, value) >= 0n;
+    if (test === 'posted_lte') return compareWithDecimal(posted, scale, value) <= 0n;
     const minimum = limits.minimum(subject.limits);
     if (minimum === undefined) return true;
     const available = posted - accounts.debitsPending(handle) - change.debitsPending - minimum;
     return compareWithDecimal(available, scale, value) >= 0n;
-  }
-
-  /**
-   * Sums the amounts that undecided cross-partition transfers are about to debit from an account. Without this sum, two
-   * transfers could each pass a minimum-balance condition, although together they take the balance below the minimum.
-   * @param onlyTransaction restricts the sum to the transfers of this transaction
-   */
-  private debitsInFlight(handle: number, onlyTransaction?: string): bigint {
-    let sum = 0n;
-    for (const [{ debit, kind, moved }, transaction] of this.tables.crossTransfers.outgoingHolds.of(handle)) {
-      if (movesMoney(kind) && debit === handle && (onlyTransaction === undefined || transaction === onlyTransaction))
-        sum += moved;
-    }
-    return sum;
   }
 
   private existingAccount(name: string): ConditionAccount | undefined {

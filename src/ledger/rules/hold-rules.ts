@@ -4,7 +4,7 @@ import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { compare128, subtract128 } from '../commands/words';
 import { HoldStatus } from '../tables/hold-table';
 import { type Tables } from '../tables/tables';
-import { HOLD_DECREASE_DETAIL, TransferExtras } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL } from '../tables/transfer-extras';
 import { type ApplyContext } from './apply-context';
 import { type Posting } from './posting';
 import { type TransferPlan } from './transfer-plan';
@@ -15,10 +15,9 @@ const MICROS_PER_MS = 1000;
 export class HoldRules {
   /** Amount of the hold that is being resolved. */
   private readonly heldAmount = new Uint32Array(4);
-  private readonly extras = new TransferExtras();
 
   constructor(
-    private readonly tables: Tables,
+    protected readonly tables: Tables,
     private readonly posting: Posting,
   ) {}
 
@@ -43,10 +42,7 @@ export class HoldRules {
     );
     if (accountResult !== ResultCode.OK) return accountResult;
     const hold = transfers.hold(row);
-    // A cross-partition hold must be resolved in both partitions, so only a cross-partition transfer can post or void
-    // it.
-    const isCrossPartition = transfers.readExtras(row, this.extras).crossTransferStart >= 0;
-    if (isCrossPartition !== (plan.remote !== undefined)) return ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
+    if (!this.mayChange(row, plan)) return ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
     holds.copyAmount(hold, this.heldAmount);
     const amountResult = plan.readAmount(fields, this.heldAmount);
     if (amountResult !== ResultCode.OK) return amountResult;
@@ -57,6 +53,11 @@ export class HoldRules {
     plan.referenced = row;
     if (adjusts) this.planAdjustment(plan);
     return this.checkStatus(hold, time);
+  }
+
+  /** Older rules do not let every transfer change the hold of the transfer in `row`. */
+  protected mayChange(_row: number, _plan: TransferPlan): boolean {
+    return true;
   }
 
   /** Plans the adjustment of the plan's hold to the plan's amount. */
@@ -97,8 +98,7 @@ export class HoldRules {
    * pending totals, and queues the expiry once the change can no longer be rolled back.
    */
   recordAdjustment(row: number, timeout: number, plan: TransferPlan, time: number): void {
-    // Only the payer's partition expires a cross-partition hold.
-    const hasTimeout = timeout !== 0 && plan.remote?.isDebit !== true;
+    const hasTimeout = timeout !== 0 && plan.mayExpire;
     this.change(row, plan, plan.amount, hasTimeout ? time + timeout * MICROS_PER_MS : undefined);
   }
 
@@ -135,19 +135,9 @@ export class HoldRules {
    */
   create(row: number, fields: TransferFields, plan: TransferPlan, time: number): void {
     const { timeout } = fields;
-    const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MS;
+    const expiresAt = timeout === 0 || !plan.mayExpire ? 0 : time + timeout * MICROS_PER_MS;
     this.posting.hold(plan.debit, plan.credit, plan.moved);
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
-  }
-
-  /**
-   * Creates the hold entry for a pending cross-partition transfer. The transfer's amount is already in the pending
-   * totals.
-   */
-  createFromReservation(row: number, timeout: number, plan: TransferPlan, time: number): void {
-    const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MS;
-    plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
-    this.tables.queueExpiry(plan.hold);
   }
 
   /**

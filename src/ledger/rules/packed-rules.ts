@@ -6,7 +6,6 @@ import { type Posting } from './posting';
 import { ResultCode } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
 import { TransferFields } from '../commands/transfer-fields';
-import { type TransferRules } from './transfer-rules';
 import { Row, TRANSFER_PAGE_SHIFT, TRANSFER_WORDS } from '../tables/transfer-row';
 import { word } from '../commands/words';
 import { MAY_BE_CLAIMED } from '../tables/transfer-table';
@@ -21,6 +20,13 @@ const TRANSFER_MASK = (1 << TRANSFER_PAGE_SHIFT) - 1;
 const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;
 const ROW_IS_SET = OutcomeFlag.ROW_IS_SET << 16;
 const REPLAYED_ROW_FLAGS = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
+
+/** Takes the rows that the fast path cannot decide. */
+interface GeneralPath {
+  /** Whether the row whose id has this hash must take the general path in any case. */
+  isNeeded(hash: number): boolean;
+  apply(fields: TransferFields): void;
+}
 
 /**
  * Applies packed transfers. The common cases have a fast path here: a new, valid transfer of a small amount between two
@@ -37,7 +43,7 @@ export class PackedRules {
   constructor(
     private readonly tables: Tables,
     private readonly posting: Posting,
-    private readonly rules: TransferRules,
+    private readonly general: GeneralPath,
   ) {}
 
   apply(words: Uint32Array, rows: number, context: ApplyContext): void {
@@ -48,7 +54,7 @@ export class PackedRules {
         const at = (first + i) * PACKED_ROW_WORDS;
         if (!this.tryFastPath(words, at, this.hashes[i] as number, context)) {
           this.fields.readRow(words, at);
-          this.rules.apply(this.fields, context);
+          this.general.apply(this.fields);
         }
         context.nextRecord();
       }
@@ -110,9 +116,7 @@ export class PackedRules {
       credit > lastHandle ||
       // If ids are remembered for a limited time, their age has to be checked first.
       this.tables.dedupAge !== 0 ||
-      // The id may belong to a cross-partition transfer that is not decided yet.
-      this.tables.crossTransfers.hasUndecided(hash) ||
-      this.rules.waiting.isBlocking
+      this.general.isNeeded(hash)
     ) {
       return false;
     }

@@ -241,6 +241,12 @@ export class Posting {
     this.writePending(debit, credit, bumpsVersion);
   }
 
+  /** Reverts `hold`, including its increments of the versions. */
+  undoHold(debit: number, credit: number, amount: Uint32Array): void {
+    this.release(debit, credit, amount, false);
+    this.hideTemporaryHold(debit, credit, true);
+  }
+
   /**
    * Removes the version increments that a cross-partition transfer's temporary hold caused in both accounts. Call this
    * right after the hold has ended. As in a ledger with one partition, a posted transfer then counts as one change, and

@@ -11,8 +11,6 @@ import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 import { TransactionContent } from './transaction-content';
-import { transactionIdOf } from '../legacy/waiting-rules';
-import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;
 /**
@@ -26,7 +24,7 @@ export const DECODED_MEMBERS = 8;
  * of a transaction are consecutive and in a single chunk. Each record contains the transaction's id, its own index and
  * the transaction's size.
  */
-export class TransactionRules {
+export class TransactionRules<Transfers extends TransferRules = TransferRules> {
   private readonly decodedMembers = Array.from({ length: DECODED_MEMBERS }, () => new TransferFields());
   private readonly laterMemberFields = new TransferFields();
   private readonly range = new CommandRange();
@@ -36,8 +34,8 @@ export class TransactionRules {
   private readonly commandRanges: number[] = [];
 
   constructor(
-    private readonly tables: Tables,
-    private readonly rules: TransferRules,
+    protected readonly tables: Tables,
+    protected readonly rules: Transfers,
   ) {
     this.content = new TransactionContent(rules.decimal);
   }
@@ -87,7 +85,7 @@ export class TransactionRules {
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
     const existing = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
-    else if (existing < 0) this.executeIfIdIsFree(body, size, digest, context);
+    else if (existing < 0) this.execute(body, size, digest, context);
     else if (
       !tables.transactions.hasDigest(existing, digest) &&
       !this.isSameTransaction(body, existing, size, context)
@@ -122,7 +120,7 @@ export class TransactionRules {
   }
 
   /** Returns a transfer of the transaction that `readMembers` has read. The next call may overwrite the result. */
-  private member(body: Buffer, index: number): TransferFields {
+  protected member(body: Buffer, index: number): TransferFields {
     if (index >= DECODED_MEMBERS) this.decode(body, index, this.laterMemberFields);
     return this.decodedMembers[index] ?? this.laterMemberFields;
   }
@@ -153,22 +151,7 @@ export class TransactionRules {
     return true;
   }
 
-  private executeIfIdIsFree(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
-    const { rules, tables } = this;
-    const fields = this.member(body, 0);
-    const { crossTransfers } = tables;
-    const isInFlight =
-      crossTransfers.oldest !== undefined &&
-      rules.waiting.isActive &&
-      crossTransfers.hasUndecidedTransaction(transactionIdOf(fields));
-    if (isCrossTransactionId(tables, fields.group))
-      this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
-    else if (isInFlight || rules.waiting.isClaimedElsewhere(fields, true))
-      this.refuseAll(size, rules.waiting.postpone(fields, 0, 0), context);
-    else this.execute(body, size, digest, context);
-  }
-
-  private execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
+  protected execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
     const { rules, tables } = this;
     const savepoint = tables.begin();
     const { offset, time } = context;
@@ -252,7 +235,7 @@ export class TransactionRules {
     }
   }
 
-  private refuseAll(size: number, result: ResultCode, context: ApplyContext): void {
+  protected refuseAll(size: number, result: ResultCode, context: ApplyContext): void {
     for (let i = 0; i < size; i++) {
       context.write(result, 0, 0, 0, undefined);
       this.tables.count(result);

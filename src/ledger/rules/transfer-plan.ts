@@ -24,6 +24,8 @@ export class TransferPlan {
   isBalancing = false;
   /** Number of the hold that is created, posted or voided; 0 if there is none. */
   hold = 0;
+  /** False if something other than this ledger's clock ends the hold. */
+  mayExpire = true;
   /** Row of the transfer that is reversed; -1 if there is none. */
   reversed = -1;
   /**
@@ -37,20 +39,13 @@ export class TransferPlan {
   detail = 0;
   /** The encoded labels, if the transfer inherits any. */
   labels: Uint8Array | undefined;
-  /**
-   * Set if one account is in another partition. The plan then uses the handle of an in-transit account in place of that
-   * account.
-   */
+  /** Stored with the transfer; see transfer-extras.ts. No rule reads this field. */
   remote: RemoteSide | undefined;
   /**
    * True if `amount` is in minor units even when an account was not found. This happens when another partition did the
    * account lookup.
    */
   isInMinorUnits = false;
-  /** The amount that earlier transfers of a cross-partition transaction have reserved for the payer, in minor units. */
-  allowance = 0n;
-  /** The amount that those transfers take from the payee. It is set only if the payee is checked in this plan. */
-  payeeAllowance = 0n;
 
   constructor(private readonly decimal: DecimalBytes) {}
 
@@ -64,8 +59,8 @@ export class TransferPlan {
     this.detail = 0;
     this.labels = undefined;
     this.remote = undefined;
+    this.mayExpire = true;
     this.isInMinorUnits = false;
-    this.allowance = this.payeeAllowance = 0n;
   }
 
   /**

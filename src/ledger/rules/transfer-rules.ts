@@ -1,5 +1,4 @@
 import { type OpeningPolicy } from '../accounting/accounting-table';
-import { immediateConditions } from '../commands/conditions';
 import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { DecimalBytes } from '../commands/decimal-bytes';
 import { timeOfId } from '../commands/id-time';
@@ -15,14 +14,12 @@ import {
   TransferFlag,
 } from '../commands/transfer-fields';
 import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../commands/words';
-import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { HOLD_DECREASE_DETAIL, type RemoteSide, storeExtras, TransferExtras } from '../tables/transfer-extras';
-import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag, SUBJECT_SHIFT } from '../tables/transfer-row';
+import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras } from '../tables/transfer-extras';
+import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
-import { CrossTransferRepeats } from '../legacy/cross-transfer-repeats';
 import { HoldRules } from './hold-rules';
 import { type Posting } from './posting';
 import { RepeatRules } from './repeat-rules';
@@ -32,49 +29,8 @@ import { TransferValidator } from './transfer-validator';
 import { ConditionRules } from './condition-rules';
 import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedLabelsOf } from '../labels/labels';
 import { labelsOfTransfer } from '../labels/stored-labels';
-import { ProvisionalAccounts } from '../legacy/provisional-accounts';
-import { WaitingRules } from '../legacy/waiting-rules';
 
-/** A payee in another partition. */
-export interface RemotePayee extends RemoteSide {
-  /**
-   * Returns the handle of the in-transit account for the payee's partition, or 0 if a user's account already has the
-   * in-transit account's name.
-   */
-  inTransitAccount(ledger: LedgerEntry): number;
-  /** For a reversal: the offset in the payee's partition at which the reversed transfer started. */
-  readonly reversed?: number | undefined;
-  /** The reason why the payee's account would refuse the transfer, if known. */
-  readonly refusal?: ResultCode | undefined;
-  /** Whether the payee is in this partition, which is possible for a transfer of a cross-partition transaction. */
-  readonly isHere?: boolean | undefined;
-  /** The number of the payee's ledger, if the sender has looked it up. */
-  readonly ledger?: number | undefined;
-}
-
-/** Facts about a transfer that the sender of the record knows. This partition cannot look up these facts itself. */
-export interface SenderKnowledge {
-  /** The minor units that are left to post, void or reverse. Undefined if the transfer is refused in any case. */
-  readonly available: bigint | undefined;
-  /** OK if the sender knows of no reason to refuse the transfer. */
-  readonly refusal: ResultCode;
-  /** The number of the transfer's ledger, in case this partition has neither of its accounts. */
-  readonly ledger: number | undefined;
-}
-
-/** See the fields of the same names in `TransferPlan`. */
-interface Allowances {
-  readonly allowance?: bigint | undefined;
-  readonly payeeAllowance?: bigint | undefined;
-}
-
-/** The refusals that take precedence over the check of the imported time. */
-const ACCOUNT_REFUSALS: ReadonlySet<ResultCode> = new Set([
-  ResultCode.DEBIT_ACCOUNT_NOT_FOUND,
-  ResultCode.CREDIT_ACCOUNT_NOT_FOUND,
-  ResultCode.ACCOUNT_NOT_IN_CHART,
-  ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER,
-]);
+export type Side = 'debit' | 'credit';
 
 /**
  * The rules for transfers, in the order of docs/rules-of-money.md. The first rule that refuses a transfer determines
@@ -87,36 +43,25 @@ export class TransferRules {
   readonly holds: HoldRules;
   readonly repeatRules: RepeatRules;
   readonly conditions: ConditionRules;
-  readonly waiting: WaitingRules;
-  readonly provisional: ProvisionalAccounts;
   /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
   originalRow = -1;
   readonly plan = new TransferPlan(this.decimal);
-  /** Set by `decide`: the undecided cross-partition transfer that has this id, if any. */
-  inProgress: OpenCrossTransfer | undefined;
   readonly reversals: ReversalRules;
-  private readonly crossTransferRepeats: CrossTransferRepeats;
-  /** Hash of the id. */
-  private hash = 0;
-  private remotePayee: RemotePayee | undefined;
-  private payeeRefusal: ResultCode | undefined;
-  private known: SenderKnowledge | undefined;
-  private readonly available = new Uint32Array(4);
+  /** The hash of the id, or undefined if the id has not been looked up. */
+  protected hash: number | undefined;
   private readonly extras = new TransferExtras();
 
   constructor(
-    private readonly tables: Tables,
+    protected readonly tables: Tables,
     private readonly accountRules: AccountRules,
-    private readonly posting: Posting,
+    protected readonly posting: Posting,
   ) {
     this.validator = new TransferValidator(tables, this.decimal);
     this.holds = new HoldRules(tables, posting);
     this.reversals = new ReversalRules(tables);
     this.conditions = new ConditionRules(tables);
-    this.waiting = new WaitingRules(tables);
-    this.provisional = new ProvisionalAccounts(tables);
+
     this.repeatRules = new RepeatRules(tables, this.decimal);
-    this.crossTransferRepeats = new CrossTransferRepeats(tables, this.decimal);
   }
 
   apply(fields: TransferFields, context: ApplyContext): void {
@@ -131,8 +76,6 @@ export class TransferRules {
   writeRetryOrRefusal(result: ResultCode, fields: TransferFields, context: ApplyContext): boolean {
     if (this.originalRow >= 0) this.writeRetryOutcome(result, context);
     else if (result === ResultCode.OK) return false;
-    else if (result === ResultCode.TRANSFER_UNDER_WAY)
-      this.writeInProgress(this.inProgress as OpenCrossTransfer, context);
     else {
       if (burnsId(result)) this.storeTransfer(result, fields, context, 0);
       this.writeRefusal(result, context);
@@ -143,16 +86,13 @@ export class TransferRules {
   /**
    * Evaluates all rules without changing the state. If the id was used before, `originalRow` is set, and the result is
    * OK if the two transfers are identical. If they differ, the result is the code for the first difference.
-   * @param payee set if the payee is in another partition
-   * @param allowances given only for the first step of a cross-partition transfer
    */
-  decide(
-    fields: TransferFields,
-    time: number,
-    payee?: RemotePayee,
-    known?: SenderKnowledge,
-    allowances?: Allowances,
-  ): ResultCode {
+  decide(fields: TransferFields, time: number): ResultCode {
+    return this.checkId(fields, time) ?? this.evaluate(fields, time);
+  }
+
+  /** Checks rules 1 and 2, and begins the plan. Returns undefined if the transfer is well formed and its id is new. */
+  checkId(fields: TransferFields, time: number): ResultCode | undefined {
     const { validator, plan, tables } = this;
     this.originalRow = -1;
     const validationResult = validator.check(fields);
@@ -162,60 +102,22 @@ export class TransferRules {
     if (ageResult !== ResultCode.OK) return ageResult;
     this.hash = tables.transfers.hashOf(fields.id.words, 0);
     this.originalRow = tables.transfers.find(this.hash, fields.source, fields.id);
-    if (this.originalRow >= 0)
-      return this.repeatRules.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
-    this.inProgress = this.crossTransferRepeats.find(this.hash, fields.id);
-    if (this.inProgress !== undefined) return this.crossTransferRepeats.compare(this.inProgress, fields, validator);
-    const { waiting } = this;
-    const { debit, credit } = validator;
-    if (
-      waiting.followsWaitingTransfer(fields, debit, credit) ||
-      waiting.isClaimedElsewhere(fields, false) ||
-      this.needsProvisionalAccount(fields, allowances !== undefined)
-    )
-      return waiting.postpone(fields, debit, credit);
-    this.remotePayee = payee;
-    this.payeeRefusal = payee?.refusal;
-    this.known = known;
-    if (allowances !== undefined) {
-      plan.allowance = allowances.allowance ?? 0n;
-      plan.payeeAllowance = allowances.payeeAllowance ?? 0n;
-    }
-    if (payee?.ledger !== undefined) plan.ledger ??= tables.ledgers.byNumber(payee.ledger);
-    if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
-      // Store the refusal in the same way as for a missing local payee, so that retries are compared in the same way.
-      // Do not open an in-transit account: the outcome would not name that account, so the projection would miss it.
-      plan.credit = 0;
-    } else if (payee !== undefined && plan.ledger !== undefined) {
-      plan.remote = payee;
-      plan.credit = payee.inTransitAccount(plan.ledger);
-      if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
-    }
-    const result = this.checkNewTransfer(fields, time);
-    if (waiting.dependsOnTransfersInFlight(result, fields, plan)) return waiting.postpone(fields, debit, credit);
-    if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
-      return ResultCode.LABELS_TOO_LARGE;
-    if (fields.conditions.length === 0) return result;
-    return waiting.hasVersionInDoubt(fields)
-      ? waiting.postpone(fields, debit, credit)
-      : this.conditions.check(fields, plan, result);
+
+    if (this.originalRow < 0) return undefined;
+    return this.repeatRules.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
   }
 
-  /** Whether the result depends on whether another request confirms a provisional account. */
-  private needsProvisionalAccount(fields: TransferFields, isStep: boolean): boolean {
-    const { provisional, tables } = this;
-    const { debit, credit, requestedLedger } = this.validator;
-    if (provisional.blocks(debit, fields, fields.debit, requestedLedger, isStep)) return true;
-    if (provisional.blocks(credit, fields, fields.credit, requestedLedger, isStep)) return true;
-    if (fields.conditions.length === 0) return false;
-    return immediateConditions(fields.conditions).some(({ account }) => {
-      const handle = tables.accounts.findText(account);
-      return handle !== debit && handle !== credit && provisional.isInDoubt(handle, isStep ? fields.transactionId : '');
-    });
+  /** Checks all other rules for the accounts in the plan. */
+  evaluate(fields: TransferFields, time: number): ResultCode {
+    const { plan } = this;
+    const result = this.checkNewTransfer(fields, time);
+    if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
+      return ResultCode.LABELS_TOO_LARGE;
+    return fields.conditions.length === 0 ? result : this.conditions.check(fields, plan, result);
   }
 
   /** Adds the current labels of the referenced transfer to the plan. Returns false if there would be too many. */
-  private inheritLabels(fields: TransferFields): boolean {
+  protected inheritLabels(fields: TransferFields): boolean {
     const { plan, tables } = this;
     const referencedLabels = labelsOfTransfer(
       tables,
@@ -247,38 +149,30 @@ export class TransferRules {
    * Checks rules 3 to 7. Afterwards the plan's amounts are in minor units, unless the account checks refused the
    * transfer first.
    */
-  private checkNewTransfer(fields: TransferFields, time: number): ResultCode {
+  protected checkNewTransfer(fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
-    const { known } = this;
-    if (known !== undefined && known.available === undefined) return this.knownRefusal(known, fields, time);
     const accountResult = this.checkAccounts(fields);
     if (accountResult !== ResultCode.OK) return accountResult;
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
-    const amountResult =
-      refersToHold && known === undefined ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
+    const amountResult = this.checkAmount(fields, time);
     // For a post, void or reversal, the ledger is known only now that the referenced transfer has been found.
     if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
     // The limits were checked when the hold was made, so only an increase has to be checked again.
     if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;
-    const { accounts } = this.tables;
-    if (plan.debit !== 0 && accounts.isClosed(plan.debit)) return ResultCode.DEBIT_ACCOUNT_CLOSED;
-    // In-transit accounts are marked as closed, but cross-partition transfers may use them.
-    const isClosed = plan.credit !== 0 && plan.remote === undefined && accounts.isClosed(plan.credit);
-    if (isClosed || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED) return ResultCode.CREDIT_ACCOUNT_CLOSED;
+    if (this.isClosed('debit')) return ResultCode.DEBIT_ACCOUNT_CLOSED;
+    if (this.isClosed('credit')) return ResultCode.CREDIT_ACCOUNT_CLOSED;
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
   }
 
-  /** Returns a refusal that the sender has foreseen, and leaves the plan as the other checks would. */
-  private knownRefusal({ refusal, ledger = 0 }: SenderKnowledge, fields: TransferFields, time: number): ResultCode {
-    const { plan } = this;
-    plan.ledger ??= this.tables.ledgers.byNumber(ledger);
-    if (ACCOUNT_REFUSALS.has(refusal)) return refusal;
-    if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
-    if (!burnsId(refusal)) return refusal;
-    // The refusal is stored with its amount, so that a retry can be compared with it.
-    const amountResult = plan.ledger ? plan.readAmount(fields) : ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
-    return amountResult === ResultCode.OK ? refusal : amountResult;
+  protected isClosed(side: Side): boolean {
+    return this.tables.accounts.isClosed(this.plan[side]);
+  }
+
+  /** Rule 4: reads the amount, and checks it against the referenced transfer, if there is one. */
+  protected checkAmount(fields: TransferFields, time: number): ResultCode {
+    if ((fields.flags & RESOLVING_FLAGS) !== 0) return this.holds.check(fields, this.plan, time);
+    return fields.reverses.isGiven ? this.reversals.check(fields, this.plan) : this.plan.readAmount(fields);
   }
 
   private isInClosedPeriod({ attributes }: TransferFields): boolean {
@@ -287,37 +181,18 @@ export class TransferRules {
     return effectiveTime !== 0 && ledger !== undefined && effectiveTime < this.tables.accounting.closedBefore(ledger);
   }
 
-  private checkAmount(fields: TransferFields): ResultCode {
-    const { plan } = this;
-    if (this.known !== undefined) return this.checkAvailable(fields, this.known);
-    return fields.reverses.isGiven ? this.reversals.check(fields, plan, this.remotePayee) : plan.readAmount(fields);
-  }
-
-  private checkAvailable(fields: TransferFields, { available = 0n, refusal }: SenderKnowledge): ResultCode {
-    const { plan } = this;
-    fromBigInt128(this.available, 0, available);
-    const result = plan.readAmount(fields, this.available);
-    if (result !== ResultCode.OK) return result;
-    const adjusts = (fields.flags & TransferFlag.ADJUST) !== 0;
-    if (adjusts) plan.adjustFrom(this.available);
-    if (adjusts || compare128(plan.amount, 0, this.available, 0) <= 0) return refusal;
-    const { REVERSED_TRANSFER_AMOUNT_EXCEEDED, PENDING_TRANSFER_AMOUNT_EXCEEDED } = ResultCode;
-    return fields.reverses.isGiven ? REVERSED_TRANSFER_AMOUNT_EXCEEDED : PENDING_TRANSFER_AMOUNT_EXCEEDED;
-  }
-
   /** Whether the transfer that `decide` has planned is an adjustment that adds to its hold. */
   increasesHold({ flags }: TransferFields): boolean {
     const { detail, moved } = this.plan;
     return (flags & TransferFlag.ADJUST) !== 0 && detail !== HOLD_DECREASE_DETAIL && !isZero128(moved, 0);
   }
 
-  private checkAccounts(fields: TransferFields): ResultCode {
+  protected checkAccounts(fields: TransferFields, hasNoPayee = this.plan.credit === 0): ResultCode {
     const { accounts } = this.tables;
     const { debit, credit, ledger } = this.plan;
     const debitResult =
       debit === 0 ? this.checkMissingAccount(fields, fields.debit, ResultCode.DEBIT_ACCOUNT_NOT_FOUND) : ResultCode.OK;
     if (debitResult !== ResultCode.OK) return debitResult;
-    const hasNoPayee = credit === 0 || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const creditResult = hasNoPayee
       ? this.checkMissingAccount(fields, fields.credit, ResultCode.CREDIT_ACCOUNT_NOT_FOUND)
       : ResultCode.OK;
@@ -326,7 +201,6 @@ export class TransferRules {
     if (ledger === undefined && fields.hasReference && fields.ledgerLength === 0) return ResultCode.OK;
     const ledgersDiffer =
       ledger === undefined ||
-      this.payeeRefusal === ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER ||
       (debit !== 0 && accounts.ledgerOf(debit) !== ledger.number) ||
       (credit !== 0 && accounts.ledgerOf(credit) !== ledger.number);
     return ledgersDiffer ? ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER : ResultCode.OK;
@@ -362,37 +236,45 @@ export class TransferRules {
     const mayDebit =
       debit === 0
         ? limits.allowsFirstDebit(this.openingPolicy(fields, fields.debit, ledger).limits, moved, 0)
-        : posting.mayDebit(debit, moved) ||
-          (plan.allowance > 0n && posting.mayMove(debit, 'debit', moved, plan.allowance));
+        : this.isWithinLimit('debit');
     if (!mayDebit || isZero128(moved, 0)) return ResultCode.INSUFFICIENT_FUNDS;
     const mayCredit =
       credit === 0
         ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, moved, 0)
-        : posting.mayCredit(credit, moved) ||
-          (plan.payeeAllowance > 0n && posting.mayMove(credit, 'credit', moved, plan.payeeAllowance));
+        : this.isWithinLimit('credit');
     if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
     return posting.overflows(debit, credit, moved) ? ResultCode.OVERFLOW : ResultCode.OK;
+  }
+
+  protected isWithinLimit(side: Side): boolean {
+    const { debit, credit, moved } = this.plan;
+    return side === 'debit' ? this.posting.mayDebit(debit, moved) : this.posting.mayCredit(credit, moved);
+  }
+
+  /** Returns what the payer can pay, or undefined if it has no minimum balance. */
+  protected payerHeadroom(): bigint | undefined {
+    return this.posting.headroom(this.plan.debit, 'debit');
   }
 
   /** Sets `moved` to the available amount, but at most the requested amount. The result may be zero. */
   private capAtAvailable(fields: TransferFields, ledger: LedgerEntry): void {
     const { limits } = this.tables;
-    const { allowance, amount, debit, moved } = this.plan;
+    const { amount, debit, moved } = this.plan;
     this.plan.isBalancing = true;
     if (debit === 0) {
       const isLimited = limits.firstAvailable(this.openingPolicy(fields, fields.debit, ledger).limits, moved);
       if (!isLimited || compare128(moved, 0, amount, 0) > 0) copy128(moved, 0, amount, 0);
       return;
     }
-    const headroom = this.posting.headroom(debit, 'debit');
-    if (headroom === undefined || headroom + allowance >= toBigInt128(amount, 0)) copy128(moved, 0, amount, 0);
-    else fromBigInt128(moved, 0, headroom + allowance > 0n ? headroom + allowance : 0n);
+    const headroom = this.payerHeadroom();
+    if (headroom === undefined || headroom >= toBigInt128(amount, 0)) copy128(moved, 0, amount, 0);
+    else fromBigInt128(moved, 0, headroom > 0n ? headroom : 0n);
   }
 
   /** Executes a transfer that `decide` has accepted. */
   execute(fields: TransferFields, context: ApplyContext, group: number): void {
     const { plan } = this;
-    const openedAccountFlags = this.openMissingAccounts(fields, context) | this.confirmAccounts(context);
+    const openedAccountFlags = this.openMissingAccounts(fields, context);
     const row = this.tables.transfers.count;
     const flags =
       openedAccountFlags | this.move(row, fields, context) | (plan.labels ? OutcomeFlag.INHERITS_LABELS : 0);
@@ -420,15 +302,6 @@ export class TransferRules {
       flags |= OutcomeFlag.OPENED_CREDIT;
     }
     return flags;
-  }
-
-  /** Confirms the provisional accounts in the plan of an accepted transfer, and returns the outcome flags. */
-  confirmAccounts(context: ApplyContext): number {
-    const { plan, provisional } = this;
-    return (
-      (provisional.confirm(plan.debit, context) ? OutcomeFlag.OPENED_DEBIT : 0) |
-      (provisional.confirm(plan.credit, context) ? OutcomeFlag.OPENED_CREDIT : 0)
-    );
   }
 
   /** Updates the balances and returns the outcome flags that describe the change. */
@@ -462,36 +335,8 @@ export class TransferRules {
     this.tables.count(result);
   }
 
-  /** Writes the outcome for a retry of an unsettled cross-partition transfer, with the offset of its start record. */
-  writeInProgress({ start, time, debit, credit }: OpenCrossTransfer, context: ApplyContext): void {
-    const ledger = this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
-    context.write(ResultCode.TRANSFER_UNDER_WAY, OutcomeFlag.REPLAYED, debit, credit, ledger);
-    context.setOffsetAndTime(start, time);
-    this.tables.replayed++;
-  }
-
-  /**
-   * Stores a cross-partition transfer once it is decided. The plan describes its effect in this partition.
-   * @param subject subject number of the original caller, because the decision record is written by the system
-   */
-  storeDecided(result: ResultCode, fields: TransferFields, subject: number, context: ApplyContext): void {
-    const { subject: recordSubject } = context;
-    context.subject = subject << SUBJECT_SHIFT;
-    this.storeTransfer(result, fields, context, 0, false);
-    context.subject = recordSubject;
-  }
-
-  /**
-   * Stores the transfer and its result under its id. For a refused transfer, only the command's fields are stored.
-   * @param wasLookedUp whether the rules have just looked up this id
-   */
-  storeTransfer(
-    result: ResultCode,
-    fields: TransferFields,
-    context: ApplyContext,
-    group: number,
-    wasLookedUp = true,
-  ): void {
+  /** Stores the transfer and its result under its id. For a refused transfer, only the command's fields are stored. */
+  storeTransfer(result: ResultCode, fields: TransferFields, context: ApplyContext, group: number): void {
     const { transfers } = this.tables;
     const { plan } = this;
     if (result !== ResultCode.OK) plan.clearEffects(this.tables.accounts);
@@ -506,7 +351,7 @@ export class TransferRules {
     // The hold may change later, so its current amount could not be used to recognise a retry.
     else if (result === ResultCode.CONDITION_FAILED && fields.pending.isGiven && fields.amountForm === AmountForm.NONE)
       plan.amount.fill(0);
-    const row = transfers.append(wasLookedUp ? this.hash : undefined, fields);
+    const row = transfers.append(this.hash, fields);
     const page = transfers.rows.pageOf(row);
     const at = transfers.rows.startOf(row);
     page[at + Row.DEBIT] = plan.debit;

@@ -14,6 +14,7 @@ import {
   transactionRangeOf,
 } from '../tables/cross-transfer-table';
 import { type Tables } from '../tables/tables';
+import { ROUNDS_FRAME, roundFrames } from './round-frames';
 
 /**
  * Snapshot frames for the cross-partition transfers that are in progress:
@@ -101,7 +102,10 @@ const RESPONSE = new FixedLayout(21, { partition: u32(0), proposal: i64(4), star
  * Yields the kind and body of each frame. Yields nothing if there has never been a cross-partition transfer, so that
  * the hash of such a state is the same as under earlier rules versions.
  */
-export function* crossTransferFrames({ crossTransfers }: Tables): Generator<readonly [kind: number, body: Buffer]> {
+export function* crossTransferFrames({
+  crossTransfers,
+  rounds,
+}: Tables): Generator<readonly [kind: number, body: Buffer]> {
   for (const open of crossTransfers.open())
     yield [CrossTransferFrame.OPEN, OPEN_TRANSFER_LAYOUT.encode(open, open.transfer)];
   for (const [partition, offset] of crossTransfers.finished())
@@ -123,6 +127,7 @@ export function* crossTransferFrames({ crossTransfers }: Tables): Generator<read
     yield [CrossTransferFrame.RESPONSE, RESPONSE.encode(response)];
   for (const [partition, offset] of crossTransfers.dependencies)
     yield [CrossTransferFrame.DEPENDENCY, PARTITION_OFFSET.encode({ partition, offset })];
+  for (const body of roundFrames(rounds)) yield [ROUNDS_FRAME, body];
 }
 
 /** Restores one frame. Returns false if the body is truncated or the frame kind is not one of the kinds above. */

@@ -20,7 +20,8 @@
  * CONSUMER 19       one frame per consumer, see consumer-frames.ts
  * WEBHOOK 20        one frame per webhook, see webhook-frames.ts
  * KEY_DIGESTS 21    since rules version 4: one frame per PRODUCER_KEYS frame, see idempotency-key-table.ts
- * 30 to 36          cross-partition transfers, see cross-transfer-frames.ts
+ * 30 to 37          cross-partition transfers, see cross-transfer-frames.ts
+ * ROUNDS 38         since rules version 5: locks and deliveries, see round-frames.ts
  * NOTES 40          since rules version 4: one frame per page, see note-table.ts
  * BOOKS 60          since rules version 4: one frame per chart and closed period, see accounting-frames.ts
  * END 11            empty; a snapshot without this frame is incomplete

@@ -8,6 +8,7 @@ import { type TransferTable } from '../tables/transfer-table';
 import { decodeCatalog } from '../metadata/catalog-frames';
 import { decodeConsumer } from '../metadata/consumer-frames';
 import { decodeProducers } from '../metadata/producer-frames';
+import { ROUNDS_FRAME, RoundFrameReader } from './round-frames';
 import {
   decodeAccessKey,
   decodeHead,
@@ -29,6 +30,7 @@ const INITIAL_BUFFER_BYTES = 64 << 10;
  * `for await (const chunk of chunks) reader.push(chunk)`, then `new LedgerState(reader.finish())`.
  */
 export class SnapshotReader {
+  private readonly rounds = new RoundFrameReader();
   private readonly tables: Tables;
   private digestPages = 0;
   private counts: SnapshotCounts | undefined;
@@ -184,7 +186,8 @@ export class SnapshotReader {
       case FrameKind.END:
         return;
       default:
-        if (restoreCrossTransfer(tables, kind, body)) return;
+        if (kind === ROUNDS_FRAME ? this.rounds.push(tables.rounds, body) : restoreCrossTransfer(tables, kind, body))
+          return;
         throw new SnapshotFormatError(`A frame of kind ${kind} is not known to this version, or is truncated.`);
     }
   }

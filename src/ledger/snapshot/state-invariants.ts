@@ -53,7 +53,8 @@ function assertWithinLimits(tables: Tables, handle: number): void {
     `Account ${handle} is above its maximum balance.`,
   );
   invariant(
-    debits + debitsHeld <= MAX_MINOR && credits + creditsHeld <= MAX_MINOR,
+    // The coordinator checks an in-transit account only for large amounts, and 128 bits leave room for all others.
+    accounts.isInTransit(handle) || (debits + debitsHeld <= MAX_MINOR && credits + creditsHeld <= MAX_MINOR),
     `The debits or the credits of account ${handle} have more than 38 digits.`,
   );
 }

@@ -1,7 +1,7 @@
 /** Computes the legs that post, void or reverse a whole transaction (docs/rules-of-money.md, "Whole transactions"). */
 import { ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
-import { type HoldRules } from '../rules/hold-rules';
+import { TransferRules } from '../rules/transfer-rules';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { toMinorUnits } from './send-legs';
@@ -23,11 +23,11 @@ export interface Remainder {
  */
 export function remaindersOf(
   tables: Tables,
-  holdRules: HoldRules,
+  rules: TransferRules,
   order: FollowUp,
   time: number,
 ): Remainder[] | ResultCode {
-  const { accounts, crossTransfers, holds, ledgers, reversals, transfers } = tables;
+  const { accounts, holds, ledgers, transfers } = tables;
   const isReversal = order.action === 'reverse';
   const remainders: Remainder[] = [];
   for (const { id } of order.targets) {
@@ -37,14 +37,13 @@ export function remaindersOf(
     if (ledger === undefined)
       return isReversal ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
     if (isReversal) {
-      const [moved, entry] = [transfers.moved(row), reversals.find(row)];
-      const left = moved - (entry < 0 ? 0n : reversals.sum(entry)) - crossTransfers.undecidedReversalTotal(row);
+      const [moved, left] = [transfers.moved(row), rules.reversals.remainderOf(row)];
       const refusal =
         moved === 0n ? ResultCode.REVERSED_TRANSFER_NOT_POSTED : ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED;
       remainders.push({ ledger, left, refusal });
     } else {
       const hold = (transfers.transferFlags(row) & TransferFlag.PENDING) === 0 ? 0 : transfers.hold(row);
-      const refusal = hold === 0 ? ResultCode.PENDING_TRANSFER_NOT_PENDING : holdRules.checkStatus(hold, time);
+      const refusal = hold === 0 ? ResultCode.PENDING_TRANSFER_NOT_PENDING : rules.holds.checkStatus(hold, time);
       remainders.push({ ledger, left: refusal === ResultCode.OK ? holds.amount(hold) : 0n, refusal });
     }
   }

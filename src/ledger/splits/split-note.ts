@@ -53,6 +53,15 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
   return bytes;
 }
 
+/** Returns a copy of an encoded note with another offset and time, or undefined if the bytes are not a note. */
+export function placedSplitNote(bytes: Buffer, offset: number, time: number): Buffer | undefined {
+  if (bytes.length < HEADER_BYTES || bytes.length < HEADER_BYTES + bytes.readUInt16LE(32) * LEG_BYTES) return undefined;
+  const copy = Buffer.from(bytes);
+  copy.writeUIntLE(offset, 16, 6);
+  copy.writeBigUInt64LE(BigInt(time), 22);
+  return copy;
+}
+
 /** Writes a little-endian integer. The methods of Buffer are slower, because they validate their arguments. */
 function writeLittleEndian(bytes: Uint8Array, at: number, value: number, length: 2 | 4): void {
   for (let i = 0; i < length; i++) bytes[at + i] = value >>> (8 * i);

@@ -1,6 +1,5 @@
 import { CommandRange, encodeCommands, LogRecordField } from '../commands/command-codec';
 import { type Condition, conditionsOfMember } from '../commands/conditions';
-import { formatId } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
@@ -8,14 +7,13 @@ import { encodeLabels } from '../labels/labels';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransactionRules } from '../rules/transaction-rules';
 import { type TransferRules } from '../rules/transfer-rules';
-import { findClaim } from '../tables/claim-rows';
 import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import { conditionsWithoutLegs, type Leg, legCommand, type SplitRequest } from './split';
+import { conditionsWithoutLegs, type Leg, legCommand, type SplitRequest, type LegCommand } from './split';
 import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
 import { readUuidFields, setLegFields, storedDigest, StoredSend } from './stored-send';
@@ -24,7 +22,7 @@ const LENGTH_BYTES = 4;
 const NO_BYTES = Buffer.alloc(0);
 
 /** A split whose records are all present. */
-interface Split {
+export interface Split {
   /** The body of the chunk that contains the records. */
   readonly body: Buffer;
   readonly request: SplitRequest;
@@ -38,15 +36,15 @@ interface Split {
 export type ApplyRecords = (body: Buffer, count: number) => void;
 
 /** Expands splits into ordinary transactions (see split.ts). The usual rules then decide those transactions. */
-export class SplitRules {
+export class SplitRules<Transfers extends TransferRules = TransferRules> {
   private readonly range = new CommandRange();
   private readonly storedSend = new StoredSend();
   private readonly readAnyRequest = (bytes: Buffer, start: number, end: number): SplitRequest | undefined =>
     this.storedSend.read(bytes, start, end) ? this.storedSend : readRequest(bytes, start, end);
 
   constructor(
-    private readonly tables: Tables,
-    private readonly rules: TransferRules,
+    protected readonly tables: Tables,
+    protected readonly rules: Transfers,
     private readonly transactionRules: TransactionRules,
   ) {}
 
@@ -66,7 +64,7 @@ export class SplitRules {
     if (ageResult !== ResultCode.OK) this.writeResult(split, ageResult, context);
     else if (note !== undefined) this.retry(split, note, context, applyRecords);
     else if (this.isIdUsed(key)) this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
-    else this.execute(split, context, applyRecords);
+    else this.execute(split, this.legsOf(split.request, context.time), context, applyRecords);
     while (context.offset < end) {
       context.write(ResultCode.RECORD_UNUSED, 0, 0, 0, undefined);
       context.nextRecord();
@@ -100,28 +98,14 @@ export class SplitRules {
     return { body, request, records, key: idFieldsOf(request.id), digest, labels };
   }
 
-  /**
-   * Returns the note of an earlier split that has used up this id. Cross-partition legs may have been cancelled without
-   * using up the id, in which case the legs have to be computed again.
-   */
-  private findEarlierSplit({ body, key, records }: Split): SplitNote | undefined {
-    const { crossTransfers, notes, transactions, transfers } = this.tables;
-    const bytes = notes.find(NoteKind.SPLIT, key.id.words);
-    if (bytes === undefined) return undefined;
-    const isKnown = (record: SplitRecord): boolean => {
-      const id = legIdOf(body, record);
-      const { words } = idFieldsOf(id).id;
-      const undecidedTransfers = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
-      return (
-        transfers.findId(id) >= 0 || undecidedTransfers.some((open) => open.id.every((part, i) => part === words[i]))
-      );
-    };
-    return transactions.find(key.source, key.id) >= 0 || records.some(isKnown) ? decodeSplitNote(bytes) : undefined;
+  /** Returns the note of an earlier split that has used up this id. */
+  protected findEarlierSplit({ key }: Split): SplitNote | undefined {
+    const bytes = this.tables.notes.find(NoteKind.SPLIT, key.id.words);
+    return bytes && this.isIdUsed(key) ? decodeSplitNote(bytes) : undefined;
   }
 
-  private isIdUsed({ source, id }: IdSource): boolean {
-    const { notes, transactions } = this.tables;
-    return transactions.find(source, id) >= 0 || notes.find(NoteKind.TRANSACTION_MEMBER, id.words) !== undefined;
+  protected isIdUsed({ source, id }: IdSource): boolean {
+    return this.tables.transactions.find(source, id) >= 0;
   }
 
   /** Submits the original legs again, so that the rules for transactions replay their outcomes. */
@@ -141,58 +125,33 @@ export class SplitRules {
     context.nextRecord();
   }
 
-  private execute(split: Split, context: ApplyContext, applyRecords: ApplyRecords): void {
+  protected execute(
+    split: Split,
+    legs: readonly Leg[] | ResultCode,
+    context: ApplyContext,
+    applyRecords: ApplyRecords,
+  ): void {
     const { notes, transactions } = this.tables;
-    const { request, key, digest, labels } = split;
+    const { key, digest, labels } = split;
     const { offset, time } = context;
-    const legs = this.legsOf(request, time);
-    const hasNoLegs = typeof legs === 'number' || legs.length === 0;
-    if (this.mustWait(request, legs) || (hasNoLegs && this.isIdInDoubt(split)))
-      return this.writeResult(split, this.rules.waiting.postponeAll(), context);
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const transactionCountBefore = transactions.count;
     this.applyLegs(split, legs, context, applyRecords);
-    if (transactions.count === transactionCountBefore && request.partitions === undefined) return;
+    if (!this.keepsLegs(split, transactions.count > transactionCountBefore)) return;
     const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
   }
 
-  /**
-   * Whether another transaction may be about to use the split's id. If the split has legs, the rules for transactions
-   * make this check.
-   */
-  private isIdInDoubt({ request, key }: Split): boolean {
-    const { crossTransfers, transfers } = this.tables;
-    if (request.mayWait !== true || !this.rules.waiting.isActive) return false;
-    const isInFlight = crossTransfers.hasOpen && crossTransfers.hasUndecidedTransaction(formatId(request.id));
-    return isInFlight || findClaim(transfers, key.id, true)?.isElsewhere === true;
+  /** Whether the legs are stored for retries. */
+  protected keepsLegs(_split: Split, isIdUsedUp: boolean): boolean {
+    return isIdUsedUp;
   }
 
-  /**
-   * Whether the split has to wait for cross-partition transfers in flight. Those transfers may change the amount that a
-   * send can pay or the amount that is left on hold, or may open one of the accounts.
-   */
-  private mustWait(request: SplitRequest, legs: readonly Leg[] | ResultCode): boolean {
-    const { order, mayWait } = request;
-    const { tables } = this;
-    const { provisional, waiting } = this.rules;
-    if (mayWait !== true || !waiting.isActive || request.resultWithoutLegs !== undefined) return false;
-    const readAccounts = [...(order.action === 'send' ? order.sources : []), ...request.conditions];
-    if (readAccounts.some(({ account }) => provisional.isInDoubt(tables.accounts.findText(account)))) return true;
-    if (!tables.crossTransfers.hasOpen || order.action === 'reverse') return false;
-    if (order.action !== 'send')
-      return order.targets.some(({ id }) => waiting.isHoldChanging(tables.transfers.findId(id)));
-    if (legs === ResultCode.INSUFFICIENT_FUNDS)
-      return sendLegs(tables, request, order, (handle) => waiting.heldInFlight(handle)) !== legs;
-    return order.sources.some(({ account }) => waiting.isPassingMoneyOn(tables.accounts.findText(account)));
-  }
-
-  private legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
-    const { order, amount, resultWithoutLegs } = request;
-    if (resultWithoutLegs !== undefined) return resultWithoutLegs;
+  protected legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
+    const { order, amount } = request;
     if (order.action === 'send') return sendLegs(this.tables, request, order);
-    const remainders = remaindersOf(this.tables, this.rules.holds, order, time);
+    const remainders = remaindersOf(this.tables, this.rules, order, time);
     return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
   }
 
@@ -200,21 +159,19 @@ export class SplitRules {
     const { request } = split;
     const size = legs.length;
     if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
-    else applyRecords(encodeLegs(split, legs, this.transactionDigestOf(split)), size);
+    else applyRecords(encodeCommands(this.legCommands(split, legs)), size);
     for (let index = 0; index < size; index++) {
       const { selector, amount } = legs[index] as Leg;
       context.markLeg(size - index, selector, size, amount);
     }
   }
 
-  /**
-   * Returns the digest under which the rules for cross-partition transactions remember a refusal of the legs. A retry
-   * has been compared with the original request already, so it takes the digest of a stored refusal, and is then
-   * answered from that refusal instead of being decided again.
-   */
-  private transactionDigestOf({ key, digest }: Split): Buffer {
-    const refusal = this.tables.notes.find(NoteKind.TRANSACTION_REFUSAL, key.id.words);
-    return refusal?.subarray(0, digest.length) ?? Buffer.from(digest, 'latin1');
+  protected legCommands({ body, request, records }: Split, legs: readonly Leg[]): LegCommand[] {
+    const size = legs.length;
+    return legs.map((leg, index) => {
+      const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
+      return legCommand(request, leg, position, conditionsOfMember(request.conditions, index, size));
+    });
   }
 
   private applyStoredLegs(
@@ -253,29 +210,12 @@ export class SplitRules {
     );
   }
 
-  private failedConditionOf(
-    { conditions, resultWithoutLegs }: SplitRequest,
-    computed: ResultCode,
-  ): Condition | undefined {
-    if (resultWithoutLegs === undefined)
-      return this.rules.conditions.firstUnmet(conditionsWithoutLegs(conditions, computed));
-    return resultWithoutLegs === ResultCode.CONDITION_FAILED ? conditions[0] : undefined;
+  protected failedConditionOf({ conditions }: SplitRequest, computed: ResultCode): Condition | undefined {
+    return this.rules.conditions.firstUnmet(conditionsWithoutLegs(conditions, computed));
   }
 
-  private writeResult({ request }: Split, result: ResultCode, context: ApplyContext): void {
+  protected writeResult({ request }: Split, result: ResultCode, context: ApplyContext): void {
     writeOutcomeWithoutLegs(this.tables, request, result, context);
     context.nextRecord();
   }
-}
-
-function encodeLegs({ body, request, records }: Split, legs: readonly Leg[], transactionDigest: Buffer): Buffer {
-  const size = legs.length;
-  const commands = legs.map((leg, index) => {
-    const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
-    const conditions =
-      request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
-    const command = legCommand(request, leg, position, conditions);
-    return command.kind === 'start_crossing' ? { transactionDigest, ...command } : command;
-  });
-  return encodeCommands(commands);
 }

@@ -131,6 +131,16 @@ export class AccountTable {
     return handle;
   }
 
+  /** Adds an account whose rows are complete. */
+  addRows(hot: Uint32Array, cold: Uint32Array): number {
+    const handle = this.hot.append();
+    this.cold.append();
+    this.hot.writablePageOf(handle).set(hot, this.hot.startOf(handle));
+    this.cold.writablePageOf(handle).set(cold, this.cold.startOf(handle));
+    this.indexName(handle);
+    return handle;
+  }
+
   ledgerOf(handle: number): number {
     return word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.LEDGER);
   }

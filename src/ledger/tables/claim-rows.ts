@@ -22,6 +22,9 @@ export interface Claim {
  * The result that marks a claim row. No transfer is stored with this result, because this result does not use up an id.
  */
 const CLAIM_RESULT: number = ResultCode.PARTITION_UNAVAILABLE;
+/** The generation of a claim whose owner has used up the id. Such an id never moves again. */
+export const USED_GENERATION = 0xffff_ffff;
+
 /** The words of a claim row. */
 const Word = { KIND: Row.CODE, GENERATION: Row.USER_DATA, OWNER: Row.USER_DATA + 1, IS_ELSEWHERE: Row.AMOUNT } as const;
 

@@ -166,6 +166,8 @@ export class CrossTransferTable {
   private readonly undecidedReversals = new Map<number, bigint>();
   /** The open transfers that created a hold or are changing a hold, keyed by hold number. */
   private readonly openByHold = new Map<number, Set<OpenCrossTransfer>>();
+  /** The number of incoming transfers that are on hold. Only rules versions 3 and 4 create them. */
+  heldIncoming = 0;
   readonly proposals = new ProposalTable();
   /** The holds of the undecided transfers that started in this partition. */
   readonly outgoingHolds = new TemporaryHolds(() => [...this.open()].filter(isUndecidedTransfer));
@@ -348,7 +350,9 @@ export class CrossTransferTable {
   putIncoming(crossTransfer: IncomingCrossTransfer): void {
     let rows = this.incomingByPartition.get(crossTransfer.from);
     if (!rows) this.incomingByPartition.set(crossTransfer.from, (rows = new IntegerMap()));
-    this.incomingReservations.remove(rows.get(crossTransfer.start));
+    const earlier = rows.get(crossTransfer.start);
+    this.heldIncoming += Number(crossTransfer.status === 'held') - Number(earlier?.status === 'held');
+    this.incomingReservations.remove(earlier);
     if (crossTransfer.status === 'held') this.incomingReservations.add(crossTransfer);
     rows.set(crossTransfer.start, crossTransfer);
   }
@@ -371,6 +375,7 @@ export class CrossTransferTable {
       this;
     const [savedHolds, savedIncomingHolds, savedReversals] = [[...holds], [...incomingHolds], [...undecidedReversals]];
     const [open, savedUndecided, finished] = [[...openByStart], [...undecided], [...finishedBefore]];
+    const { heldIncoming } = this;
     const restoreProposals = this.proposals.checkpoint();
     const incoming = [...incomingByPartition].map(([from, rows]) => [from, new IntegerMap(rows)] as const);
     return () => {
@@ -382,6 +387,7 @@ export class CrossTransferTable {
       refill(finishedBefore, finished);
       refill(incomingByPartition, incoming);
       restoreProposals();
+      this.heldIncoming = heldIncoming;
       this.openByHold.clear();
       for (const crossTransfer of this.open()) this.indexHold(crossTransfer);
       this.outgoingHolds.clear();

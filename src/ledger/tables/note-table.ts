@@ -26,6 +26,8 @@ export const NoteKind = {
   TRANSACTION_REFUSAL: 30,
   /** The id of the transaction that a cross-partition transfer belongs to, as text. The key is the transfer's row. */
   TRANSACTION_OF_TRANSFER: 31,
+  /** A transaction that the coordinator has decided; see participant/transaction-note.ts. The key is its id. */
+  DECIDED_TRANSACTION: 32,
   /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */
   PLACEMENT_KEYS: 70,
 } as const;

@@ -19,6 +19,8 @@ export class PagedRows {
   readonly pages: Uint32Array[] = [];
   /** Frozen rows that are still being read. */
   private frozenViews: readonly FrozenRows[] = [];
+  /** An empty page that a rollback has removed. Without it, repeated rollbacks would allocate a page each time. */
+  private sparePage: Uint32Array | undefined;
   private usedRows = 0;
   private firstRow = 0;
 
@@ -60,7 +62,8 @@ export class PagedRows {
       'A table of the ledger is full: it has reached the maximum number of rows for 32-bit row numbers.',
     );
     if (row >>> this.pageShift === this.pages.length) {
-      this.pages.push(newPage(this.wordsPerRow << this.pageShift));
+      this.pages.push(this.sparePage ?? newPage(this.wordsPerRow << this.pageShift));
+      this.sparePage = undefined;
     }
     if (row === 1 && this.pageOf(row).length === this.wordsPerRow) {
       this.pages[0] = newPage(this.wordsPerRow << this.pageShift);
@@ -129,7 +132,8 @@ export class PagedRows {
       this.writablePageOf(row).fill(0, start, start + this.wordsPerRow);
     }
     this.usedRows = rows;
-    this.pages.length = Math.ceil(rows / (1 << this.pageShift));
+    const [removedPage] = this.pages.splice(Math.ceil(rows / (1 << this.pageShift)));
+    if (!this.isFrozen) this.sparePage ??= removedPage;
   }
 
   /** Removes all rows. This is done before the rows of a snapshot are restored. */

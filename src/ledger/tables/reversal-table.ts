@@ -61,11 +61,6 @@ export class ReversalTable {
     return toBigInt128(this.rows.pageOf(entry), this.rows.startOf(entry) + Word.SUM);
   }
 
-  /** Adds the total of an entry to `target`. */
-  addSum(entry: number, target: Uint32Array): void {
-    add128(target, 0, this.rows.pageOf(entry), this.rows.startOf(entry) + Word.SUM);
-  }
-
   /** Builds the index after the rows were restored. */
   indexAll(): void {
     for (let entry = 0; entry < this.count; entry++) this.index.insert(this.hashOf(this.transfer(entry)), entry + 1);

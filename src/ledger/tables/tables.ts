@@ -5,6 +5,7 @@ import { ByteArena } from './byte-arena';
 import { CatalogTable } from '../metadata/catalog-table';
 import { CrossTransferTable } from './cross-transfer-table';
 import { ExpiryQueue } from './expiry-queue';
+import { RoundTable } from './round-table';
 import { TransactionTable } from './transaction-table';
 import { hashWords } from './hash-index';
 import { HoldTable } from './hold-table';
@@ -50,6 +51,9 @@ export const MONEY_FLOWS_VERSION = 4;
  */
 export const PARTITION_GUARANTEES_VERSION = 4;
 
+/** First rules version in which a coordinator decides the requests that span partitions. */
+export const COORDINATOR_VERSION = 5;
+
 /** The sizes of the tables at one moment. A rollback restores these sizes. */
 interface Savepoint {
   readonly accounts: number;
@@ -76,7 +80,11 @@ export class Tables {
   readonly transfers: TransferTable;
   readonly journal = new Journal();
   readonly holds = new HoldTable(this.journal);
-  readonly expiries = new ExpiryQueue(this.holds, (hold) => this.crossTransfers.isLocked(hold));
+  readonly rounds = new RoundTable();
+  readonly expiries = new ExpiryQueue(
+    this.holds,
+    (hold) => this.crossTransfers.isLocked(hold) || this.rounds.isHoldLocked(hold),
+  );
   readonly reversals: ReversalTable;
   readonly transactions: TransactionTable;
   readonly notes: NoteTable;
@@ -141,6 +149,8 @@ export class Tables {
     if (this.rulesVersion < ROW_EXTRAS_VERSION && version >= ROW_EXTRAS_VERSION) {
       this.transfers.extras.lengthsFrom = this.transfers.count;
     }
+    if (this.rulesVersion < COORDINATOR_VERSION && version >= COORDINATOR_VERSION)
+      this.rounds.firstOffset = this.nextOffset;
     this.rulesVersion = Math.max(this.rulesVersion, version);
   }
 

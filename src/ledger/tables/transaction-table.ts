@@ -81,6 +81,11 @@ export class TransactionTable {
     return digest.every((part, i) => page[at + i] === part);
   }
 
+  digest(row: number): Buffer {
+    const start = this.rows.startOf(row) + Word.DIGEST;
+    return Buffer.from(this.rows.pageOf(row).slice(start, start + DIGEST_WORDS).buffer);
+  }
+
   size(row: number): number {
     return this.wordOf(row, Word.SIZE);
   }

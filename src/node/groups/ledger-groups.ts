@@ -2,10 +2,12 @@ import { type GroupOptions, type GroupRuntime } from '../../group/group-runtime'
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort } from '../../group/node-port';
 import { type LedgerReader } from '../../ledger/reader';
+import { Coordinator } from '../../partitions/coordinator/coordinator';
 import { CrossTransferDriver } from '../../partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../partitions/cross/cross-transfer-ports';
 import { type CrossTransferClock, systemCrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
 import { copyLedgers, lacksLedgers, missingSetup } from '../../partitions/ledger-setup';
+import { PartitionSet, type PartitionSource } from '../../partitions/partition-set';
 import { type EventLog, type Scheduler } from '../../platform/environment';
 import { type LeaderWrite } from '../../group/leader-write';
 
@@ -16,6 +18,8 @@ interface LedgerGroupsOptions {
   readonly group: (partition: number) => GroupRuntime | undefined;
   /** Returns the port of a partition. Throws a NodeError if the node is not currently serving calls. */
   readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
+  /** How the coordinator reads the partitions. */
+  readonly source: PartitionSource;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly events: EventLog;
@@ -38,11 +42,18 @@ const MIN_URGENT_TRANSFERS = 32;
  */
 export class LedgerGroups {
   private readonly drivers: readonly CrossTransferDriver[];
+  private readonly coordinator: Coordinator;
   private cancelCopyTimer = (): void => undefined;
   private busy = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
     const { count, group, port, emptyReader, events, time = systemCrossTransferClock, responseTimeoutMs } = options;
+    this.coordinator = new Coordinator({
+      partitions: new PartitionSet(options.source, time),
+      port,
+      events,
+      isLeader: () => group(0)?.replica.isLeader === true,
+    });
     this.drivers = Array.from(
       { length: count },
       (_, partition) =>
@@ -70,7 +81,10 @@ export class LedgerGroups {
   private wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
     const { time = systemCrossTransferClock } = this.options;
     const driver = this.drivers[group];
-    return driver ? completingWrite(write, driver, time) : write;
+    if (!driver) return write;
+    const complete = completingWrite(write, driver, time);
+    return (request, deadlineMs) =>
+      (request.kind === 'request' ? this.coordinator.decide : complete)(request, deadlineMs);
   }
 
   /**
@@ -85,11 +99,13 @@ export class LedgerGroups {
   }
 
   start(): void {
+    this.coordinator.start();
     for (const driver of this.drivers) driver.start();
     this.cancelCopyTimer = this.options.scheduler.every(COPY_INTERVAL_MS, () => void this.copyLedgers());
   }
 
   stop(): void {
+    this.coordinator.stop();
     this.cancelCopyTimer();
     for (const driver of this.drivers) driver.stop();
   }

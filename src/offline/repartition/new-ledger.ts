@@ -6,9 +6,9 @@ import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
 import { BatchKind } from '../../log/batch';
 import { encodeValues, RecordType } from '../../log/chunk';
+import { dryRunCommands } from '../../partitions/ledger-dry-run';
 import { settlementOf } from '../../partitions/legacy/cross-transfer-steps';
 import { type Outcome } from '../../partitions/ledger';
-import { dryRunCommands } from '../../partitions/legacy/ledger-dry-run';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { type NewPartition } from './new-partition';
 import { NO_PARTS } from '../../ledger/transfer-parts';
@@ -77,7 +77,7 @@ export class NewLedger {
       reader: partition.reader,
       apply: (chunk: Buffer): Buffer => partition.writeChunk(chunk, subject, this.time),
     }));
-    return dryRunCommands(commands, partitions, this.reader);
+    return dryRunCommands(commands, partitions, this.reader, { time: this.time });
   }
 
   /** Returns the outcomes that commands would have in one partition, without writing them. */

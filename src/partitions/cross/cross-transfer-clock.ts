@@ -1,3 +1,5 @@
+import { Backoff } from '../../platform/backoff';
+
 /** Clock and timers of the cross-partition transfer driver. The simulator provides its own implementation. */
 export interface CrossTransferClock {
   /** Monotonic time in milliseconds. */
@@ -38,4 +40,9 @@ export async function withTimeout<T>(time: CrossTransferClock, ms: number, work:
   } finally {
     cancel();
   }
+}
+
+/** The pauses between the attempts at a step. They need no jitter, because each step has one sender. */
+export function stepBackoff(minMs = 20, maxMs = 1_000): Backoff {
+  return new Backoff({ next: () => 0 }, minMs, maxMs, 0);
 }

@@ -1,93 +1,26 @@
 import { NodeError } from '../../errors/node-error';
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
-import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES, OutcomeFlag, replaceOutcome } from '../../ledger/commands/outcome-row';
-import { type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
-import { type LedgerReader } from '../../ledger/reader';
-import { changesExistingHold } from '../../ledger/tables/cross-transfer-table';
+import { type CrossTransferState } from '../../ledger/cross-transfer-views';
 import { IntegerMap } from '../../ledger/tables/integer-map';
-import { type EventLog } from '../../platform/environment';
-import { type CommittedCrossTransfers, type CrossTransferPartition, type TransactionRange } from './cross-transfer';
+import { LegacyRuns, linkOutcomes } from '../legacy/legacy-runs';
+import { type CommittedCrossTransfers, type TransactionRange } from './cross-transfer';
+import { type AppliedRecords } from './cross-transfer-batcher';
+import { withTimeout } from './cross-transfer-clock';
+import { AMOUNT_AT, makeOutcomeFinal, reservationOf, settlesAtOnce } from './plain-steps';
 import {
-  type AppliedRecord,
-  type AppliedRecords,
-  CrossTransferBatcher,
-  type SeenPartitions,
-  separateRecords,
-} from './cross-transfer-batcher';
-import {
-  AMOUNT_AT,
-  finalOutcomeOf,
-  assertSettled,
-  changesLocalHold,
-  endsHold,
-  makeOutcomeFinal,
-  reservationOf,
-  settlementOf,
-  settlesAtOnce,
-  type TransferReference,
-  withPostedAmount,
-} from '../legacy/cross-transfer-steps';
-import { type CrossTransferClock, pause, withTimeout } from './cross-transfer-clock';
-import { type Proposal } from '../legacy/multi-payer-preparation';
-import { type FinalResult, MultiPayerTransaction } from '../legacy/multi-payer-transaction';
-import { type Decision, decisionsOn } from '../legacy/reservations';
-import { runSequence, type StepSequence } from '../legacy/step-sequence';
+  ALREADY_FINISHED,
+  type CrossTransferDriverOptions,
+  type FinalResults,
+  type Reply,
+  type RunResults,
+  StepSender,
+} from './step-sender';
 
-interface CrossTransferDriverOptions {
-  /** Number of the payer's partition. */
-  readonly partition: number;
-  /** Returns this node's applied state of the payer's partition. */
-  readonly ledger: () => Pick<
-    LedgerReader,
-    'crossTransfer' | 'crossTransferStarts' | 'inFlight' | 'ledgerByNumber' | 'nextOffset' | 'oldestCrossTransfer'
-  >;
-  /**
-   * Returns any partition of the ledger, including the payer's. Throws a NodeError if there is none with this number.
-   */
-  readonly partitionAt: (partition: number) => CrossTransferPartition;
-  /** Whether this node leads the payer's partition. */
-  readonly isLeader: () => boolean;
-  readonly time: CrossTransferClock;
-  readonly events: EventLog;
-  /** A transaction is cancelled if a payee's partition does not respond within this many milliseconds. */
-  readonly responseTimeoutMs?: number | undefined;
-}
-
-/** The final results of transfers that were driven together. */
-interface RunResults {
-  /** The start offsets of the transfers. */
-  readonly starts: readonly number[];
-  /**
-   * One outcome row for each transfer. Its result is TRANSFER_UNDER_WAY if another leader has finished the transfer.
-   */
-  readonly outcomes: Buffer;
-  /** The positions that include the transfers, in the payer's partition and in the others. */
-  readonly index: number;
-  readonly others: readonly GroupPosition[];
-}
-
-/** Undefined if another leader has taken over, because this node then cannot learn the results. */
-type FinalResults = RunResults | undefined;
-
-type Reply = (results: FinalResults) => void;
-
-const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
 /** Position, in bytes, of the log offset field within an outcome row. */
 const OFFSET_AT = 24;
-/** The result of a decision on a transfer that another leader has already decided and finished. */
-const ALREADY_FINISHED: number = ResultCode.PENDING_TRANSFER_NOT_FOUND;
-const MIN_BACKOFF_MS = 20;
-const MAX_BACKOFF_MS = 1_000;
 const POLL_INTERVAL_MS = 500;
-/**
- * Delay before completed transfers are removed from the state. No caller waits for the removal, so one record can
- * remove many transfers.
- */
-const FINISH_DELAY_MS = 200;
-const MAX_FINISHED_PER_RECORD = 1_000;
 /** How long the result of a completed transfer stays cached, as long as the transfer is still in the state. */
 const RESULT_CACHE_MS = 5_000;
 /**
@@ -107,19 +40,17 @@ export const MAX_CROSS_TRANSFERS = 50_000;
  * steps (see cross-transfer.ts). Everything that the driver needs is in the partition's state, and every step is
  * idempotent, so any node can resume where another node stopped.
  */
-export class CrossTransferDriver implements SeenPartitions {
-  private readonly batchers = new Map<number, CrossTransferBatcher>();
-  /** The next offset of each other partition, as of its latest response. */
-  private readonly seenOffsets = new Map<number, number>();
+export class CrossTransferDriver {
+  private readonly sender: StepSender;
+  private readonly legacy: LegacyRuns;
   private readonly inFlight = new IntegerMap<Promise<FinalResults>>();
-  /** The traces of the transfers in flight, keyed by the transfer's start offset. */
-  private readonly traces = new Map<number, WriteTrace>();
-  private finished: number[] = [];
   private awaitedCount = 0;
-  private stopped = false;
   private stopPolling = (): void => undefined;
 
-  constructor(private readonly options: CrossTransferDriverOptions) {}
+  constructor(private readonly options: CrossTransferDriverOptions) {
+    this.sender = new StepSender(options);
+    this.legacy = new LegacyRuns(options, this.sender);
+  }
 
   /**
    * Resumes the transfers that earlier leaders left open. The driver looks for such transfers immediately and then
@@ -131,7 +62,7 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   stop(): void {
-    this.stopped = true;
+    this.sender.stopped = true;
     this.stopPolling();
   }
 
@@ -200,24 +131,20 @@ export class CrossTransferDriver implements SeenPartitions {
     for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES)
       if (outcomes[at] === (ResultCode.TRANSFER_UNDER_WAY as number)) waiting.push(at);
     const starts = waiting.map((at) => startOf(outcomes, at));
-    if (trace) for (const start of starts) this.traces.set(start, trace);
+    if (trace) for (const start of starts) this.sender.traces.set(start, trace);
     this.drive(starts);
     const runs = new Map<Promise<FinalResults>, number[]>();
     starts.forEach((start, i) => {
       const [run, at] = [this.inFlight.get(start), waiting[i] as number];
-      if (run === undefined) this.traces.delete(start);
+      if (run === undefined) this.sender.traces.delete(start);
       else if (runs.get(run)?.push(at) === undefined) runs.set(run, [at]);
     });
     return runs;
   }
 
   private resume(): void {
-    if (!this.isDriving) return;
+    if (!this.sender.isDriving) return;
     this.drive(this.options.ledger().crossTransferStarts());
-  }
-
-  private get isDriving(): boolean {
-    return !this.stopped && this.options.isLeader();
   }
 
   /**
@@ -234,9 +161,11 @@ export class CrossTransferDriver implements SeenPartitions {
       const first = this.inFlight.has(start) ? undefined : inFlight.stateAt(start);
       // A transfer of a multi-payer transaction is driven by the partition that proposed it.
       if (first === undefined || (first.multiPayer !== undefined && first.kind !== 'proposal')) continue;
-      if (!settlesAtOnce(first)) {
-        const members = this.openTransfersOf(first);
-        this.startRun(members, (reply) => this.runTogether(members, reply));
+      if (first.kind === 'expiry' && first.isCurrent && first.earlierChanges.length === 0)
+        this.startRun([first], () => this.runExpiry(first));
+      else if (!settlesAtOnce(first)) {
+        const members = this.legacy.openTransfersOf(first);
+        this.startRun(members, (reply) => this.legacy.runTogether(members, reply));
       } else if (standalone.get(first.to)?.push(first) === undefined) standalone.set(first.to, [first]);
     }
     if (standalone.size === 0) return;
@@ -267,7 +196,7 @@ export class CrossTransferDriver implements SeenPartitions {
     const starts = crossTransfers.map(({ start }) => start);
     const forget = (): void => {
       for (const start of starts) this.inFlight.delete(start);
-      if (this.traces.size > 0) for (const start of starts) this.traces.delete(start);
+      if (this.sender.traces.size > 0) for (const start of starts) this.sender.traces.delete(start);
     };
     const onError = (error: unknown): boolean => {
       this.options.events.error({ err: error, starts }, 'a cross-partition transfer was interrupted; retrying');
@@ -287,61 +216,6 @@ export class CrossTransferDriver implements SeenPartitions {
     for (const start of starts) this.inFlight.set(start, results);
   }
 
-  /** Returns the transfer, or all open transfers of its transaction in order. */
-  private openTransfersOf({ start, group }: CrossTransferState): readonly CrossTransferView[] {
-    const ledger = this.options.ledger();
-    const { first = start, size = 1 } = group ?? {};
-    const members = Array.from({ length: size }, (_, i) => ledger.crossTransfer(first + i));
-    return members.filter((member) => member !== undefined).filter((member) => member.group?.first === group?.first);
-  }
-
-  /** Drives a transaction, or a change to a hold, through its steps. */
-  private async runTogether(crossTransfers: readonly CrossTransferView[], reply: Reply): Promise<boolean> {
-    if (crossTransfers[0]?.kind === 'proposal') return this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
-    const decided = await this.decide(crossTransfers);
-    if (decided === undefined) return false;
-    const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
-    // A refusal changes nothing for the payee, so the refusal is reported at once. A payment is reported only after the
-    // payee's side is settled.
-    if (!posts) reply(finalResultsOf(crossTransfers, decided));
-    // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
-    const needsSettlement = (posts || !crossTransfers.every(endsHold)) && !crossTransfers.every(changesLocalHold);
-    const settled = needsSettlement
-      ? await Promise.all(
-          crossTransfers.map((one, i) => this.settle(withPostedAmount(one, decided[i] as AppliedRecord), posts)),
-        )
-      : [];
-    if (settled.includes(undefined)) return false;
-    reply(finalResultsOf(crossTransfers, decided, settled));
-    for (const { start } of crossTransfers) this.finishSoon(start);
-    return true;
-  }
-
-  /** Drives a multi-payer transaction, whose payers are in several partitions. */
-  private runMultiPayer(proposals: readonly Proposal[], reply: Reply): Promise<boolean> {
-    const { partition } = this.options;
-    // The partition may move to another node while a response is awaited. Ledger codes never change, so the state at
-    // the start remains valid.
-    const ledger = this.options.ledger();
-    const transaction = new MultiPayerTransaction(proposals, {
-      partition,
-      oldest: (start) => this.referenceTo(start).oldest,
-      ledgerCode: (number) => {
-        const foundLedger = ledger.ledgerByNumber(number);
-        if (foundLedger) return foundLedger.code;
-        throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
-      },
-    });
-    return this.runSteps(transaction.run((ends) => reply(combineResults(proposals, ends))));
-  }
-
-  private runSteps<T>(sequence: StepSequence<T>): Promise<T> {
-    const { responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
-    return runSequence(sequence, ({ partition, records, mayTimeOut }) =>
-      this.submitWithRetries(partition, records, mayTimeOut ? responseTimeoutMs : Infinity),
-    );
-  }
-
   /**
    * Drives standalone transfers whose payees are in one partition. The payees' partition settles its side in one step,
    * and its response is final. So these transfers must never time out, no matter how long the payees' partition is
@@ -352,12 +226,31 @@ export class CrossTransferDriver implements SeenPartitions {
     crossTransfers: readonly CrossTransferState[],
   ): Promise<AppliedRecords | undefined> {
     const { partition: from, ledger } = this.options;
-    return this.submitTogether(to, () => {
+    return this.sender.submitTogether(to, () => {
       const oldest = ledger().oldestCrossTransfer() ?? 0;
       return crossTransfers.map((one) =>
         reservationOf(one, { from, start: one.start, oldest: Math.min(one.start, oldest) }),
       );
     });
+  }
+
+  /** Releases the payee's side of an expired hold. If that partition postpones the step, `resume` tries it again. */
+  private async runExpiry({ start, to, holdStart: hold, time }: CrossTransferState): Promise<boolean> {
+    const { sender } = this;
+    const released = await sender.submitTogether(to, () => [
+      {
+        kind: 'resolve_crossing',
+        hold,
+        amount: 0n,
+        transfer: undefined,
+        subject: '',
+        time,
+        ...sender.referenceTo(start),
+      },
+    ]);
+    const isReleased = released?.outcomes[0] === (ResultCode.OK as number);
+    if (isReleased) sender.finishSoon(start);
+    return isReleased;
   }
 
   private async decideStandalone(
@@ -369,7 +262,7 @@ export class CrossTransferDriver implements SeenPartitions {
     const { to } = crossTransfers[0] as CrossTransferState;
     const countsOnce = this.options.ledger().inFlight.supportsClaims;
     const resultAt = (i: number): ResultCode => reserved.outcomes.readUInt8(i * OUTCOME_ROW_BYTES);
-    const decided = await this.submitTogether(from, () =>
+    const decided = await this.sender.submitTogether(from, () =>
       crossTransfers.map(({ start }, i) => ({
         kind: 'decide_crossing',
         start,
@@ -391,143 +284,6 @@ export class CrossTransferDriver implements SeenPartitions {
     reply({ starts: crossTransfers.map(({ start }) => start), outcomes, index: decided.index, others });
     return true;
   }
-
-  /**
-   * Writes the decision. Resolves to the outcomes of the first decision in the log. That decision may have been written
-   * by an earlier leader.
-   */
-  private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
-    const { supportsClaims } = this.options.ledger().inFlight;
-    const decisions = await this.runSteps(decisionsOn(crossTransfers, (start) => this.referenceTo(start)));
-    const decided = await this.submitWithRetries(this.options.partition, () =>
-      crossTransfers.map(({ start, group }, i) => ({
-        kind: 'decide_crossing',
-        start,
-        ...(decisions[i] as Decision),
-        countsOnce: supportsClaims,
-        namesTransaction: supportsClaims && group !== undefined,
-      })),
-    );
-    return decided?.some(isAlreadyFinished) === true ? undefined : decided;
-  }
-
-  private async settle(crossTransfer: CrossTransferView, posts: boolean): Promise<GroupPosition | undefined> {
-    const { start, to } = crossTransfer;
-    const { partition: from } = this.options;
-    // The payee's partition must see a hold and its changes in order, so the unfinished earlier steps are repeated first.
-    const holdStarts = changesExistingHold(crossTransfer.kind) ? [crossTransfer.holdStart] : [];
-    const records = (): CrossTransferStep[] => {
-      const ledger = this.options.ledger();
-      const changes = posts ? [...holdStarts, ...(ledger.crossTransfer(start)?.earlierChanges ?? [])] : [];
-      const steps = [...changes.flatMap((earlier) => ledger.crossTransfer(earlier) ?? []), crossTransfer];
-      return steps.flatMap(
-        (step) => settlementOf(step, this.referenceTo(step.start), posts, ledger.inFlight.supportsClaims) ?? [],
-      );
-    };
-    const settled = (await this.submitWithRetries(to, records))?.at(-1);
-    if (settled === undefined) return undefined;
-    assertSettled(settled, { from, start, to, posts });
-    return { group: to, index: settled.index };
-  }
-
-  private referenceTo(start: number): TransferReference {
-    const oldest = Math.min(start, this.options.ledger().oldestCrossTransfer() ?? 0);
-    return { from: this.options.partition, start, oldest };
-  }
-
-  private finishSoon(start: number): void {
-    if (this.finished.push(start) === 1) this.options.time.after(FINISH_DELAY_MS, () => void this.finish());
-  }
-
-  private async finish(): Promise<void> {
-    const { finished } = this;
-    this.finished = [];
-    try {
-      for (let at = 0; at < finished.length; at += MAX_FINISHED_PER_RECORD) {
-        const starts = finished.slice(at, at + MAX_FINISHED_PER_RECORD);
-        await this.submitWithRetries(this.options.partition, () => [{ kind: 'finish_crossings', starts }]);
-      }
-    } catch (error) {
-      this.options.events.error(
-        { err: error },
-        'completed cross-partition transfers were not removed from the state; they will be resumed',
-      );
-    }
-  }
-
-  /** Like `submitTogether`, but returns the outcome of each record separately. */
-  private async submitWithRetries(
-    partition: number,
-    records: () => readonly CrossTransferStep[],
-    timeoutMs = Infinity,
-  ): Promise<readonly AppliedRecord[] | undefined> {
-    const applied = await this.submitTogether(partition, records, timeoutMs);
-    return applied && separateRecords(applied);
-  }
-
-  /**
-   * Submits records in one batch, and retries until they are applied. The records are idempotent, so duplicates are
-   * harmless.
-   * @param timeoutMs how long to keep retrying
-   * @returns undefined if this node no longer leads the payer's partition, or after the timeout
-   */
-  private async submitTogether(
-    partition: number,
-    records: () => readonly CrossTransferStep[],
-    timeoutMs = Infinity,
-  ): Promise<AppliedRecords | undefined> {
-    const { events, time } = this.options;
-    const deadline = time.now() + timeoutMs;
-    for (let wait = MIN_BACKOFF_MS; this.isDriving && time.now() < deadline; wait = nextBackoff(wait)) {
-      try {
-        const steps = records();
-        return await this.batcherFor(partition).submit(steps, this.tracesOf(steps));
-      } catch (error) {
-        if (!(error instanceof NodeError)) throw error;
-        events.debug({ partition, reason: error.reason }, 'retrying a step of a cross-partition transfer');
-      }
-      await pause(time, wait);
-    }
-    return undefined;
-  }
-
-  private tracesOf(steps: readonly CrossTransferStep[]): readonly WriteTrace[] {
-    if (this.traces.size === 0) return [];
-    return steps.flatMap((step) => ('start' in step ? (this.traces.get(step.start) ?? []) : []));
-  }
-
-  /**
-   * Returns the offsets that this node has seen in other partitions. A step that is sent now may depend on the records
-   * before these offsets; see consistent-cut.ts.
-   */
-  seen(): readonly SeenOffset[] {
-    const { partition, ledger } = this.options;
-    const others = Array.from(this.seenOffsets, ([other, nextOffset]) => ({ partition: other, nextOffset }));
-    return [{ partition, nextOffset: ledger().nextOffset }, ...others];
-  }
-
-  recordSeen({ partition, nextOffset }: SeenOffset): void {
-    if (partition !== this.options.partition) {
-      this.seenOffsets.set(partition, Math.max(nextOffset, this.seenOffsets.get(partition) ?? 0));
-    }
-  }
-
-  private batcherFor(partition: number): CrossTransferBatcher {
-    const { partitionAt, time } = this.options;
-    const existingBatcher = this.batchers.get(partition);
-    if (existingBatcher) return existingBatcher;
-    const batcher = new CrossTransferBatcher(partition, () => partitionAt(partition), this, time);
-    this.batchers.set(partition, batcher);
-    return batcher;
-  }
-}
-
-function isAlreadyFinished({ outcome }: AppliedRecord): boolean {
-  return outcome.readUInt8(0) === ALREADY_FINISHED;
-}
-
-function nextBackoff(wait: number): number {
-  return Math.min(2 * wait, MAX_BACKOFF_MS);
 }
 
 function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPosition[] {
@@ -557,55 +313,4 @@ export function writeFinalOutcome(rows: Buffer, at: number, decided: Buffer, dec
   replaceOutcome(rows, at, decided, decidedAt);
   rows.writeUInt16LE(rows.readUInt16LE(at + 2) | flags, at + 2);
   if (rows[at] !== (ResultCode.OK as number)) rows.fill(0, at + AMOUNT_AT, at + AMOUNT_AT + 16);
-}
-
-function combineResults(crossTransfers: readonly CrossTransferState[], results: readonly FinalResult[]): RunResults {
-  return {
-    starts: crossTransfers.map(({ start }) => start),
-    outcomes: Buffer.concat(results.map(({ outcome }) => outcome)),
-    index: Math.max(...results.map(({ index }) => index)),
-    others: results.flatMap(({ others }) => others),
-  };
-}
-
-function finalResultsOf(
-  crossTransfers: readonly CrossTransferView[],
-  decided: readonly AppliedRecord[],
-  settled: readonly (GroupPosition | undefined)[] = [],
-): FinalResults {
-  const resultAt = (crossTransfer: CrossTransferView, i: number): FinalResult => {
-    const { outcome, index } = decided[i] as AppliedRecord;
-    return { outcome: finalOutcomeOf(crossTransfer, outcome), index, others: [settled[i] ?? []].flat() };
-  };
-  return combineResults(crossTransfers, crossTransfers.map(resultAt));
-}
-
-/**
- * Rewrites the outcomes of a transaction so that they are all-or-nothing: the first failed transfer keeps its result,
- * and the others get LINKED_TRANSFER_FAILED. A transfer that was already executed outside this transaction also makes
- * the transaction fail.
- */
-export function linkOutcomes(rows: Buffer): void {
-  const results: { readonly at: number; readonly result: number; readonly isReplay: boolean }[] = [];
-  for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
-    const isReplay = (rows.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0;
-    results.push({ at, result: rows.readUInt8(at), isReplay });
-  }
-  const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
-  const allSucceeded = results.every(({ result }) => result === (OK as number));
-  if (allSucceeded || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
-  // EXISTS_WITH_DIFFERENT_TRANSFERS applies to the whole transaction, not to one transfer.
-  const isOtherTransaction = results.some(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number));
-  const isRetry = results.every(({ isReplay }) => isReplay);
-  const cause = results.find(
-    ({ result, isReplay }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isReplay),
-  );
-  for (const { at, result } of results) {
-    const ownResult = result === (OK as number) ? EXISTS : result;
-    const linkedResult = at === cause?.at ? ownResult : LINKED_TRANSFER_FAILED;
-    rows.writeUInt8(isOtherTransaction ? EXISTS_WITH_DIFFERENT_TRANSFERS : linkedResult, at);
-    if (!isRetry)
-      rows.writeUInt16LE(rows.readUInt16LE(at + 2) & ~(OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE), at + 2);
-    rows.fill(0, at + AMOUNT_AT, at + AMOUNT_AT + 16);
-  }
 }

@@ -1,5 +1,6 @@
 import { type GroupPort, type SubmitRequest } from '../../group/node-port';
 import { CommandRange, decodeEncodedStep, LogRecordField } from '../../ledger/commands/command-codec';
+import { APPLY_ROUND_CODEC, LOCK_ROWS_CODEC } from '../../ledger/commands/round-codec';
 import { decodeSplit } from '../../ledger/splits/split-codec';
 import { decodeTransfer } from '../../ledger/commands/transfer-codec';
 import { TransferFields } from '../../ledger/commands/transfer-fields';
@@ -37,6 +38,8 @@ export function completingWrite(
 ): LeaderWrite {
   const pacer = new StepPacer(time);
   return async (request, deadlineMs) => {
+    // The start records in a delivery are decided already.
+    if (isFromCoordinator(request.chunk)) return write(request, deadlineMs);
     const { count, steps, linked, sender } = findStartRecords(request.chunk);
     if (count > 0) driver.assertCapacity(count);
     const deadline = time.now() + deadlineMs;
@@ -57,6 +60,14 @@ export function completingWrite(
 }
 
 const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
+
+function isFromCoordinator(chunk: Buffer): boolean {
+  const { reader } = scratch;
+  const [first] = iterateChunks(chunk);
+  if (first?.type !== RecordType.Ledger || first.width !== 0) return false;
+  reader.reset(first.body, LENGTH_BYTES, first.body.length);
+  return reader.next() && reader.field >= LOCK_ROWS_CODEC.field && reader.field <= APPLY_ROUND_CODEC.field;
+}
 
 /** A record of a transaction or a split. */
 interface LinkedRecord {

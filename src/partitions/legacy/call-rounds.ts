@@ -3,17 +3,9 @@
  * whole transaction, and the units of one round go to their partitions concurrently. A unit starts a new round if it
  * depends on an earlier unit, and that earlier unit either is decided by another partition or takes several steps.
  */
-import { type Command } from '../../ledger/commands/commands';
-import { mapKeyOf, type TransferId } from '../../ledger/commands/identifiers';
 import { type WantedId } from '../id-claims';
-import { isRoute, type LedgerRoutes, type Routed, unitSize } from './ledger-routes';
-
-/** A command, or all commands of a transaction. */
-export interface Unit {
-  /** Index of the first command in the call. */
-  readonly first: number;
-  readonly commands: readonly Command[];
-}
+import { type Unit, idKey } from '../requests';
+import { isRoute, type LedgerRoutes, type Routed } from './ledger-routes';
 
 export interface RoutedUnit extends Unit {
   readonly routes: readonly Routed[];
@@ -26,16 +18,6 @@ export interface RoutedUnit extends Unit {
  * refers to an id of such a unit, the later unit must wait for the next round.
  */
 const NO_SINGLE_DECIDER = -1;
-
-export function unitsOf(commands: readonly Command[]): Unit[] {
-  const units: Unit[] = [];
-  for (let first = 0; first < commands.length;) {
-    const commandCount = Math.max(1, unitSize(commands[first]));
-    units.push({ first, commands: commands.slice(first, first + commandCount) });
-    first += commandCount;
-  }
-  return units;
-}
 
 /** Routes the longest prefix of `units` that can be written in one round. The result has at least one unit. */
 export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonly RoutedUnit[] {
@@ -68,10 +50,6 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
     round.push({ first, commands, routes, ids });
   }
   return round;
-}
-
-export function idKey(id: TransferId, isTransaction: boolean): string {
-  return isTransaction ? `transaction ${mapKeyOf(id)}` : mapKeyOf(id);
 }
 
 function deciderOf([first]: readonly Routed[]): number {

@@ -4,41 +4,29 @@ import { encodeCommand } from '../../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
-import { type LedgerReader } from '../../ledger/reader';
 import { encodeValues, RecordType } from '../../log/chunk';
-import { linkOutcomes, writeFinalOutcome } from '../cross/cross-transfer-driver';
-import {
-  changesLocalHold,
-  finalOutcomeOf,
-  SettlementError,
-  settlementOf,
-  settlesAtOnce,
-  type TransferReference,
-} from './cross-transfer-steps';
+import { writeFinalOutcome } from '../cross/cross-transfer-driver';
+import { type TransferReference, settlesAtOnce } from '../cross/plain-steps';
+import { type DryRunPartition } from '../dry-run-partition';
+import { unitsOf } from '../requests';
+import { changesLocalHold, finalOutcomeOf, SettlementError, settlementOf } from './cross-transfer-steps';
 import { type Outcome } from '../ledger';
 import { type PartitionedReader } from '../ledger-reader';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
+import { linkOutcomes } from './legacy-runs';
 import { type Proposal } from './multi-payer-preparation';
 import { type FinalResult, MultiPayerTransaction } from './multi-payer-transaction';
 import { type Decision, decisionsOn } from './reservations';
+import { asLegacyOutcome, globalOutcomeOfRoute } from './route-outcomes';
 import { dryRunSequence, type StepSequence } from './step-sequence';
-import { nextRound, unitsOf } from './call-rounds';
-import { withGlobalHandles } from '../global-outcomes';
-
-/** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
-export type ApplyChunk = (chunk: Buffer) => Buffer;
-
-export interface DryRunPartition {
-  readonly apply: ApplyChunk;
-  readonly reader: LedgerReader;
-}
+import { nextRound } from './call-rounds';
 
 /**
  * Routes and dry-runs commands, and returns their outcomes with global handles.
  * @param partitions all partitions of the ledger
  * @param reader the combined view of those partitions
  */
-export function dryRunCommands(
+export function legacyDryRun(
   commands: readonly Command[],
   partitions: readonly DryRunPartition[],
   reader: PartitionedReader,
@@ -51,7 +39,11 @@ export function dryRunCommands(
     const rows = run.run(routed.filter(isRoute));
     let nextRowIndex = 0;
     for (const route of routed)
-      outcomes.push(isRoute(route) ? withGlobalHandles(route, rows[nextRowIndex++] as OutcomeRow, reader) : route);
+      outcomes.push(
+        isRoute(route)
+          ? globalOutcomeOfRoute(route, asLegacyOutcome(route, rows[nextRowIndex++] as OutcomeRow), reader)
+          : route,
+      );
     pending = pending.slice(round.length);
   }
   return outcomes;

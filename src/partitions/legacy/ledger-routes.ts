@@ -10,15 +10,16 @@ import {
   type UpdateAccountCommand,
 } from '../../ledger/commands/commands';
 import { withParties } from '../../ledger/commands/command-codec';
+import { unitSize } from '../../ledger/commands/definitions';
+import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../../ledger/commands/round-commands';
 import { areWithinLimits, hasLabels, inheritedLabelsOf } from '../../ledger/labels/labels';
 import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { mapKeyOf, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 
-import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../../ledger/legacy/cross-transfer-validity';
-
 import { localHandle, isReservedName, globalHandle, partitionOfHandle } from '../../placement/account-placement';
 import { type TransferView, type AccountView } from '../../ledger/reader';
+import { type Parties } from '../direct-routes';
 import { type PartitionedReader } from '../ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
 import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
@@ -61,9 +62,6 @@ interface ReferencedTransfer extends Pick<
   /** Set if the transfer is not stored yet. `moved` then only tells whether the transfer moves any money. */
   readonly isOwn?: true;
 }
-
-/** The accounts of a transfer, and the ledger if the transfer names a ledger. */
-export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger' | 'group'>;
 
 export type Routed = Route | ResultInfo;
 
@@ -734,13 +732,6 @@ function refuseAsDifferent(commands: readonly Command[]): readonly ResultInfo[] 
  */
 function payerOf({ action, debit, credit }: ReferringCommand): AccountRef | undefined {
   return action === 'reverse' ? (credit ?? debit) : (debit ?? credit);
-}
-
-/** Returns the size of the transaction or split that starts with this command, or 0 if the command starts neither. */
-export function unitSize(command: Command | undefined): number {
-  if (command?.kind === 'split') return command.index === 0 ? command.size : 0;
-  if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;
-  return command.group?.index === 0 ? command.group.size : 0;
 }
 
 /** Whether the commands are a transaction whose amounts a node has computed; see `TransactionPosition.isComputed`. */

@@ -1,15 +1,12 @@
 /** Routes splits; see src/ledger/splits/split.ts. */
-import { type ResultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
+import { type ResultInfo, VALIDATION_ERRORS, ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { payeesOf, payersOf, type SplitRequest } from '../../ledger/splits/split';
 import { isReservedName } from '../../placement/account-placement';
 import { canCheckAtStart } from './condition-routes';
 import { type PartitionedReader } from '../ledger-reader';
 
-/** Clients do not get this result, because the service computes the legs of such a split itself. */
-const NEEDS_SEVERAL_PARTITIONS: ResultInfo = {
-  ...VALIDATION_ERRORS.partitions_must_be_same,
-  message: 'No single partition of the ledger has all payers and can check all conditions.',
-};
+/** The service computes the legs of such a split itself, so it only gets here if its id has been used for something else. */
+const NEEDS_SEVERAL_PARTITIONS = resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
 
 /** A split, together with the partitions of its legs and the partition that decides the split. */
 export interface RoutedSplit {

@@ -136,6 +136,8 @@ export class AccountsPort implements WatchPort {
     const involved = new Set(partitions);
     for (const name of this.names) {
       const reader = set.reader(set.combinedReader.partitionOf(name));
+      // Partition 0 has the commit points of the coordinator's rounds.
+      if (reader.rounds.isLocked(name)) involved.add(0);
       const handle = reader.account(name)?.handle ?? 0;
       // A pending credit or a multi-payer transaction may be decided by any partition.
       if ((reader.balance(handle)?.creditsPending ?? 0n) > 0n) return set.all;

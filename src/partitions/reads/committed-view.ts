@@ -4,9 +4,11 @@
  * are the accounts that it has opened. After the commit point, both accounts show the transfer, even if one of the two
  * partitions has not applied its step yet.
  */
-import { type TransferId } from '../../ledger/commands/identifiers';
+import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
+import { type DeliveredChanges } from '../../ledger/participant/delivered-changes';
+import { type RoundStatus } from '../../ledger/participant/round-reader';
 import { type AccountView, type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
 import {
   changesExistingHold,
@@ -35,18 +37,26 @@ interface Correction {
 export class CommittedView extends PartitionedReader {
   /** Whether the read has looked up a transfer or transaction that is in flight. If so, the read has to be repeated. */
   mustWait = false;
+  private readonly names = new Map<number, string>();
+  private readonly statuses = new Map<number, RoundStatus>();
   private changedHolds: ReadonlyMap<number, readonly Correction[]> | undefined;
 
   override transferById(id: TransferId, parts?: PartsPage): TransferView | undefined {
+    this.noteIfUndelivered(formatId(id));
     return super.transferById(id, parts) ?? this.noteIfInFlight(id, false);
   }
 
   override transactionById(id: TransferId, parts?: PartsPage | OldestPosts): TransactionView | undefined {
-    return super.transactionById(id, parts) ?? this.noteIfInFlight(id, true);
+    const found = super.transactionById(id, parts);
+    this.noteIfUndelivered(formatId(id));
+    for (const { transfer } of found?.members ?? []) this.noteIfUndelivered(transfer.id);
+    return found ?? this.noteIfInFlight(id, true);
   }
 
   override account(name: string): AccountView | undefined {
-    return this.unlessUndecided(super.account(name));
+    const account = super.account(name);
+    this.mustWait ||= account === undefined && this.isChanging(name, true);
+    return this.unlessUndecided(account);
   }
 
   override accountByHandle(handle: number): AccountView | undefined {
@@ -54,6 +64,9 @@ export class CommittedView extends PartitionedReader {
   }
 
   override accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[] {
+    this.mustWait ||= this.partitions().some((partition) =>
+      this.undelivered(partition, (changes) => changes.mayOpenAccounts),
+    );
     // The size doubles, so that a long run of provisional accounts takes only a few requests to another node.
     for (let size = limit; ; size *= 2) {
       const accounts = super.accountsFrom(handle, size, ledgerCode);
@@ -64,16 +77,73 @@ export class CommittedView extends PartitionedReader {
 
   /** Hides a provisional account until one of its transfers has passed its commit point. */
   private unlessUndecided(account: AccountView | undefined): AccountView | undefined {
+    if (account) this.names.set(account.handle, account.name);
+    this.mustWait ||= account !== undefined && this.isChanging(account.name, false);
     if (account?.isProvisional !== true) return account;
     return [...this.correctionsOf(account.handle)].some(({ isHidden }) => !isHidden) ? account : undefined;
   }
 
   override balance(handle: number): BalanceView | undefined {
-    const balance = super.balance(handle);
-    if (!balance || (balance.debitsPending === 0n && balance.creditsPending === 0n)) return balance;
+    const stored = super.balance(handle);
+    const balance = stored && this.withUndelivered(stored);
+    if (!stored || !balance || (stored.debitsPending === 0n && stored.creditsPending === 0n)) return balance;
     let corrected = balance;
     for (const correction of this.correctionsOf(handle)) corrected = withCorrection(corrected, correction);
     return corrected;
+  }
+
+  private statusOf(partition: number): RoundStatus {
+    const status = this.statuses.get(partition) ?? this.roundsIn(partition).status();
+    this.statuses.set(partition, status);
+    return status;
+  }
+
+  /** Returns the changes of a round that is committed but has not reached the partition, if they concern the read. */
+  private undelivered(
+    partition: number,
+    concernsRead: (changes: DeliveredChanges) => boolean,
+  ): DeliveredChanges | undefined {
+    const { hasLocks, applied } = this.statusOf(partition);
+    const changes = hasLocks ? this.roundsIn(0).lastChanges(partition) : undefined;
+    return changes?.number === applied + 1 && concernsRead(changes) ? changes : undefined;
+  }
+
+  private isLocked(partition: number, name: string): boolean {
+    return this.statusOf(partition).hasLocks && this.roundsIn(partition).isLocked(name);
+  }
+
+  /** Whether an undelivered round opens the account or changes its settings. */
+  private isChanging(name: string, isMissing: boolean): boolean {
+    const partition = this.partitionOf(name);
+    const concernsRead = ({ updatedAccounts, balances }: DeliveredChanges): boolean =>
+      updatedAccounts.has(name) || (isMissing && balances.has(name));
+    return this.isLocked(partition, name) && this.undelivered(partition, concernsRead) !== undefined;
+  }
+
+  private noteIfUndelivered(id: string): void {
+    this.mustWait ||= this.partitions().some((partition) => this.undelivered(partition, ({ ids }) => ids.has(id)));
+  }
+
+  private withUndelivered(balance: BalanceView): BalanceView {
+    const { handle, available } = balance;
+    const partition = partitionOfHandle(handle);
+    if (!this.statusOf(partition).hasLocks) return balance;
+    const name = this.names.get(handle) ?? super.accountByHandle(handle)?.name ?? '';
+    const change = this.isLocked(partition, name)
+      ? this.undelivered(partition, () => true)?.balances.get(name)
+      : undefined;
+    if (change === undefined) return balance;
+    const posted = change.creditsPosted - change.debitsPosted;
+    return {
+      handle,
+      version: balance.version + change.version,
+      posted: balance.posted + posted,
+      debitsPosted: balance.debitsPosted + change.debitsPosted,
+      creditsPosted: balance.creditsPosted + change.creditsPosted,
+      debitsPending: balance.debitsPending + change.debitsPending,
+      creditsPending: balance.creditsPending + change.creditsPending,
+      available: available === undefined ? undefined : available + posted - change.debitsPending,
+    };
   }
 
   private noteIfInFlight(id: TransferId, isTransaction: boolean): undefined {

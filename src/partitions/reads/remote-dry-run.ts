@@ -1,8 +1,8 @@
 import { NodeError } from '../../errors/node-error';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { partitionOfHandle } from '../../placement/account-placement';
-import { unitsOf } from '../legacy/call-rounds';
 import { type PartitionedReader } from '../ledger-reader';
+import { unitsOf } from '../requests';
 
 /**
  * Maximum number of cross-partition transfers in a dry run that involves other nodes. Each such transfer takes several

@@ -1,4 +1,4 @@
-import { isSystemCommand } from '../../ledger/command-requirements';
+import { isSystemCommand } from '../../ledger/commands/definitions';
 import { BatchKind, type BatchHeader, payloadOf, verifyBatch } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 import { type Command, decodeCommand } from '../../ledger/commands/command-codec';

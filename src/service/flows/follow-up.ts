@@ -9,9 +9,8 @@ import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
-import { knownState } from '../ledger/submit-items';
 import { retained } from '../limits/call-memory';
-import { runAcrossPartitions, runInAnyPartitions } from './legacy/cross-partition-split';
+import { runSplitUnderAnyRules } from './legacy/cross-partition-split';
 import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
@@ -39,15 +38,16 @@ export async function followUp(
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
   if (request.keep_rest && (action !== 'post' || request.amount === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
-  // A reversal must see every post of the transaction's holds, so this node catches up before a reversal. A post or
-  // void needs only the list of holds, and that list never changes once the transaction is known.
+  // A reversal must see every post of the transaction's holds, in all partitions. A post or void needs only the list of
+  // holds, and that list never changes once the transaction is known.
   const { access, budget } = context;
-  if (
-    action === 'reverse' ||
-    !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction, NO_PARTS) !== undefined))
-  )
-    await knownState(ledger, budget).catchUp();
-  const candidates = await ledger.lookUp(budget.workMs, (reader) =>
+  const isKnown = (reader: LedgerReader): boolean => reader.transactionById(transaction, NO_PARTS) !== undefined;
+  const mayBeStale = action !== 'reverse' && (await ledger.lookUp(budget.workMs, isKnown));
+  const read = async (look: (reader: LedgerReader) => TargetTransfer[]): Promise<TargetTransfer[]> =>
+    mayBeStale
+      ? ledger.lookUp(budget.workMs, look)
+      : (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, look)).value;
+  const candidates = await read((reader) =>
     retained(budget.memory, () => {
       ledger.prefetch(() => touchAccountsOf(reader, transaction));
       const usable = usableTransaction(reader, access, action, transaction);
@@ -76,10 +76,8 @@ export async function followUp(
     targets: found.map((one) => targetOf(action, one)),
   };
   const split = { ...sharedFields, order, amount, ledger: '' };
-  // Only the payee's partition knows how much of a cross-partition transfer can still be reversed.
   const reversesAcross = action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer);
-  const run = reversesAcross ? runAcrossPartitions : runInAnyPartitions;
-  return run(services, split, request.dry_run, context);
+  return runSplitUnderAnyRules(services, split, request.dry_run, context, reversesAcross);
 }
 
 function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {

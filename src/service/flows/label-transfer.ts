@@ -1,9 +1,7 @@
 /** Sets and deletes labels of a stored transfer. */
 import { type LabelTransferCommand } from '../../ledger/commands/commands';
 import { normaliseId } from '../../ledger/commands/identifiers';
-import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
-import { type Ledger } from '../../partitions/ledger';
 import { type LabelTransferRequest } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { errorForResult } from '../errors';
@@ -11,6 +9,7 @@ import { infoOf, unwrapOrThrow } from '../ledger/item-error';
 import { labelChangeOf } from '../ledger/label-items';
 import { readableTransfer } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
+import { payeeLabelCommands } from './legacy/payee-labels';
 import { type FlowServices, isOk } from './run-flow';
 import { fieldError } from './split-request';
 import { NO_PARTS } from '../../ledger/transfer-parts';
@@ -45,23 +44,4 @@ export async function labelTransfer(
   return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, (reader) =>
     transferWithParts(reader, access, id, RESPONSE_PAGE),
   );
-}
-
-/**
- * Returns the command that labels the payee's copy of a cross-partition transfer, or an empty list for other transfers.
- * The payee's partition keeps that copy for statements and reversals.
- */
-function payeeLabelCommands(
-  ledger: Ledger,
-  transfer: TransferView,
-  command: LabelTransferCommand,
-): LabelTransferCommand[] {
-  const { crossTransfer, debitAccount, id, result } = transfer;
-  if (crossTransfer === undefined || result !== ResultCode.OK) return [];
-  const origin = { partition: ledger.partitionOf(debitAccount), start: crossTransfer.start };
-  const arrivedTransfer = ledger
-    .readerOf(crossTransfer.partition)
-    .incomingTransfer(origin.partition, origin.start, id, NO_PARTS);
-  if (arrivedTransfer === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
-  return [{ ...command, offset: arrivedTransfer.offset, origin }];
 }

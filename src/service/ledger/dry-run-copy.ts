@@ -1,4 +1,5 @@
 /** Applies a series of writes to a copy of the state, which is then discarded. */
+import { dryRunCommands } from '../../partitions/ledger-dry-run';
 import {
   balancesOf,
   type DryRunResult,
@@ -13,7 +14,6 @@ import { type DryRunState } from '../../group/dry-run/dry-run-state';
 import { type Limits } from '../../group/limits';
 import { type Command } from '../../ledger/commands/commands';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
-import { dryRunCommands } from '../../partitions/legacy/ledger-dry-run';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { ItemError } from './item-error';
 import { type ReadPosition } from './reads';

@@ -35,6 +35,7 @@ export function newDriver(
     count: ports.length,
     group: (number) => ({ machine: ports[number], replica: { isLeader: leads(number) } }) as unknown as GroupRuntime,
     port: (number) => ports[number]!,
+    source: sourceOf(ports),
     emptyReader: ports[0]!.reader,
     scheduler: time,
     time,
@@ -47,21 +48,30 @@ export function newDriver(
   };
 }
 
-/** Creates the ledger that the service layer of one node uses. */
-export function newLedger(ports: readonly GroupPort[], time: Timers): Ledger {
-  const missing = (): Promise<never> => Promise.reject(new Error('A race has no projection and no worker threads.'));
-  const source = {
+function sourceOf(ports: readonly GroupPort[]) {
+  return {
     partitionCount: ports.length,
     clusterId: CLUSTER_ID,
     port: (number: number) => ports[number]!,
     reader: (number: number) => ports[number]!.reader,
   };
-  return new PartitionedLedger({ source, time, history: missing, readRows: missing, beginDryRun: missing });
+}
+
+/** Creates the ledger that the service layer of one node uses. */
+export function newLedger(ports: readonly GroupPort[], time: Timers): Ledger {
+  const missing = (): Promise<never> => Promise.reject(new Error('A race has no projection and no worker threads.'));
+  return new PartitionedLedger({
+    source: sourceOf(ports),
+    time,
+    history: missing,
+    readRows: missing,
+    beginDryRun: missing,
+  });
 }
 
 /** Counts the unfinished requests that a partition stores. */
 export function countInFlight(reader: LedgerReader): number {
-  return reader.crossTransferStarts().length;
+  return reader.crossTransferStarts().length + Number(reader.rounds.status().hasLocks);
 }
 
 /** Returns the payer's copy of a successful transfer, and the payee's copy if there should be one. */

@@ -19,6 +19,7 @@ import {
   type SplitRequest,
 } from '../../../ledger/splits/split';
 import { requestDigest } from '../../../ledger/splits/split-codec';
+import { COORDINATOR_VERSION } from '../../../ledger/tables/tables';
 import { canCheckAtStart } from '../../../partitions/legacy/condition-routes';
 import { type Ledger } from '../../../partitions/ledger';
 import { authorizeDryRun, authorizeWrites, touchWrites } from '../../../security/permissions/write-authorization';
@@ -47,31 +48,45 @@ interface Plan {
   readonly refused?: TransferView;
 }
 
-/** Runs a split in the state machine if one partition can compute it, and otherwise across partitions. */
-export async function runInAnyPartitions(
+/**
+ * Runs a split. Under rules version 4, this node computes the legs if no single partition can. Later, it only does so
+ * for a retry of such a split.
+ * @param reversesAcross whether the split reverses a cross-partition transfer
+ */
+export async function runSplitUnderAnyRules(
   services: FlowServices,
   request: SplitRequest,
   isDryRun: boolean,
   context: CallContext,
+  reversesAcross = false,
 ): Promise<FlowResult> {
-  if (needsSeveralPartitions(services.ledger, request))
+  const { ledger } = services;
+  if (ledger.partitionCount === 1) return runSplit(services, request, isDryRun, context);
+  if (!hasCoordinator(ledger) && (reversesAcross || needsSeveralPartitions(ledger, request)))
     return runAcrossPartitions(services, request, isDryRun, context);
   const result = await runSplit(services, request, isDryRun, context);
-  // The request may be a retry whose first attempt ran across partitions, because it had other conditions.
-  const isIdUsed = infoOf(result.outcome).name === 'exists_with_different_transfers';
-  return isIdUsed && services.ledger.partitionCount > 1
-    ? runAcrossPartitions(services, request, isDryRun, context)
-    : result;
+  if (infoOf(result.outcome).name !== 'exists_with_different_transfers') return result;
+  // The request may be a retry whose first attempt ran across partitions.
+  if (!hasCoordinator(ledger)) return runAcrossPartitions(services, request, isDryRun, context);
+  const plan = await ledger.lookUp(context.budget.workMs, (reader) => planOf(request, reader));
+  return isComputedRetry(plan) ? runPlan(services, request, plan, isDryRun, context) : result;
+}
+
+function isComputedRetry({ isIdUsed, legs, refused }: Plan): boolean {
+  return isIdUsed && (refused !== undefined || typeof legs !== 'number');
+}
+
+export function hasCoordinator(ledger: Ledger): boolean {
+  return ledger.readerOf(0).rulesVersion() >= COORDINATOR_VERSION;
 }
 
 /** Whether the payers are in several partitions, or their partition may be unable to check one of the conditions. */
 function needsSeveralPartitions(ledger: Ledger, { order, conditions }: SplitRequest): boolean {
-  if (ledger.partitionCount === 1) return false;
   const partitions = [...new Set(payersOf(order).map((name) => ledger.partitionOf(name)))];
   return partitions.length > 1 || !conditions.every((one) => canCheckAtStart(one, partitions, payeesOf(order), ledger));
 }
 
-export async function runAcrossPartitions(
+async function runAcrossPartitions(
   services: FlowServices,
   request: SplitRequest,
   isDryRun: boolean,
@@ -89,6 +104,7 @@ export async function runAcrossPartitions(
       if (isDryRun) authorizeDryRun(access, writes, reader);
       return planOf(request, reader);
     });
+    if (hasCoordinator(ledger)) return runSplitUnderAnyRules(services, request, isDryRun, context);
     const result = await runPlan(services, request, plan, isDryRun, context);
     const hasTime = performance.now() + 2 * pauseLimitMs < receivedAt + budget.workMs;
     if (!hasTime || !(await wasOutOfDate(plan, result, () => isUsedNow(ledger, request.id, context)))) return result;

@@ -1,0 +1,118 @@
+/** The accounts and ids that a command reads or changes. Routing, locks and record filters are derived from them. */
+import { type AccountRef, type AmountSpec, type ReferringCommand, type TransferCommand } from './commands';
+import { type Condition } from './conditions';
+import { type TransferId } from './identifiers';
+import { type SplitCommand } from './split-command';
+
+/** How the result of a request depends on an account. The values are flags. */
+export const Use = {
+  /** The request changes the balance without a check, as the post of a hold does. */
+  UNCHECKED: 0,
+  /** The request checks the minimum balance, if there is one. */
+  DEBIT: 1,
+  /** The request checks the maximum balance, if there is one. */
+  CREDIT: 2,
+  /** The request reads the exact balance, or changes the account's settings. */
+  EXCLUSIVE: 4,
+} as const;
+
+export interface AccountAccess {
+  readonly account: AccountRef;
+  readonly use: number;
+  /** The most that a debit takes, if the command states it. */
+  readonly amount?: AmountSpec | undefined;
+}
+
+/** A stored transfer that a request refers to, and how the request uses that transfer's accounts. */
+export interface ReferenceAccess {
+  readonly id: TransferId;
+  readonly payerUse: number;
+  readonly payeeUse: number;
+}
+
+/** Below this many minor units, amounts cannot add up to the limit of 38 digits while requests overlap. */
+export const LARGE_AMOUNT = 10n ** 30n;
+const LARGE_DECIMAL = /^\d{13}/;
+
+export class AccessSet {
+  readonly accounts: AccountAccess[] = [];
+  /** The ids of the transfers that the request may store. */
+  readonly ids: TransferId[] = [];
+  transaction: TransferId | undefined;
+  readonly references: ReferenceAccess[] = [];
+  /** Whether the request changes the rules for every account of a ledger. */
+  isGlobal = false;
+  /** Whether an amount may reach LARGE_AMOUNT at some scale. */
+  hasLargeAmount = false;
+
+  addAccount(account: AccountRef | undefined, use: number, amount?: AmountSpec): void {
+    if (account) this.accounts.push({ account, use, amount });
+  }
+
+  addTransfer(command: TransferCommand | ReferringCommand): void {
+    const { debit, credit, amount } = command;
+    this.ids.push(command.id);
+    this.transaction = command.group?.id;
+    this.noteAmount(amount);
+    if (command.kind === 'refer') this.addReference(command.action, command.to, debit, credit);
+    else {
+      this.addAccount(debit, Use.DEBIT, amount);
+      this.addAccount(credit, Use.CREDIT);
+    }
+    this.addConditions(command.conditions ?? []);
+  }
+
+  addSplit({ id, request }: SplitCommand): void {
+    this.ids.push(id);
+    if (request === undefined) return;
+    const { order } = request;
+    const amount = request.amount === undefined ? undefined : { text: request.amount };
+    this.transaction = request.id;
+    this.noteAmount(amount);
+    if (order.action === 'send') {
+      for (const { account: name, max } of order.sources) {
+        const most = amount ?? (max === undefined ? undefined : { text: max });
+        this.noteAmount(most);
+        this.addAccount({ name }, Use.DEBIT, most);
+      }
+      for (const { account: name } of order.destinations) this.addAccount({ name }, Use.CREDIT);
+    } else {
+      for (const { id: target, debit, credit } of order.targets)
+        this.addReference(order.action, target, { name: debit }, { name: credit });
+    }
+    this.addConditions(request.conditions);
+  }
+
+  addReference(action: keyof typeof REFERENCE_USES, id: TransferId, debit?: AccountRef, credit?: AccountRef): void {
+    const [payerUse, payeeUse] = REFERENCE_USES[action];
+    this.references.push({ id, payerUse, payeeUse });
+    // These accounts are only compared with those of the referenced transfer.
+    this.addAccount(debit, Use.UNCHECKED);
+    this.addAccount(credit, Use.UNCHECKED);
+  }
+
+  private addConditions(conditions: readonly Condition[]): void {
+    for (const { account: name } of conditions) this.addAccount({ name }, Use.EXCLUSIVE);
+  }
+
+  private noteAmount(amount: AmountSpec | undefined): void {
+    if (amount)
+      this.hasLargeAmount ||= 'minor' in amount ? amount.minor >= LARGE_AMOUNT : LARGE_DECIMAL.test(amount.text);
+  }
+}
+
+const REFERENCE_USES = {
+  post: [Use.UNCHECKED, Use.UNCHECKED],
+  void: [Use.UNCHECKED, Use.UNCHECKED],
+  label: [Use.UNCHECKED, Use.UNCHECKED],
+  adjust: [Use.DEBIT, Use.CREDIT],
+  reverse: [Use.CREDIT, Use.DEBIT],
+} as const;
+
+/** Returns the ids that a request uses or refers to. */
+export function allIdsOf({ ids, references, transaction }: AccessSet): TransferId[] {
+  return ids.concat(
+    references.map(({ id }) => id),
+    transaction ?? [],
+  );
+}

@@ -1,0 +1,238 @@
+/**
+ * The one definition of each command. The client shares this table, so the rule that applies a command is in a second
+ * exhaustive table, in ../command-rules.ts.
+ */
+import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from '../accounting/accounting-codec';
+import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
+import { METADATA_CODECS } from '../metadata/metadata-codecs';
+import { decodeSplit, writeSplit } from '../splits/split-codec';
+import { AccessSet, Use } from './access-set';
+import { decodeOpenAccount, decodeUpdateAccount, encodeOpenAccount, encodeUpdateAccount } from './account-codec';
+import { decodeClaim, encodeClaim } from './claim-codec';
+import { type Command, type ReferringCommand, type TransferCommand } from './commands';
+import { type CommandCodec, balanceLimit, bool, commandCodec, text, uint, validatedField } from './message-codec';
+import { MessageFields } from './message-fields';
+import { LogRecordField, withAddedField } from './record-fields';
+import { APPLY_ROUND_CODEC, COMMIT_ROUND_CODEC, LOCK_ROWS_CODEC } from './round-codec';
+import {
+  CHECK_CROSSING_CODEC,
+  FINISH_CROSSINGS_CODEC,
+  decodeDecision,
+  decodeEncodedStep,
+  decodeResolveCrossTransfer,
+  decodeSettleCrossTransfer,
+  withDecodedTransfer,
+  writeCrossTransferCommand,
+} from './step-codec';
+import { decodeTransferCommand, writeTransfer } from './transfer-command-codec';
+import { WireWriter } from './wire';
+
+type Kind = Command['kind'];
+export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;
+
+interface Format<C> {
+  /** The number of the command's field in `ledger.v1.LogRecord`. */
+  readonly field: number;
+  readonly write: (out: WireWriter, command: C) => void;
+  /** Returns undefined if the command is malformed. */
+  readonly decode: (bytes: Uint8Array, start: number, end: number) => Command | undefined;
+}
+
+interface Definition<C> extends Format<C> {
+  /** The first rules version that has the command. */
+  readonly since: number;
+  /** The kind of batch that the command is valid in. System records have no offsets, and consumers do not see them. */
+  readonly batch: 'records' | 'system' | 'any';
+  /** Adds what the command reads or changes. Undefined if it touches no account and no id. */
+  readonly access: ((command: C, set: AccessSet) => void) | undefined;
+}
+
+function define<C>(
+  format: Format<C>,
+  since: number,
+  batch: Definition<C>['batch'],
+  access?: Definition<C>['access'],
+): Definition<C> {
+  return { field: format.field, write: format.write, decode: format.decode, since, batch, access };
+}
+
+function encoded<C>(field: number, encode: (command: C) => Buffer, decode: Format<C>['decode']): Format<C> {
+  return { field, write: (out, command) => out.raw(encode(command)), decode };
+}
+
+function generic<K extends Kind>({ field, encode, decode }: CommandCodec<K>): Format<Command & { kind: K }> {
+  return encoded(field, encode, (bytes, start, end) => decode(bytes.subarray(start, end)));
+}
+
+function fromFields(types: string, decode: (message: MessageFields) => Command | undefined): Format<Command>['decode'] {
+  return (bytes, start, end) => {
+    const message = new MessageFields();
+    return message.read(bytes, start, end, types) ? decode(message) : undefined;
+  };
+}
+
+function step<C extends Parameters<typeof writeCrossTransferCommand>[1]>(
+  field: number,
+  decode: Format<C>['decode'] = (...range) => withDecodedTransfer(decodeEncodedStep(field, ...range)),
+): Format<C> {
+  return { field, write: writeCrossTransferCommand, decode };
+}
+
+const accessTransfer = (command: TransferCommand | ReferringCommand, set: AccessSet): void => set.addTransfer(command);
+const accessEverything = (_: Command, set: AccessSet): void => void (set.isGlobal = true);
+
+const TRANSFER = define(
+  { field: LogRecordField.TRANSFER, write: writeTransfer, decode: decodeTransferCommand },
+  1,
+  'any',
+  accessTransfer,
+);
+
+const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
+  transfer: TRANSFER,
+  refer: TRANSFER,
+  split: define({ field: LogRecordField.SPLIT, write: writeSplit, decode: decodeSplit }, 4, 'records', (split, set) =>
+    set.addSplit(split),
+  ),
+  label_transfer: define(
+    encoded(LogRecordField.LABEL_TRANSFER, encodeLabelTransfer, decodeLabelTransfer),
+    4,
+    'any',
+    ({ id }, set) => set.addReference('label', id),
+  ),
+  open_account: define(
+    encoded(
+      LogRecordField.OPEN_ACCOUNT,
+      encodeOpenAccount,
+      fromFields(withAddedField('bbnnbbnbn', 'b'), decodeOpenAccount),
+    ),
+    1,
+    'any',
+    ({ name }, set) => set.addAccount({ name }, Use.EXCLUSIVE),
+  ),
+  update_account: define(
+    encoded(
+      LogRecordField.UPDATE_ACCOUNT,
+      encodeUpdateAccount,
+      fromFields(withAddedField('bnnnbbn', 'b'), decodeUpdateAccount),
+    ),
+    1,
+    'any',
+    ({ account }, set) => set.addAccount(account, Use.EXCLUSIVE),
+  ),
+  // The state chooses the hold, and skips holds that are locked.
+  expire_hold: define(generic(commandCodec('expire_hold', 5, {})), 1, 'any'),
+  create_ledger: define(
+    generic(
+      commandCodec('create_ledger', 1, {
+        code: text(1),
+        scale: uint(2),
+        autoOpen: bool(3),
+        rounding: uint(4),
+        defaultMinBalance: balanceLimit(5),
+        defaultMaxBalance: balanceLimit(6),
+      }),
+    ),
+    1,
+    'any',
+  ),
+  set_dedup_age: define(
+    generic(
+      commandCodec('set_dedup_age', 7, { ageMs: validatedField(uint(1), (ms) => Number.isSafeInteger(ms * 1000)) }),
+    ),
+    1,
+    'system',
+  ),
+  use_placement_keys: define(generic(commandCodec('use_placement_keys', 70, {})), 4, 'system'),
+
+  // The projection needs the outcomes of these commands.
+  set_chart: define<CommandOf<'set_chart'>>(generic(SET_CHART_CODEC), 4, 'records', accessEverything),
+  close_period: define<CommandOf<'close_period'>>(generic(CLOSE_PERIOD_CODEC), 4, 'records', accessEverything),
+  seal_period: define(generic(SEAL_PERIOD_CODEC), 4, 'records'),
+
+  claim_id: define(
+    encoded(LogRecordField.CLAIM_ID, encodeClaim, decodeClaim),
+    4,
+    'system',
+    ({ id }, set) => void set.ids.push(id),
+  ),
+  // Backups need the offsets of the following commands, to find a consistent cut across the partitions.
+  lock_rows: define(generic(LOCK_ROWS_CODEC), 5, 'records'),
+  commit_round: define(generic(COMMIT_ROUND_CODEC), 5, 'records'),
+  apply_round: define(generic(APPLY_ROUND_CODEC), 5, 'records'),
+  start_crossing: define(step(LogRecordField.START_CROSSING), 3, 'records', ({ transfer }, set) =>
+    set.addTransfer(transfer),
+  ),
+  reserve_crossing: define(step(LogRecordField.RESERVE_CROSSING), 3, 'records', ({ transfer }, set) =>
+    set.addAccount(transfer.credit, Use.CREDIT),
+  ),
+  decide_crossing: define(step(LogRecordField.DECIDE_CROSSING, decodeDecision), 3, 'records'),
+  settle_crossing: define(
+    step(LogRecordField.SETTLE_CROSSING, fromFields(withAddedField('nnnnn', 'n'), decodeSettleCrossTransfer)),
+    3,
+    'records',
+  ),
+  resolve_crossing: define(
+    step(LogRecordField.RESOLVE_CROSSING, fromFields('nnnnbbbn', decodeResolveCrossTransfer)),
+    3,
+    'records',
+    ({ transfer }, set) => set.addAccount(transfer?.credit, Use.UNCHECKED),
+  ),
+  finish_crossings: define(generic(FINISH_CROSSINGS_CODEC), 3, 'records'),
+  check_crossing: define(generic(CHECK_CROSSING_CODEC), 4, 'records'),
+
+  create_access_key: define(generic(METADATA_CODECS.create_access_key), 3, 'system'),
+  revoke_access_key: define(generic(METADATA_CODECS.revoke_access_key), 3, 'system'),
+  set_access_policy: define(generic(METADATA_CODECS.set_access_policy), 3, 'system'),
+  create_stream: define(generic(METADATA_CODECS.create_stream), 3, 'system'),
+  delete_stream: define(generic(METADATA_CODECS.delete_stream), 3, 'system'),
+  place_group: define(generic(METADATA_CODECS.place_group), 3, 'system'),
+  commit_positions: define(generic(METADATA_CODECS.commit_positions), 3, 'system'),
+  create_webhook: define(generic(METADATA_CODECS.create_webhook), 3, 'system'),
+  delete_webhook: define(generic(METADATA_CODECS.delete_webhook), 3, 'system'),
+  report_webhook: define(generic(METADATA_CODECS.report_webhook), 3, 'system'),
+  rotate_webhook_secret: define(generic(METADATA_CODECS.rotate_webhook_secret), 4, 'system'),
+  delete_consumer: define(generic(METADATA_CODECS.delete_consumer), 4, 'system'),
+  set_replication: define(generic(METADATA_CODECS.set_replication), 4, 'system'),
+};
+
+export const COMMAND_KINDS = Object.keys(DEFINITIONS) as readonly Kind[];
+
+const DEFINITIONS_BY_FIELD: (Definition<Command> | undefined)[] = [];
+for (const definition of COMMAND_KINDS.map(definitionOf)) DEFINITIONS_BY_FIELD[definition.field] = definition;
+
+export function definitionOf(kind: Kind): Definition<Command> {
+  return DEFINITIONS[kind] as Definition<Command>;
+}
+
+export function definitionOfField(field: number): Definition<Command> | undefined {
+  return DEFINITIONS_BY_FIELD[field];
+}
+
+/** Returns the access set of a request, which is one command or all records of a transaction or a split. */
+export function accessOf(commands: readonly Command[]): AccessSet {
+  const set = new AccessSet();
+  for (const command of commands) definitionOf(command.kind).access?.(command, set);
+  return set;
+}
+
+/** Returns the size of the transaction or split that starts with this command, or 0 if the command starts neither. */
+export function unitSize(command: Command | undefined): number {
+  if (command?.kind === 'split') return command.index === 0 ? command.size : 0;
+  if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;
+  return command.group?.index === 0 ? command.group.size : 0;
+}
+
+/**
+ * Whether a command of this kind is allowed under the rules version and in this kind of record. If not, it is malformed.
+ * @param offset the record's offset, which is negative for a system record
+ */
+export function meetsRequirements(kind: Kind, rulesVersion: number, offset: number): boolean {
+  const { since, batch } = DEFINITIONS[kind];
+  return rulesVersion >= since && (batch === 'any' || (batch === 'system') === offset < 0);
+}
+
+/** Whether commands of this kind are only valid in system batches, which have no offsets. */
+export function isSystemCommand(kind: Kind): boolean {
+  return DEFINITIONS[kind].batch === 'system';
+}

@@ -1,0 +1,214 @@
+import { AccessSet, LARGE_AMOUNT, Use, allIdsOf } from '../commands/access-set';
+import { minorFromText } from '../commands/amounts';
+import { type AccountRef, type AmountSpec } from '../commands/commands';
+import { accessOf } from '../commands/definitions';
+import { type TransferId } from '../commands/identifiers';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { ResultCode } from '../commands/result-codes';
+import { commandOfFields } from '../commands/transfer-command-codec';
+import { AccountFields, TransferFields, idFieldsOf } from '../commands/transfer-fields';
+import { InFlightReader, isCrossTransactionId } from '../in-flight-reader';
+import { ApplyContext } from '../rules/apply-context';
+import { findClaim } from '../tables/claim-rows';
+import { Tables } from '../tables/tables';
+import { TransferExtras } from '../tables/transfer-extras';
+import { hasLegacyInFlight, sharingOf } from './conflicts';
+import { accountLockKey, idLockKey } from './lock-keys';
+
+/** All uses of one account by a request. */
+interface AccountUse {
+  /** 0 if the account does not exist. */
+  readonly handle: number;
+  use: number;
+  /** The most that the request takes. An amount is undefined if the command does not state it. */
+  readonly debits: (AmountSpec | undefined)[];
+}
+
+/**
+ * The only code that postpones a request. It runs before any rule, and admits a request if this partition has all of
+ * its rows, and if its result is the same however the requests in flight end. The node that received a postponed
+ * request hands it to the coordinator, which serves requests in order, so that none starves.
+ */
+export class Gate {
+  /** The keys of the requests of the current call that were postponed. Later requests must not overtake those. */
+  private readonly postponedKeys = new Set<string>();
+  private readonly extras = new TransferExtras();
+
+  constructor(
+    private readonly tables: Tables,
+    private readonly inFlight: InFlightReader,
+  ) {}
+
+  /** Call this when the records of another call begin. */
+  reset(): void {
+    if (this.postponedKeys.size > 0) this.postponedKeys.clear();
+  }
+
+  get hasLocks(): boolean {
+    return this.tables.rounds.hasLocks || this.postponedKeys.size > 0;
+  }
+
+  /** Like `admits`, but builds no access set for a simple transfer that is far from anything in flight. */
+  admitsTransfer(fields: TransferFields): boolean {
+    const { crossTransfers, transfers } = this.tables;
+    const { id } = fields;
+    const isClear =
+      !fields.hasReference &&
+      fields.conditions.length === 0 &&
+      this.isIdle(fields, fields.debit) &&
+      this.isIdle(fields, fields.credit) &&
+      fields.isIdValid(id) &&
+      !crossTransfers.hasUndecided(transfers.hashOf(id.words, 0)) &&
+      transfers.rowsWithKey(id.words).length === 0;
+    const command = isClear ? undefined : commandOfFields(fields);
+    return command === undefined || this.admits(accessOf([command]));
+  }
+
+  /** Like `admits`, for the payee's side of a plain transfer. */
+  admitsCredit(fields: TransferFields, amount: bigint): boolean {
+    const { credit } = fields;
+    if (this.isIdle(fields, credit)) return true;
+    const access = new AccessSet();
+    access.addAccount({ name: fields.text(credit.nameStart, credit.nameLength) }, Use.CREDIT);
+    access.hasLargeAmount = amount >= LARGE_AMOUNT;
+    return this.admits(access);
+  }
+
+  /** An id cannot move to another partition while the coordinator may be using it. */
+  admitsClaim(id: TransferId): boolean {
+    return !this.tables.rounds.hasLocks || this.tables.rounds.useOf(idLockKey(id)) === undefined;
+  }
+
+  /** The expiry of an incoming hold must not overtake a round that creates or changes the hold. */
+  admitsExpiry(hold: number): boolean {
+    return hold !== 0 && !this.tables.rounds.isHoldLocked(hold);
+  }
+
+  admits(access: AccessSet): boolean {
+    const { crossTransfers } = this.tables;
+    if (this.isLocalRetry(access)) return true;
+    const isQuiet = !this.hasLocks && !crossTransfers.hasOpen && crossTransfers.heldIncoming === 0;
+    const isAdmitted =
+      this.hasAllRows(access) && (isQuiet || !(this.hasIdConflict(access) || this.hasAccountConflict(access)));
+    if (!isAdmitted) this.holdBack(access);
+    return isAdmitted;
+  }
+
+  /** Makes the later requests of the call wait if they share an account or an id with this one. */
+  holdBack(access: AccessSet): void {
+    for (const key of this.accountsOf(access).keys()) this.postponedKeys.add(key);
+    for (const id of allIdsOf(access)) this.postponedKeys.add(idLockKey(id));
+  }
+
+  /** Writes the outcome of a postponed record. It is marked like a retry, so that readers of the log skip it. */
+  postpone(context: ApplyContext): void {
+    context.writeResult(ResultCode.PARTITION_UNAVAILABLE, OutcomeFlag.REPLAYED);
+  }
+
+  private isIdle({ source }: TransferFields, account: AccountFields): boolean {
+    const { accounts, crossTransfers } = this.tables;
+    if (this.hasLocks) return false;
+    if (!crossTransfers.hasOpen && crossTransfers.heldIncoming === 0) return true;
+    if (!account.hasName) return !accounts.hasHolds(accounts.findHandle(account.handleLow, account.handleHigh));
+    account.handleOfName = accounts.findName(source, account.nameStart, account.nameLength);
+    return !accounts.hasHolds(account.handleOfName);
+  }
+
+  /** A transaction that this partition has decided alone is answered from rows that never change. */
+  private isLocalRetry({ transaction, ids: [first] }: AccessSet): boolean {
+    const { tables } = this;
+    if (transaction === undefined) return false;
+    const { source, id } = idFieldsOf(transaction);
+    if (tables.transactions.find(source, id) < 0 || isCrossTransactionId(tables, id)) return false;
+    return first === undefined || !this.isCrossPartition(tables.transfers.findId(first));
+  }
+
+  private hasAllRows({ transaction, ids, references }: AccessSet): boolean {
+    const { tables } = this;
+    const { transfers } = tables;
+    const key = transaction && idFieldsOf(transaction).id;
+    if (key && (isCrossTransactionId(tables, key) || findClaim(transfers, key, true)?.isElsewhere === true))
+      return false;
+    for (const { source, id } of ids.map(idFieldsOf)) {
+      const row = transfers.find(transfers.hashOf(id.words, 0), source, id);
+      if (row < 0 ? findClaim(transfers, id, false)?.isElsewhere === true : this.isCrossPartition(row)) return false;
+    }
+    return !references.some(({ id }) => this.isCrossPartition(transfers.findId(id)));
+  }
+
+  private isCrossPartition(row: number): boolean {
+    return row >= 0 && this.tables.transfers.readExtras(row, this.extras).remoteLocation !== undefined;
+  }
+
+  private hasIdConflict(access: AccessSet): boolean {
+    const { inFlight, tables } = this;
+    if (access.transaction && hasLegacyInFlight(tables) && inFlight.isInFlight(access.transaction, true)) return true;
+    return allIdsOf(access).some(
+      (id) => inFlight.isInFlight(id, false) || (this.hasLocks && this.lockOn(idLockKey(id)) !== undefined),
+    );
+  }
+
+  private lockOn(key: string): number | undefined {
+    return this.postponedKeys.has(key) ? Use.EXCLUSIVE : this.tables.rounds.useOf(key);
+  }
+
+  private hasAccountConflict(access: AccessSet): boolean {
+    const { tables } = this;
+    let [isShared, isLarge] = [false, access.hasLargeAmount];
+    for (const [key, account] of this.accountsOf(access)) {
+      const lock = this.lockOn(key);
+      if (account.handle === 0) {
+        if (lock !== undefined) return true;
+        continue;
+      }
+      if (tables.accounts.hasHolds(account.handle) && hasLegacyInFlight(tables)) return true;
+      const sharing = sharingOf(tables, account.handle);
+      isLarge ||= sharing.isLarge;
+      if (lock === undefined && !sharing.isInFlight) continue;
+      isShared = true;
+      const checked = account.use & sharing.balanceUses;
+      if (((lock ?? 0) & sharing.balanceUses) !== 0) return true;
+      if (checked !== 0 && !(checked === Use.DEBIT && this.isCovered(account))) return true;
+    }
+    return isShared && isLarge;
+  }
+
+  /** The requests that share an account can only add to its available amount, so a debit that is covered now stays so. */
+  private isCovered({ handle, debits }: AccountUse): boolean {
+    const { accounts, ledgers, limits } = this.tables;
+    const scale = ledgers.byNumber(accounts.ledgerOf(handle))?.scale ?? 0;
+    let left = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle);
+    for (const debit of debits) {
+      const amount = debit && 'text' in debit ? minorFromText(debit.text, scale, 'half_up') : debit;
+      if (amount === undefined || !('minor' in amount)) return false;
+      left -= amount.minor;
+    }
+    return left >= (limits.minimum(accounts.limitsOf(handle)) ?? left);
+  }
+
+  /** Returns the request's accounts by lock key, including those of the transfers that it refers to. */
+  private accountsOf(access: AccessSet): ReadonlyMap<string, AccountUse> {
+    const { accounts, transfers } = this.tables;
+    const uses = new Map<string, AccountUse>();
+    const add = (ref: AccountRef, use: number, amount?: AmountSpec): void => {
+      const handle = 'name' in ref ? accounts.findText(ref.name) : accounts.findHandle(ref.handle, 0);
+      if (handle === 0 && !('name' in ref)) return;
+      const key = accountLockKey('name' in ref ? ref.name : accounts.name(handle));
+      const entry = uses.get(key) ?? { handle, use, debits: [] };
+      entry.use |= use;
+      if (use === Use.DEBIT) entry.debits.push(amount);
+      uses.set(key, entry);
+    };
+    for (const { account, use, amount } of access.accounts) add(account, use, amount);
+    let mayReferToItself = false;
+    for (const { id, payerUse, payeeUse } of access.references) {
+      const row = transfers.findId(id);
+      mayReferToItself ||= row < 0;
+      if (row < 0) continue;
+      add({ handle: transfers.debit(row) }, payerUse);
+      add({ handle: transfers.credit(row) }, payeeUse);
+    }
+    if (mayReferToItself) for (const entry of uses.values()) entry.use = Use.EXCLUSIVE;
+    return uses;
+  }
+}

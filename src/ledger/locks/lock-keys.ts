@@ -1,0 +1,26 @@
+/** The names of the things that the coordinator can lock. They are stored in the log. */
+import { type TransferId, formatId } from '../commands/identifiers';
+
+/** Locks a whole partition. */
+export const EVERYTHING_KEY = 'all';
+
+const HOLD_PREFIX = 'hold:';
+
+export function accountLockKey(name: string): string {
+  return `account:${name}`;
+}
+
+/** A transfer and a transaction with the same id share a lock. */
+export function idLockKey(id: TransferId): string {
+  return `id:${formatId(id)}`;
+}
+
+/** Keeps a hold from expiring. Other changes of a hold lock the id of its transfer. */
+export function holdLockKey(hold: number): string {
+  return `${HOLD_PREFIX}${hold}`;
+}
+
+/** Returns the number of the hold that a key locks, or 0. */
+export function holdOfLockKey(key: string): number {
+  return key.startsWith(HOLD_PREFIX) ? Number(key.slice(HOLD_PREFIX.length)) >>> 0 : 0;
+}

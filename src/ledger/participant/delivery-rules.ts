@@ -1,0 +1,204 @@
+import { CommandRange } from '../commands/command-codec';
+import {
+  type Command,
+  type Encoded,
+  type ReserveCrossTransferCommand,
+  type ResolveCrossTransferCommand,
+  type StartCrossTransferCommand,
+} from '../commands/commands';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { LogRecordField } from '../commands/record-fields';
+import { ResultCode } from '../commands/result-codes';
+import { type ApplyRoundCommand, type Effect, FIRST_DECIDED_START } from '../commands/round-commands';
+import { decodeEncodedStep } from '../commands/step-codec';
+import { encodeTransfer } from '../commands/transfer-command-codec';
+import { IdFields, RESOLVING_FLAGS, TransferFlag, idFieldsOf } from '../commands/transfer-fields';
+import { toBigInt128 } from '../commands/words';
+import { ApplyContext } from '../rules/apply-context';
+import { writeOutcomeWithoutLegs } from '../splits/refused-send';
+import { placedSplitNote } from '../splits/split-note';
+import { USED_GENERATION, storeClaim } from '../tables/claim-rows';
+import { HoldStatus } from '../tables/hold-table';
+import { findIncomingTransfer } from '../tables/incoming-transfer';
+import { NoteKind, noteKey } from '../tables/note-table';
+import { Tables } from '../tables/tables';
+import { encodeMember } from '../transaction-views';
+import { SideRules } from './side-rules';
+import { TRANSACTION_NOTE_CODEC } from './transaction-note';
+
+/** Applies the records of a delivery. They were decided under locks, so no rule is checked again. */
+export class DeliveryRules {
+  private effects: readonly Effect[] = [];
+  private next = 0;
+  private time = 0;
+  private isRepeated = false;
+
+  /** @param applyCommand applies a command other than a transfer by its ordinary rule, without waiting for locks */
+  constructor(
+    private readonly tables: Tables,
+    private readonly side: SideRules,
+    private readonly applyCommand: (command: Command) => boolean,
+  ) {}
+
+  /** Whether the next record belongs to a delivery. */
+  get isActive(): boolean {
+    return this.next < this.effects.length;
+  }
+
+  /** Call this after each batch, because a delivery never continues in the next one. */
+  end(): void {
+    this.next = this.effects.length;
+  }
+
+  begin({ number, time, effects, movedIds }: ApplyRoundCommand, context: ApplyContext): void {
+    const { rounds, transfers } = this.tables;
+    this.effects = effects;
+    this.next = 0;
+    this.time = time || context.time;
+    this.isRepeated = number !== 0 && number <= rounds.applied;
+    context.writeResult(ResultCode.OK, this.isRepeated ? OutcomeFlag.REPLAYED : 0);
+    if (this.isRepeated) return;
+    if (number !== 0) rounds.applied = number;
+    for (const { id, isTransaction, to: owner } of movedIds)
+      storeClaim(
+        transfers,
+        idFieldsOf(id).id,
+        isTransaction,
+        { generation: USED_GENERATION, owner, isElsewhere: true },
+        context.time,
+      );
+  }
+
+  /** Applies the next record. Returns false if it is malformed or does not fit the state. */
+  apply(range: CommandRange, bytes: Buffer, context: ApplyContext): boolean {
+    const effect = this.effects[this.next++] as Effect;
+    const { field, start, end } = range;
+    if (this.isRepeated) {
+      context.writeResult(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED);
+      return true;
+    }
+    context.setTime(this.time);
+    if (field === LogRecordField.TRANSFER)
+      return this.side.decode(bytes, start, end) && this.applyPayer(effect, undefined, context);
+    const isEncoded = field === LogRecordField.START_CROSSING || field === LogRecordField.RESERVE_CROSSING;
+    const step = isEncoded ? decodeEncodedStep(field, bytes, start, end) : undefined;
+    if (step?.kind === 'start_crossing')
+      return this.side.decode(step.transfer) && this.applyPayer(effect, step, context);
+    if (step) return this.applyArrival(effect, step, context);
+    const command = range.decode(bytes);
+    if (command?.kind === 'resolve_crossing') return this.applyHoldChange(effect, command, context);
+    if (command?.kind !== 'split') return command !== undefined && this.applyCommand(command);
+    if (command.request === undefined) return false;
+    writeOutcomeWithoutLegs(this.tables, command.request, effect.result, context);
+    context.setCondition(effect.detail);
+    this.storeNotes(idFieldsOf(command.request.id).id, effect, context);
+    return true;
+  }
+
+  /** @param step set if the payee is in another partition */
+  private applyPayer(
+    effect: Effect,
+    step: Encoded<StartCrossTransferCommand> | undefined,
+    context: ApplyContext,
+  ): boolean {
+    const { side, tables } = this;
+    const { fields } = side;
+    const succeeds = effect.result === ResultCode.OK;
+    if (!fields.isIdValid(fields.id) || !fields.isIdValid(fields.group) || !side.fitsRow()) return false;
+    side.planDecided(effect);
+    if (succeeds && (side.plan.ledger === undefined || (fields.hasReference && !this.planReference(step))))
+      return false;
+    if (step && !this.planPayee(step, context)) return false;
+    const row = tables.transfers.count;
+    if (succeeds) side.executeSide(context);
+    else {
+      if (effect.isStored) side.storeTransfer(effect.result, fields, context, 0);
+      side.writeRefusal(effect.result, context);
+    }
+    if (fields.groupSize === 0) return true;
+    this.storeNotes(fields.group, effect, context);
+    if (!effect.isStored) return true;
+    tables.notes.add(
+      NoteKind.TRANSACTION_MEMBER,
+      fields.group.words,
+      encodeMember(row, fields.groupIndex, fields.groupSize),
+    );
+    tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(fields.transactionId));
+    return true;
+  }
+
+  private planPayee({ from, to, start = 0 }: Encoded<StartCrossTransferCommand>, context: ApplyContext): boolean {
+    const { rounds, isDryRun } = this.tables;
+    if (!isDryRun) rounds.usedStarts = Math.max(rounds.usedStarts, start - FIRST_DECIDED_START + 1);
+    return this.side.planRemote(from, { isDebit: false, partition: to, start }, context);
+  }
+
+  private planReference(step: Encoded<StartCrossTransferCommand> | undefined): boolean {
+    const { transfers } = this.tables;
+    const { fields, plan, reversals } = this.side;
+    const { reference, source } = fields;
+    if (!fields.isIdValid(reference)) return false;
+    // The payee's copy of a cross-partition transfer has the total of its reversals.
+    const row =
+      step && fields.reverses.isGiven
+        ? findIncomingTransfer(transfers, step.to, step.reversed ?? 0, Buffer.from(fields.canonical(reference)))
+        : transfers.find(transfers.hashOf(reference.words, 0), source, reference);
+    if (row < 0) return false;
+    if (!fields.reverses.isGiven) return this.planHold(transfers.hold(row));
+    reversals.link(row, plan);
+    return true;
+  }
+
+  private planHold(hold: number): boolean {
+    const { holds } = this.tables;
+    const { fields, plan } = this.side;
+    if (hold === 0 || holds.status(hold) !== HoldStatus.PENDING) return false;
+    plan.hold = hold;
+    plan.debit = holds.debit(hold);
+    plan.credit = holds.credit(hold);
+    if ((fields.flags & TransferFlag.ADJUST) === 0) return toBigInt128(plan.moved, 0) <= holds.amount(hold);
+    this.side.holds.planAdjustment(plan);
+    return true;
+  }
+
+  private applyArrival(
+    effect: Effect,
+    { transfer, from, to, start }: Encoded<ReserveCrossTransferCommand>,
+    context: ApplyContext,
+  ): boolean {
+    const { side } = this;
+    if (!side.decodeIncoming(transfer, from, start) || (side.fields.flags & RESOLVING_FLAGS) !== 0) return false;
+    side.planDecided(effect);
+    side.plan.amount.set(side.plan.moved);
+    if (!side.planRemote(to, { isDebit: true, partition: from, start }, context)) return false;
+    side.executeSide(context);
+    return true;
+  }
+
+  private applyHoldChange(
+    effect: Effect,
+    { transfer, from, start, hold }: ResolveCrossTransferCommand,
+    context: ApplyContext,
+  ): boolean {
+    const { side } = this;
+    if (!transfer || !side.decodeIncoming(encodeTransfer(transfer), from, start)) return false;
+    side.planDecided(effect);
+    if (!this.planHold(this.tables.crossTransfers.findIncomingHold(from, hold))) return false;
+    side.plan.remote = { isDebit: true, partition: from, start };
+    side.plan.mayExpire = false;
+    side.executeSide(context);
+    return true;
+  }
+
+  private storeNotes(
+    { words }: IdFields,
+    { transactionNote, splitNote }: Effect,
+    { offset, time }: ApplyContext,
+  ): void {
+    const { notes } = this.tables;
+    const note = transactionNote.length > 0 && TRANSACTION_NOTE_CODEC.decode(transactionNote);
+    if (note) notes.add(NoteKind.DECIDED_TRANSACTION, words, TRANSACTION_NOTE_CODEC.encode({ ...note, offset, time }));
+    const split = placedSplitNote(splitNote, offset, time);
+    if (split) notes.add(NoteKind.SPLIT, words, split);
+  }
+}

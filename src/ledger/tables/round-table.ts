@@ -1,0 +1,44 @@
+import { Use } from '../commands/access-set';
+import { type Delivery, type LockRowsCommand } from '../commands/round-commands';
+import { EVERYTHING_KEY, holdLockKey } from '../locks/lock-keys';
+
+/** What a partition remembers of the coordinator's rounds (docs/internals/cross-partition.md). */
+export class RoundTable {
+  /** The offset at which rules version 5 took effect. Transfers that started earlier follow the older protocols. */
+  firstOffset = 0;
+  /** The number of the last delivery that this partition has applied. */
+  applied = 0;
+  /** How many numbers from FIRST_DECIDED_START on this partition's payers have used. */
+  usedStarts = 0;
+  /** In partition 0: the epoch of the only coordinator that may commit rounds. */
+  epoch = 0;
+  /** In partition 0: the last delivery to each partition. All earlier ones have been applied. */
+  readonly deliveries = new Map<number, Delivery>();
+  private current: LockRowsCommand = { kind: 'lock_rows', epoch: 0, sequence: 0, keys: [], uses: Buffer.alloc(0) };
+  /** The index is built lazily, because most locks are replaced before anything asks for them. */
+  private usesByKey: ReadonlyMap<string, number> | undefined;
+
+  get locks(): LockRowsCommand {
+    return this.current;
+  }
+
+  set locks(locks: LockRowsCommand) {
+    this.current = locks;
+    this.usesByKey = undefined;
+  }
+
+  get hasLocks(): boolean {
+    return this.current.keys.length > 0;
+  }
+
+  /** Returns how the coordinator uses a key, or undefined if the key is not locked. */
+  useOf(key: string): number | undefined {
+    const { keys, uses } = this.current;
+    this.usesByKey ??= new Map(keys.map((locked, i) => [locked, uses[i] ?? Use.EXCLUSIVE]));
+    return this.usesByKey.has(EVERYTHING_KEY) ? Use.EXCLUSIVE : this.usesByKey.get(key);
+  }
+
+  isHoldLocked(hold: number): boolean {
+    return this.hasLocks && this.useOf(holdLockKey(hold)) !== undefined;
+  }
+}

@@ -1,0 +1,126 @@
+import { NodeError } from '../../errors/node-error';
+import { type LeaderWrite } from '../../group/leader-write';
+import { accessOf } from '../../ledger/commands/definitions';
+import { type TransferId, formatId } from '../../ledger/commands/identifiers';
+import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
+import { ReplicaError } from '../../raft/replica/errors';
+import { withTimeout } from '../cross/cross-transfer-clock';
+import { IdClaims } from '../id-claims';
+import { Epoch } from './epoch';
+import { type CoordinatorOptions, EpochEnded } from './epoch-writer';
+import { Call, RequestQueue } from './request-queue';
+import { ScratchLedger } from './scratch-ledger';
+
+const POLL_INTERVAL_MS = 250;
+/** A new leader looks this many times for what its predecessor has left, because that node's records may arrive late. */
+const CLEAN_POLLS = 120;
+/** A call is answered this long before its deadline, so that the answer still reaches the caller. */
+const ANSWER_MARGIN_MS = 50;
+
+/**
+ * Runs on the leader of partition 0, and decides every request that no partition can decide alone. See
+ * docs/internals/cross-partition.md.
+ */
+export class Coordinator {
+  private readonly queue = new RequestQueue();
+  private readonly claims: IdClaims;
+  private scratch: ScratchLedger | undefined;
+  private epoch: Epoch | undefined;
+  private highestEpoch = 0;
+  private cleanPolls = 0;
+  private isStopped = false;
+  private cancelPoll = (): void => undefined;
+
+  constructor(private readonly options: CoordinatorOptions) {
+    this.claims = new IdClaims(options.partitions);
+  }
+
+  start(): void {
+    if (this.isStopped) return;
+    this.cancelPoll = this.options.partitions.time.after(
+      POLL_INTERVAL_MS,
+      () => void this.recover().then(() => this.start()),
+    );
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.cancelPoll();
+    this.epoch?.end();
+  }
+
+  /** Decides the commands of a write of the kind `request`. The outcomes are answers; see answers.ts. */
+  readonly decide: LeaderWrite = async (write, deadlineMs) => {
+    if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
+    const call = this.queue.open(write);
+    this.currentEpoch().wake();
+    await withTimeout(
+      this.options.partitions.time,
+      deadlineMs - Math.min(ANSWER_MARGIN_MS, deadlineMs / 4),
+      call.answered,
+    );
+    this.close(call);
+    const others = Array.from(call.positions, ([group, index]) => ({ group, index }));
+    return { index: 0, term: 0, baseOffset: 0, leader: '', time: call.time, outcomes: call.outcomes, others };
+  };
+
+  private get isActive(): boolean {
+    const { isLeader, partitions } = this.options;
+    return !this.isStopped && isLeader() && partitions.reader(0).rulesVersion() >= COORDINATOR_VERSION;
+  }
+
+  /** A caller must not be told that nothing was done if an earlier attempt is committed and has only not arrived. */
+  private close(call: Call): void {
+    const { partitions } = this.options;
+    const isCommitted = (id: TransferId): boolean =>
+      partitions.all.some((partition) => partitions.reader(0).rounds.lastChanges(partition)?.ids.has(formatId(id)));
+    for (const request of call.unanswered) request.isInDoubt ||= accessOf(request.commands).ids.some(isCommitted);
+    this.queue.close(call);
+  }
+
+  /** An epoch begins only when it is needed, so a ledger without such requests has no records of the coordinator. */
+  private currentEpoch(): Epoch {
+    if (this.epoch) return this.epoch;
+    const epoch = (this.epoch = new Epoch(this.options, this.queue, (this.scratch ??= new ScratchLedger())));
+    void this.run(epoch);
+    return epoch;
+  }
+
+  private async run(epoch: Epoch): Promise<void> {
+    const { events, partitions } = this.options;
+    try {
+      await epoch.run(Math.max(this.highestEpoch, partitions.reader(0).rounds.decisions().epoch) + 1, this.claims);
+    } catch (error) {
+      if (!(error instanceof EpochEnded))
+        events.error({ err: error }, 'the coordinator of cross-partition requests failed; it starts again');
+    }
+    epoch.end();
+    this.highestEpoch = epoch.highestSeen;
+    this.epoch = undefined;
+    this.cleanPolls = 0;
+    for (const call of this.queue.calls) this.close(call);
+  }
+
+  /** Completes the rounds of an earlier epoch and releases its locks. Never rejects. */
+  private async recover(): Promise<void> {
+    const { events, partitions } = this.options;
+    if (!this.isActive) this.cleanPolls = 0;
+    if (!this.isActive || this.cleanPolls++ >= CLEAN_POLLS) return;
+    const { epoch, deliveries } = partitions.reader(0).rounds.decisions();
+    const check = async (partition: number): Promise<void> => {
+      const status = await partitions.lookUp(POLL_INTERVAL_MS * 4, () => partitions.reader(partition).rounds.status());
+      const isBehind = deliveries.some((one) => one.partition === partition && one.number > status.applied);
+      if (!this.isActive || (this.epoch && status.epoch === epoch) || !(status.hasLocks || isBehind)) return;
+      this.cleanPolls = 0;
+      this.currentEpoch().cleanUp(partition);
+    };
+    for (const result of await Promise.allSettled(epoch === 0 ? [] : partitions.all.map(check))) {
+      if (result.status === 'fulfilled') continue;
+      this.cleanPolls = 0;
+      events[result.reason instanceof NodeError ? 'debug' : 'error'](
+        { err: result.reason },
+        'a partition was not checked for old locks; trying again',
+      );
+    }
+  }
+}

@@ -1,0 +1,83 @@
+import { NodeError } from '../../errors/node-error';
+import { type Committed, type GroupPort, type WriteTrace } from '../../group/node-port';
+import { encodeCommand } from '../../ledger/commands/command-codec';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type RoundCommand } from '../../ledger/commands/round-commands';
+import { withSeenOffsets } from '../../ledger/commands/seen-offsets';
+import { RecordType, countRecords, encodeValues } from '../../log/chunk';
+import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
+import { type EventLog } from '../../platform/environment';
+import { pause, stepBackoff } from '../cross/cross-transfer-clock';
+import { PartitionSet } from '../partition-set';
+
+export interface CoordinatorOptions {
+  readonly partitions: PartitionSet;
+  /** Returns the port for writing to a partition. Throws a NodeError if it is not available. */
+  readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
+  /** Whether this node leads partition 0. */
+  readonly isLeader: () => boolean;
+  readonly events: EventLog;
+}
+
+export const STEP_TIMEOUT_MS = 5_000;
+
+/** Ends the work of a coordinator that has stopped, has lost the leadership, or has met a newer epoch. */
+export class EpochEnded extends Error {}
+
+/** Writes the records of one epoch, and repeats each until it is applied. */
+export class EpochWriter {
+  epoch = 0;
+  private hasEnded = false;
+  /** The offset in each partition that later records depend on; see consistent-cut.ts. */
+  private readonly seen = new Map<number, number>();
+
+  constructor(readonly options: CoordinatorOptions) {}
+
+  get isActive(): boolean {
+    this.hasEnded ||= !this.options.isLeader();
+    return !this.hasEnded;
+  }
+
+  end(): void {
+    this.hasEnded = true;
+  }
+
+  see(partition: number, nextOffset: number): void {
+    this.seen.set(partition, Math.max(nextOffset, this.seen.get(partition) ?? 0));
+  }
+
+  /**
+   * Commits a record, and resolves to the result of the attempt that was answered.
+   * @param before chunks that precede the record in the same entry
+   */
+  async write(
+    partition: number,
+    command: RoundCommand,
+    before: Buffer = Buffer.alloc(0),
+    trace?: WriteTrace,
+  ): Promise<Committed & { readonly isAccepted: boolean }> {
+    const seen = Array.from(this.seen, ([other, nextOffset]) => ({ partition: other, nextOffset }));
+    const chunk = Buffer.concat([
+      before,
+      encodeValues(RecordType.Ledger, [withSeenOffsets(encodeCommand(command), seen)]),
+    ]);
+    const request = { type: 1, kind: 'records', chunk, count: countRecords(chunk), subject: '', trace } as const;
+    const committed = await this.retry(() => this.options.port(partition).submit(request, STEP_TIMEOUT_MS));
+    this.see(partition, committed.baseOffset + request.count);
+    return { isAccepted: committed.outcomes.at(-OUTCOME_ROW_BYTES) === (ResultCode.OK as number), ...committed };
+  }
+
+  /** Repeats a step after a NodeError. Rejects with EpochEnded. */
+  async retry<T>(step: () => Promise<T>): Promise<T> {
+    const { events, partitions } = this.options;
+    for (const backoff = stepBackoff(); this.isActive; await pause(partitions.time, backoff.next())) {
+      try {
+        return await step();
+      } catch (error) {
+        if (!(error instanceof NodeError)) throw error;
+        events.debug({ reason: error.reason }, 'retrying a step of a cross-partition request');
+      }
+    }
+    throw new EpochEnded();
+  }
+}

@@ -1,0 +1,149 @@
+import { type SubmitRequest } from '../../group/node-port';
+import { decodeCommands } from '../../ledger/commands/command-codec';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { iterateChunks } from '../../log/chunk';
+import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
+import { ReplicaError } from '../../raft/replica/errors';
+import { unitsOf } from '../requests';
+import { uniformAnswer } from './answers';
+import { LockSet } from './lock-set';
+import { type CallerRequest } from './resolver';
+
+/** The limits of the requests that wait for the coordinator. */
+export const MAX_WAITING_COMMANDS = 100_000;
+const MAX_WAITING_BYTES = 64 << 20;
+/** A round ends at this many commands, so that deciding it does not keep the node from its other work for long. */
+export const MAX_ROUND_COMMANDS = 1_024;
+
+export interface WaitingRequest extends CallerRequest {
+  readonly call: Call;
+  /** Index of the first command in the call. */
+  readonly first: number;
+  /** The locks that the request needs, as far as they are known. */
+  locks: LockSet | undefined;
+  /** Whether the last round has found the request waiting for a plain transfer. */
+  isBusy: boolean;
+  /** Whether the request may succeed even if its caller gives up now. */
+  isInDoubt: boolean;
+  /** The time of the round that has decided the request, unless that round found it to be a retry. */
+  decidedAt?: number;
+}
+
+/** The requests of one write. They keep their order if they share an account or an id. */
+export class Call {
+  readonly outcomes: Buffer;
+  readonly unanswered = new Set<WaitingRequest>();
+  /** The index in each partition that a read needs, to see what the answers say. */
+  readonly positions = new Map<number, number>();
+  time = 0;
+  readonly answered: Promise<void>;
+  private resolve = (): void => undefined;
+
+  constructor(readonly write: SubmitRequest) {
+    this.outcomes = Buffer.alloc(write.count * OUTCOME_ROW_BYTES);
+    this.answered = new Promise((resolve) => (this.resolve = resolve));
+    for (const { first, commands } of unitsOf(iterateChunks(write.chunk).flatMap(({ body }) => decodeCommands(body))))
+      this.unanswered.add({
+        call: this,
+        first,
+        commands,
+        subject: write.subject,
+        locks: undefined,
+        isBusy: false,
+        isInDoubt: false,
+      });
+  }
+
+  /** @param rows undefined to give up on the request */
+  answer(request: WaitingRequest, rows?: Buffer): void {
+    if (!this.unanswered.delete(request)) return;
+    const result = request.isInDoubt ? ResultCode.TRANSFER_UNDER_WAY : ResultCode.PARTITION_UNAVAILABLE;
+    (rows ?? uniformAnswer(result, request.commands.length, request.decidedAt)).copy(
+      this.outcomes,
+      request.first * OUTCOME_ROW_BYTES,
+    );
+    if (this.unanswered.size === 0) this.resolve();
+  }
+}
+
+/** Finds the requests that must not overtake an earlier request of their call. */
+export class CallOrder {
+  private readonly skipped = new Map<Call, LockSet | 'all'>();
+
+  isBlocked({ call, locks }: WaitingRequest): boolean {
+    const skipped = this.skipped.get(call);
+    return skipped === 'all' || (skipped !== undefined && locks !== undefined && skipped.overlaps(locks));
+  }
+
+  /** @param areLocksKnown false if the request may need other locks too */
+  skip({ call, locks }: WaitingRequest, areLocksKnown = true): void {
+    const skipped = areLocksKnown ? (this.skipped.get(call) ?? new LockSet()) : 'all';
+    if (skipped !== 'all' && locks) skipped.addAll(locks);
+    this.skipped.set(call, skipped);
+  }
+}
+
+/** The requests that no round has decided yet, oldest first. The queue is not replicated: callers retry. */
+export class RequestQueue {
+  readonly requests = new Set<WaitingRequest>();
+  readonly calls = new Set<Call>();
+  private commands = 0;
+  private bytes = 0;
+
+  /** Throws a ReplicaError if the queue is full. */
+  open(write: SubmitRequest): Call {
+    if (this.commands + write.count > MAX_WAITING_COMMANDS || this.bytes + write.chunk.length > MAX_WAITING_BYTES)
+      throw new ReplicaError(
+        'OVERLOADED',
+        'Too many cross-partition requests are waiting. This one was not done; try again.',
+      );
+    const call = new Call(write);
+    this.commands += write.count;
+    this.bytes += write.chunk.length;
+    this.calls.add(call);
+    for (const request of call.unanswered) this.requests.add(request);
+    return call;
+  }
+
+  /** Gives up on the call's remaining requests. */
+  close(call: Call): void {
+    if (!this.calls.delete(call)) return;
+    this.commands -= call.write.count;
+    this.bytes -= call.write.chunk.length;
+    for (const request of call.unanswered) {
+      this.requests.delete(request);
+      call.answer(request);
+    }
+  }
+
+  /** Returns the oldest requests whose locks are not known yet, up to the size of a round. */
+  unplanned(): WaitingRequest[] {
+    const found: WaitingRequest[] = [];
+    let commands = 0;
+    for (const request of this.requests) {
+      if (request.locks === undefined) found.push(request);
+      if (request.locks === undefined && (commands += request.commands.length) >= MAX_ROUND_COMMANDS) break;
+    }
+    return found;
+  }
+
+  /** Chooses the requests of the next round. A request that needs a stalled partition locks nothing meanwhile. */
+  select(isStalled: (partition: number) => boolean): { requests: WaitingRequest[]; locks: LockSet } {
+    const [order, locks, requests] = [new CallOrder(), new LockSet(), new Array<WaitingRequest>()];
+    let [commands, busyCommands] = [0, 0];
+    for (const request of this.requests) {
+      if (request.locks === undefined || commands >= MAX_ROUND_COMMANDS || locks.isFull) break;
+      // Requests that wait for a plain transfer keep their locks, but must leave room for the others.
+      const takesRoom = request.isBusy && busyCommands >= MAX_ROUND_COMMANDS / 4;
+      if (takesRoom || request.locks.partitions.some(isStalled) || order.isBlocked(request)) {
+        order.skip(request);
+        continue;
+      }
+      if (request.isBusy) busyCommands += request.commands.length;
+      else commands += request.commands.length;
+      requests.push(request);
+      locks.addAll(request.locks);
+    }
+    return { requests, locks };
+  }
+}

@@ -1,0 +1,136 @@
+/** Runs commands on partitions that nothing else writes to meanwhile, as in a dry run or in `repartition`. */
+import { NodeError } from '../errors/node-error';
+import { type Command } from '../ledger/commands/commands';
+import { decodeOutcomeRow } from '../ledger/commands/outcome-row';
+import { FIRST_DECIDED_START } from '../ledger/commands/round-commands';
+import { COORDINATOR_VERSION } from '../ledger/tables/tables';
+import { OUTCOME_ROW_BYTES } from '../log/outcome-size';
+import { decodeAnswer } from './coordinator/answers';
+import { Deliveries } from './coordinator/deliveries';
+import { MAX_ROUND_COMMANDS } from './coordinator/request-queue';
+import { Resolution, Resolver } from './coordinator/resolver';
+import { decideRound, hasMisfit } from './coordinator/round';
+import { ScratchLedger } from './coordinator/scratch-ledger';
+import { type DryRunPartition } from './dry-run-partition';
+import { type Outcome } from './ledger';
+import { PartitionedReader } from './ledger-reader';
+import { legacyDryRun } from './legacy/ledger-dry-run';
+import { type Unit, chunkOf, unitsOf } from './requests';
+import { refusalsOfUnit } from './routing';
+
+export interface DryRunOptions {
+  /** The time of the requests in microseconds. By default, each partition uses its own clock. */
+  readonly time?: number;
+  /** Set if the partitions keep changing between the attempts of a remote dry run. Throws while answers are missing. */
+  readonly endIfIncomplete?: (() => void) | undefined;
+}
+
+/** A remote dry run must send the same records in every attempt, so it numbers its transfers from here on. */
+const FIRST_REMOTE_START = 2 ** 46;
+
+const scratchLedgers = new WeakMap<PartitionedReader, ScratchLedger>();
+
+/**
+ * Runs the commands in order, in the coordinator's rounds without their locks. The outcomes have global handles.
+ * @param reader the combined view of the partitions
+ */
+export function dryRunCommands(
+  commands: readonly Command[],
+  partitions: readonly DryRunPartition[],
+  reader: PartitionedReader,
+  options: DryRunOptions = {},
+): readonly Outcome[] {
+  if (commands.length === 0) return [];
+  if (partitions.length === 1) {
+    const rows = (partitions[0] as DryRunPartition).apply(chunkOf(commands));
+    return commands.map((_, i) => decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES));
+  }
+  if (partitions.every((one) => one.reader.rulesVersion() < COORDINATOR_VERSION))
+    return legacyDryRun(commands, partitions, reader);
+  const outcomes = new Array<Outcome>(commands.length);
+  const store = ({ first }: Unit, results: readonly Outcome[] | undefined): void =>
+    results?.forEach((outcome, i) => (outcomes[first + i] = outcome));
+  const units = unitsOf(commands).filter((unit) => {
+    store(unit, refusalsOfUnit(unit, reader.placement));
+    return outcomes[unit.first] === undefined;
+  });
+  const runner = new RoundRunner(partitions, reader, options);
+  for (let next = 0; next < units.length;) {
+    for (const rows of runner.run(units.slice(next, next + MAX_ROUND_COMMANDS))) {
+      const unit = units[next++] as Unit;
+      const answers = unit.commands.map((_, i) => decodeAnswer(rows, i));
+      store(
+        unit,
+        answers.every((answer) => answer !== undefined) ? answers : legacyDryRun(unit.commands, partitions, reader),
+      );
+    }
+  }
+  return outcomes;
+}
+
+class RoundRunner {
+  private readonly scratch: ScratchLedger;
+  private readonly time: number;
+  /** The first free number in each partition before the first round. */
+  private readonly firstStarts: readonly number[];
+
+  constructor(
+    private readonly partitions: readonly DryRunPartition[],
+    private readonly reader: PartitionedReader,
+    private readonly options: DryRunOptions,
+  ) {
+    this.scratch = scratchLedgers.get(reader) ?? new ScratchLedger();
+    scratchLedgers.set(reader, this.scratch);
+    this.firstStarts = partitions.map((one) =>
+      options.endIfIncomplete ? FIRST_REMOTE_START : FIRST_DECIDED_START + one.reader.rounds.status().usedStarts,
+    );
+    // The outcome of an empty round tells the time of partition 0.
+    this.time = options.time ?? decodeOutcomeRow(this.at(0).apply(new Deliveries().encode(0, 0, 0))).timestamp;
+  }
+
+  /** Runs one round, and returns the answers to the requests that it has decided. */
+  run(units: readonly Unit[]): Buffer[] {
+    const {
+      options,
+      reader: { placement },
+    } = this;
+    const resolver = new Resolver({
+      placement,
+      hasUnclaimedIds: true,
+      reader: (partition) => this.at(partition).reader,
+    });
+    const requests = units.map(({ commands }) => resolver.resolve({ commands, subject: '' }));
+    this.scratch.adoptSetup(this.at(0).reader);
+    options.endIfIncomplete?.();
+    if (!requests.every(isComplete)) throw changedError();
+    const firstStart = (partition: number): number => (this.firstStarts[partition] ?? 0) + (units[0]?.first ?? 0);
+    const round = decideRound(this.scratch, requests, this.time, { placement, firstStart });
+    const outcomes = new Map(
+      round.deliveries.partitions.map((partition) => [
+        partition,
+        Buffer.from(this.at(partition).apply(round.deliveries.encode(partition, 0, options.time ?? 0))),
+      ]),
+    );
+    options.endIfIncomplete?.();
+    if ([...outcomes.values()].some(hasMisfit)) throw changedError();
+    return Array.from(
+      { length: round.size },
+      (_, i) => round.answer(i, (partition) => outcomes.get(partition)) as Buffer,
+    );
+  }
+
+  private at(partition: number): DryRunPartition {
+    return this.partitions[partition] as DryRunPartition;
+  }
+}
+
+/** Without locks, a stored transaction may have reached only some of its partitions. */
+function isComplete({ transaction }: Resolution): boolean {
+  return !transaction || transaction.members.length === (transaction.note.failed < 0 ? transaction.note.size : 1);
+}
+
+function changedError(): NodeError {
+  return new NodeError('NOT_READY', 'A transfer changed while the dry run was reading the partitions; try again.', {
+    retryAfterMs: 50,
+  });
+}

@@ -1,0 +1,39 @@
+/** A request is what succeeds or fails as a whole: one command, or all records of a transaction or a split. */
+import { encodeCommands } from '../ledger/commands/command-codec';
+import { type AccountRef, type Command, type EncodedStep } from '../ledger/commands/commands';
+import { unitSize } from '../ledger/commands/definitions';
+import { type TransferId, mapKeyOf } from '../ledger/commands/identifiers';
+import { RecordType, encodeRecords } from '../log/chunk';
+
+export interface Unit {
+  /** Index of the first command in the call. */
+  readonly first: number;
+  readonly commands: readonly Command[];
+}
+
+export function unitsOf(commands: readonly Command[]): Unit[] {
+  const units: Unit[] = [];
+  for (let first = 0; first < commands.length;) {
+    const commandCount = Math.max(1, unitSize(commands[first]));
+    units.push({ first, commands: commands.slice(first, first + commandCount) });
+    first += commandCount;
+  }
+  return units;
+}
+
+export function idKey(id: TransferId, isTransaction: boolean): string {
+  return isTransaction ? `transaction ${mapKeyOf(id)}` : mapKeyOf(id);
+}
+
+/** Returns the command with each of its account references replaced. A split has only names, and stays as it is. */
+export function withAccounts<C extends Command>(command: C, replace: (account: AccountRef) => AccountRef): C {
+  const known: Command = command;
+  if (known.kind === 'update_account') return { ...command, account: replace(known.account) };
+  if (known.kind !== 'transfer' && known.kind !== 'refer') return command;
+  const [debit, credit] = [known.debit && replace(known.debit), known.credit && replace(known.credit)];
+  return debit === known.debit && credit === known.credit ? command : { ...command, debit, credit };
+}
+
+export function chunkOf(commands: readonly (Command | EncodedStep)[]): Buffer {
+  return encodeRecords(RecordType.Ledger, [encodeCommands(commands)], commands.length);
+}

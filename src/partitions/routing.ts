@@ -1,0 +1,196 @@
+/** Routes a request by its access set. It predicts no results: a partition that cannot decide a request postpones it. */
+import { AccessSet, allIdsOf } from '../ledger/commands/access-set';
+import { type AccountRef, type Command } from '../ledger/commands/commands';
+import { accessOf } from '../ledger/commands/definitions';
+import { type TransferId, formatAccountRef, mapKeyOf } from '../ledger/commands/identifiers';
+import { ResultCode, type ResultInfo, VALIDATION_ERRORS, resultInfo } from '../ledger/commands/result-codes';
+import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/commands/round-commands';
+import { TransferFlag } from '../ledger/commands/transfer-fields';
+import { accountLockKey, idLockKey } from '../ledger/locks/lock-keys';
+import { payeesOf, payersOf } from '../ledger/splits/split';
+import {
+  type Placement,
+  isReservedName,
+  localHandle,
+  partitionOfAccount,
+  partitionOfHandle,
+} from '../placement/account-placement';
+import { type WantedId } from './id-claims';
+import { PartitionedReader } from './ledger-reader';
+import { PartitionSet } from './partition-set';
+import { type Unit, idKey, withAccounts } from './requests';
+
+/** A request that one partition can take without the coordinator. */
+export interface DirectRequest extends Unit {
+  readonly partition: number;
+  /** The records, with the handles of that partition. */
+  readonly records: readonly Command[];
+  /** The ids that the partition has to own. */
+  readonly ids: readonly WantedId[];
+}
+
+interface Routed {
+  readonly direct: DirectRequest | undefined;
+  /** The request's accounts and ids as lock keys, or undefined if some are unknown. */
+  readonly keys: () => readonly string[] | undefined;
+}
+
+/** Returns the refusals of a request that no partitioned ledger accepts, or undefined. */
+export function refusalsOfUnit({ commands }: Unit, placement: Placement): readonly ResultInfo[] | undefined {
+  const [first] = commands;
+  const isReserved = (account: AccountRef | undefined): boolean =>
+    account !== undefined && 'name' in account && isReservedName(account.name);
+  const {
+    debit_account_invalid: badDebit,
+    credit_account_invalid: badCredit,
+    account_name_invalid: badName,
+  } = VALIDATION_ERRORS;
+  const refuse = (at: number, refusal: ResultInfo): ResultInfo[] =>
+    commands.map((_, i) =>
+      i === at || first?.kind === 'split' ? refusal : resultInfo(ResultCode.LINKED_TRANSFER_FAILED),
+    );
+  for (const [at, command] of commands.entries()) {
+    const order = command.kind === 'split' ? command.request?.order : undefined;
+    if (command.kind === 'transfer' ? isReserved(command.debit) : order && payersOf(order).some(isReservedName))
+      return refuse(at, badDebit);
+    if (command.kind === 'transfer' ? isReserved(command.credit) : order && payeesOf(order).some(isReservedName))
+      return refuse(at, badCredit);
+    if (
+      command.kind === 'open_account'
+        ? isReserved(command)
+        : command.kind === 'update_account' && isReserved(command.account)
+    )
+      return [badName];
+  }
+  const isTooLong =
+    commands.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION &&
+    new Set(accessOf(commands).accounts.map(({ account }) => partitionOfRef(account, placement))).size > 1;
+  return isTooLong ? refuse(0, VALIDATION_ERRORS.partitions_must_be_same) : undefined;
+}
+
+function partitionOfRef(account: AccountRef, placement: Placement): number {
+  return 'name' in account ? partitionOfAccount(account.name, placement) : partitionOfHandle(account.handle);
+}
+
+/** Whether a partition other than `own` has used the id without a claim, as old releases and `repartition` do. */
+export function isUsedElsewhere(partitions: PartitionSet, { id, isTransaction, partition: own }: WantedId): boolean {
+  const isUsed = (partition: number): boolean => partitions.reader(partition).inFlight.isUsed(id, isTransaction);
+  for (let partition = 0; partition < partitions.count; partition++)
+    if (partition !== own && isUsed(partition)) return !isUsed(own);
+  return false;
+}
+
+/**
+ * Returns the requests of a call that can go straight to a partition. These are written first, so a request is left
+ * to the coordinator if it shares an account or an id with an earlier request that is. Call this in a lookup.
+ * @param denied the first indexes of the requests whose ids could not be claimed
+ */
+export function directRequests(
+  units: readonly Unit[],
+  partitions: PartitionSet,
+  denied?: ReadonlySet<number>,
+): DirectRequest[] {
+  const router = new Router(partitions);
+  const [requests, coordinatedKeys, coordinated] = [new Array<DirectRequest>(), new Set<string>(), new Array<Routed>()];
+  let hasUnknownKeys = false;
+  for (const unit of units) {
+    const routed = router.route(unit);
+    const direct = denied?.has(unit.first) ? undefined : routed.direct;
+    for (const earlier of direct ? coordinated.splice(0) : []) {
+      const keys = earlier.keys();
+      hasUnknownKeys ||= keys === undefined;
+      for (const key of keys ?? []) coordinatedKeys.add(key);
+    }
+    const isFree =
+      direct &&
+      !hasUnknownKeys &&
+      (coordinatedKeys.size === 0 || routed.keys()?.every((key) => !coordinatedKeys.has(key)));
+    if (isFree) requests.push(direct);
+    else coordinated.push(routed);
+  }
+  return requests;
+}
+
+/** Stands for a transfer that no single partition has. */
+const SEVERAL = -1;
+
+class Router {
+  /** The partition that each id of the call so far goes to, by `idKey`. */
+  private readonly earlierIds = new Map<string, number>();
+  private readonly reader: PartitionedReader;
+  private readonly hasUnclaimedIds: boolean;
+
+  constructor(private readonly partitions: PartitionSet) {
+    this.reader = partitions.combinedReader;
+    this.hasUnclaimedIds = !partitions.hasOnlyClaimedIds;
+  }
+
+  route(unit: Unit): Routed {
+    const access = accessOf(unit.commands);
+    const keys = (): readonly string[] | undefined => this.keysOf(access);
+    const involved = new Set(access.accounts.map(({ account }) => partitionOfRef(account, this.reader.placement)));
+    const ownIds = new Set(access.references.length > 0 && involved.size === 1 ? access.ids.map(mapKeyOf) : []);
+    for (const { id } of access.references)
+      if (involved.size <= 1 && !ownIds.has(mapKeyOf(id))) involved.add(this.partitionOfTransfer(id));
+    const [partition = 0, payee] = involved;
+    if (access.isGlobal || [...involved].some((one) => one === SEVERAL || one >= this.partitions.count))
+      return { direct: undefined, keys };
+    const localRef = (account: AccountRef): AccountRef =>
+      'name' in account ? account : { handle: localHandle(account.handle) };
+    const records =
+      payee === undefined
+        ? unit.commands.map((command) => withAccounts(command, localRef))
+        : this.plainStart(unit, partition, payee);
+    if (records === undefined) return { direct: undefined, keys };
+    const ids = access.ids.map((id): WantedId => ({ id, isTransaction: false, partition }));
+    if (access.transaction) ids.unshift({ id: access.transaction, isTransaction: true, partition });
+    let isOwner = true;
+    for (const wanted of ids) {
+      const key = idKey(wanted.id, wanted.isTransaction);
+      if (
+        (this.earlierIds.get(key) ?? partition) !== partition ||
+        (this.hasUnclaimedIds && isUsedElsewhere(this.partitions, wanted))
+      )
+        isOwner = false;
+      this.earlierIds.set(key, isOwner && payee === undefined ? partition : SEVERAL);
+    }
+    return { direct: isOwner ? { partition, records, ids, ...unit } : undefined, keys };
+  }
+
+  private plainStart({ commands: [command] }: Unit, from: number, to: number): readonly Command[] | undefined {
+    if (
+      command?.kind !== 'transfer' ||
+      command.group ||
+      command.conditions?.length ||
+      (command.flags & ~TransferFlag.PENDING) !== 0
+    )
+      return undefined;
+    const transfer = withAccounts(command, (account) => this.named(account));
+    const isUsable = (account: AccountRef): boolean => 'name' in account && !isReservedName(account.name);
+    return isUsable(transfer.debit) && isUsable(transfer.credit)
+      ? [{ kind: 'start_crossing', transfer, from, to, isPlain: true }]
+      : undefined;
+  }
+
+  private partitionOfTransfer(id: TransferId): number {
+    const [partition, other] = this.reader.partitionsWith(id);
+    if (partition === undefined) return this.earlierIds.get(idKey(id, false)) ?? SEVERAL;
+    return other !== undefined || this.reader.transferIn(partition, id)?.crossTransfer ? SEVERAL : partition;
+  }
+
+  private named(account: AccountRef): AccountRef {
+    const name = 'handle' in account ? this.reader.accountByHandle(account.handle)?.name : undefined;
+    return name === undefined ? account : { name };
+  }
+
+  private keysOf(access: AccessSet): readonly string[] | undefined {
+    const names = access.accounts.map(({ account }) => formatAccountRef(this.named(account)));
+    for (const { id } of access.references) {
+      const [partition] = this.reader.partitionsWith(id);
+      const transfer = partition === undefined ? undefined : this.reader.transferIn(partition, id);
+      if (transfer === undefined) return undefined;
+      names.push(transfer.debitAccount, transfer.creditAccount);
+    }
+    return [...names.map(accountLockKey), ...allIdsOf(access).map(idLockKey)];
+  }
+}
