@@ -201,7 +201,8 @@ export class LedgerWrite {
         return outcomes;
     }
     if (isLegacySplit(commands[0])) return outcomes;
-    for (const unit of units)
+    // The placement of accounts is unknown until the first ledger exists.
+    for (const unit of units.filter(({ commands: [first] }) => first?.kind !== 'create_ledger'))
       refusalsOfUnit(unit, partitions.combinedReader.placement)?.forEach(
         (refusal, i) => (outcomes[unit.first + i] = refusal),
       );
