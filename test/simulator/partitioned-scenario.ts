@@ -10,6 +10,7 @@ import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
 import { CrossTransferClient, isRow, type CrossTransferClientWorld } from './cross-transfer-client';
 import { CrossTransferHistory, isDone } from './cross-transfer-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
+import { RaceClient } from './race-client';
 import { RefundClient } from './refund-client';
 import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
@@ -34,6 +35,7 @@ const RESTORES = 3;
 export class PartitionedScenario extends Scenario {
   private readonly crossing: CrossTransferClientWorld;
   private readonly refunds: RefundClient;
+  private readonly races = new RaceClient(this.sim);
   private readonly books = BooksClient.of(this.sim);
 
   constructor(sim: Simulation) {
@@ -93,7 +95,8 @@ export class PartitionedScenario extends Scenario {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.crossingClient(`x${at + 1}`).run(stopped));
     const readers = ['r1', 'r2'].map((name) => readBalances(this.crossing, this.sim.random(`reader ${name}`), stopped));
     const books = this.books ? [this.books.run(stopped)] : [];
-    return [...clients, ...readers, ...books, this.refunds.run(stopped), this.useLibrary('l1', stopped)];
+    const flows = [this.refunds.run(stopped), this.races.run(stopped)];
+    return [...clients, ...readers, ...books, ...flows, this.useLibrary('l1', stopped)];
   }
 
   /** Checks that every request eventually gets a result, and that every transfer completes in all of its partitions. */
@@ -108,6 +111,7 @@ export class PartitionedScenario extends Scenario {
     const results = allOf(repeated.map((request) => client.submit(request, Infinity)));
     await this.finish('result of every transfer', RECOVERY_SECONDS, results);
     await this.finish('result of every refund', RECOVERY_SECONDS, this.refunds.finish());
+    await this.finish('result of every race', RECOVERY_SECONDS, this.races.finish());
     await sim.until('end of the holds that expire', RECOVERY_SECONDS, () => this.hasNoHoldToExpire());
     await this.settle();
   }
@@ -122,6 +126,7 @@ export class PartitionedScenario extends Scenario {
     const ledger = judge.running!.service.ledger.reader;
     history.expectBalances(ledger);
     this.books?.check(ledger);
+    await this.races.check();
     const report = sim.history.check(ledger);
     const logs = sim.groups.map(({ committed }) => committed.all());
     for (const [partition, entries] of logs.entries()) expectProjectedBalances(partition, entries, readers[partition]!);

@@ -34,13 +34,16 @@ export function planRace(seed: number, only?: readonly string[]): RacePlan {
     calls.push(call);
     return { kind, call, delay, node: random.below(2) };
   });
-  const afterwards = [
-    ...(random.chance(0.2) ? [...calls.filter(hasId), lockProbe(scene)] : []),
+  const afterwards = [...(random.chance(0.2) ? [...calls.filter(hasId), lockProbe(scene)] : []), ...finalReads(scene)];
+  return { scene, startTime, racers, afterwards };
+}
+
+export function finalReads(scene: Scene): Call[] {
+  return [
     ...[...scene.accounts, scene.bank, scene.unopened].map((name) => ({ method: 'GetAccount', request: { name } })),
     ...scene.transferIds.map((id) => ({ method: 'GetTransfer', request: { id } })),
     ...scene.transactionIds.map((id) => ({ method: 'GetTransaction', request: { id } })),
   ];
-  return { scene, startTime, racers, afterwards };
 }
 
 /** A transaction that needs the exact balance of every account, so it never finishes if one of them stays locked. */

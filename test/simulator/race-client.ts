@@ -1,0 +1,126 @@
+import { isRead, KINDS } from '../partitions/races/kinds';
+import { newPartitions } from '../partitions/races/race';
+import { FIRST_TIME, finalReads, type RacePlan } from '../partitions/races/race-plan';
+import { Scene } from '../partitions/races/scene';
+import { findMismatch } from '../partitions/races/serial-orders';
+import { show } from '../partitions/races/trace';
+import { type Attempt, World } from '../partitions/races/world';
+import type { SeededRandom } from '../support/seeded-random';
+import { type Answer, type Call, finalityOf, serviceOf } from '../support/service-calls';
+import type { Simulation } from './simulation';
+import { violated } from './violation';
+import { MILLISECOND } from './virtual-time';
+
+const MAX_DEADLINE_MS = 1_500;
+const LEDGER = 'RACES';
+const FAMILIES = [
+  ['capped', 'capped', 'conditional', 'plain'],
+  ['send', 'send-all', 'conditional', 'transaction', 'read-balances'],
+  ['capture', 'release', 'refund', 'read-transaction'],
+];
+
+interface Race {
+  readonly plan: RacePlan;
+  /** The calls that have their final answer. */
+  readonly attempts: Map<Call, Attempt>;
+  readonly startTimes: Map<Call, number>;
+  afterwards?: readonly Answer[];
+}
+
+/**
+ * A client that overlaps sends and conditional requests on new accounts, through the service layer of any node. The
+ * answers and the final state must match a serial order on one partition.
+ */
+export class RaceClient {
+  private readonly random: SeededRandom;
+  private readonly races: Race[] = [];
+  private readonly createLedger: Call;
+
+  constructor(private readonly sim: Simulation) {
+    this.random = sim.random('client races');
+    this.createLedger = new Scene(this.random, 0, LEDGER).setup[0]!;
+  }
+
+  async run(stopped: () => boolean): Promise<void> {
+    await this.answer(this.createLedger, stopped);
+    while (!stopped()) {
+      const plan = this.newPlan();
+      for (const call of plan.scene.setup.slice(1)) if (!(await this.answer(call, stopped))) return;
+      const race = { plan, attempts: new Map(), startTimes: new Map() };
+      this.races.push(race);
+      await this.play(race, stopped);
+      await this.sim.time.sleep(this.random.below(200 * MILLISECOND));
+    }
+  }
+
+  /** Gets the answers that are still missing, and reads the final state. */
+  async finish(): Promise<boolean> {
+    const never = (): boolean => false;
+    const finishing = this.races.map(async (race) => {
+      await this.play(race, never);
+      const afterwards: Answer[] = [];
+      for (const call of race.plan.afterwards) afterwards.push(await this.answer(call, never));
+      race.afterwards = afterwards;
+    });
+    await Promise.all(finishing);
+    return true;
+  }
+
+  async check(): Promise<void> {
+    const newReference = (): World => new World(newPartitions({ partitions: 1 }), FIRST_TIME);
+    for (const { plan, attempts: answered, afterwards = [] } of this.races) {
+      // The network duplicates messages, so even a call that was never retried may have been applied before.
+      const attempts = [...answered.values()].flatMap((attempt) =>
+        isRead(attempt.call) ? [attempt] : [attempt, { ...attempt, answer: undefined }],
+      );
+      const mismatch = await findMismatch(plan, { setup: [], attempts, afterwards, hasLag: true }, newReference, []);
+      const calls = [...plan.scene.setup, ...plan.racers.map(({ call }) => call)];
+      if (mismatch) violated('serial order', [...calls.map(show), mismatch.text].join('\n'));
+    }
+  }
+
+  private newPlan(): RacePlan {
+    const scene = new Scene(this.random, this.races.length, LEDGER);
+    scene.setup[0] = this.createLedger;
+    for (const name of [...scene.accounts, scene.bank, scene.unopened]) this.sim.history.apart.add(name);
+    const family = scene.pick(FAMILIES);
+    const racers = Array.from({ length: scene.pick([2, 3]) }, (_, node) => {
+      const kind = scene.pick(family);
+      return { kind, call: KINDS[kind]!(scene, FIRST_TIME, []), delay: this.random.below(10 * MILLISECOND), node };
+    });
+    return { scene, startTime: FIRST_TIME, racers, afterwards: finalReads(scene) };
+  }
+
+  private async play({ plan, attempts, startTimes }: Race, stopped: () => boolean): Promise<void> {
+    const { time } = this.sim;
+    const racing = plan.racers.map(async ({ call, delay }) => {
+      if (attempts.has(call)) return;
+      await time.sleep(delay);
+      const startedAt = startTimes.get(call) ?? time.now;
+      startTimes.set(call, startedAt);
+      const answer = await this.answer(call, stopped);
+      if (answer) attempts.set(call, { call, answer, startedAt, endedAt: time.now });
+    });
+    await Promise.all(racing);
+  }
+
+  /** Resolves to undefined if the client is stopped before it has a final answer. */
+  private async answer(call: Call, stopped: () => boolean): Promise<Answer> {
+    const { random, sim } = this;
+    while (!stopped()) {
+      const nodes = sim.nodes.filter(({ duty }) => duty !== 'spare');
+      const [node, workMs] = [nodes[random.below(nodes.length)]!, 20 + random.below(MAX_DEADLINE_MS)];
+      const attempt = await sim.requests.attempt(node, workMs + 50, async ({ service }) => {
+        const { scheduler } = node.life!;
+        return serviceOf(service.ledger, (task) => scheduler.defer(task))(call, workMs);
+      });
+      if (attempt.kind === 'answer') {
+        const { value } = attempt;
+        sim.trace.add('races', `${call.method}: ${value.error ?? finalityOf(value)}`);
+        if (finalityOf(value) === 'final' && value.code !== 'RESOURCE_EXHAUSTED') return value;
+      }
+      await sim.time.sleep(random.below(150 * MILLISECOND));
+    }
+    return undefined;
+  }
+}
