@@ -20,7 +20,7 @@ export function transfer(id: string, from: string, to: string, amount: string): 
   };
 }
 
-/** The logs of two partitions under rules version 4. */
+/** The logs of two partitions under rules version 4. integration/request-times.test.ts covers the newest rules. */
 export class TwoLogs {
   readonly logs = [new History(0), new History(1)] as const;
 

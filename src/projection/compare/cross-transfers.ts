@@ -103,7 +103,7 @@ export class CrossTransferSteps {
         const { multiPayer, transfer } = command;
         if (multiPayer && !multiPayer.proposal) return {};
         const subject = multiPayer?.proposal?.subject ?? record.subject;
-        if ('start' in command && typeof command.start === 'number') {
+        if (command.start !== undefined) {
           const side = { side: 'payer', from: this.group, start: command.start, transfer, amount, subject } as const;
           return endingStep(side, isOk ? 'posted' : 'cancelled', 'own');
         }

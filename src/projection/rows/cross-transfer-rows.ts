@@ -74,7 +74,7 @@ export class CrossTransferRows {
     this.ensureInTransitAccount(outcome.creditHandle, from, to, outcome.ledgerNumber, context);
     if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
       transferRows.transfer(transfer, outcome, context, { kind: 'own', remote: 'credit' });
-      if ('start' in command && typeof command.start === 'number')
+      if (command.start !== undefined)
         this.addDecidedSide({ side: 'payer', from, start: command.start, transfer, subject }, to, outcome, context);
       return this.addCaller({ subject }, context, writer);
     }

@@ -1,0 +1,127 @@
+/** The history of overlapping cross-partition requests on a real node. */
+import { LedgerClient, type ListedTransfer, partitionOfKey } from '../../src/client';
+import { checkProjection } from '../../src/offline/projection';
+import { NodeFiles } from '../../src/platform/node-files';
+import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { ClusterProcess } from '../support/cluster-process';
+import { start, type TestPostgres } from '../support/postgres';
+
+const PARTITIONS = 3;
+const ORDERS = 9;
+const TIMEOUT_MS = 240_000;
+jest.setTimeout(TIMEOUT_MS);
+
+const nameIn = (partition: number, prefix = 'user'): string =>
+  Array.from({ length: 100 }, (_, i) => `${prefix}:${i}`).find(
+    (name) => partitionOfKey(name, PARTITIONS) === partition % PARTITIONS,
+  )!;
+const pay = (debitAccount: string, creditAccount: string, amount: string) => ({
+  debitAccount,
+  creditAccount,
+  amount,
+  ledger: 'PTS',
+});
+
+let server: TestPostgres;
+let cluster: ClusterProcess;
+let client: LedgerClient;
+let database: PostgresDatabase;
+
+const rowsOf = async (sql: string) => (await database.table(sql)).rows;
+
+/** Sends requests of every kind. The conditions lock accounts, so that some plain payments are postponed. */
+async function order(n: number): Promise<void> {
+  const [a, b, c, fresh] = [nameIn(n), nameIn(n + 1), nameIn(n + 2), nameIn(n + 1, `new${n}`)];
+  const outcomes = [
+    await client.hold({ id: `hold${n}`, ...pay(a, b, '5'), labels: { order: String(n) }, timeoutMs: 3_600_000 }),
+    await client.adjust(`hold${n}`, { amount: '8' }),
+    await client.post(`hold${n}`, { id: `post${n}`, amount: '3', keepRest: true }),
+    await (n % 2 === 0 ? client.void(`hold${n}`) : client.post(`hold${n}`, { amount: '1' })),
+    await client.reverse(`post${n}`, { amount: '1' }),
+    await client.transfer({ ...pay(a, c, '2'), if: [{ account: c, availableGte: '0' }] }),
+    await client.transaction({ transfers: [pay(a, fresh, '4'), pay(fresh, b, '1'), pay(fresh, c, '1')] }),
+    await client.transfer({ ...pay(b, a, '1'), effectiveTime: 1_700_000_000_000_000 }),
+    await client.hold({ ...pay(a, c, '1'), timeoutMs: 1 }),
+  ];
+  expect(outcomes.map(({ result }) => result)).toEqual(outcomes.map(() => 'ok'));
+  await client.labelTransfer(`post${n}`, { checked: 'yes' });
+  expect((await client.transfer(pay(fresh, a, '100'))).result).toBe('insufficient_funds');
+}
+
+async function payments(n: number): Promise<void> {
+  for (let i = 0; i < 15; i++) expect((await client.transfer(pay(nameIn(n), nameIn(n + 1), '1'))).result).toBe('ok');
+}
+
+async function list(filter: Parameters<LedgerClient['listTransfers']>[0]): Promise<ListedTransfer[]> {
+  const transfers: ListedTransfer[] = [];
+  for (let pages = 0, pageToken = ''; pages === 0 || pageToken !== ''; pages++) {
+    expect(pages).toBeLessThan(100);
+    const page = await client.listTransfers({ ...filter, pageSize: 23, pageToken });
+    transfers.push(...page.transfers);
+    pageToken = page.nextPageToken;
+  }
+  return transfers;
+}
+
+beforeAll(async () => {
+  server = await start();
+  database = await PostgresDatabase.connect(server.url);
+  cluster = await ClusterProcess.start({ nodes: 1, database: server.url, flags: ['--partitions', String(PARTITIONS)] });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, attemptTimeoutMs: 60_000 });
+  await client.createLedgers([{ code: 'PTS', scale: 0, autoOpen: true, defaultMinBalance: '0' }]);
+  await client.openAccounts([0, 1, 2].map((n) => ({ name: nameIn(n), ledger: 'PTS', minBalance: '-10000' })));
+  await Promise.all(Array.from({ length: ORDERS }, (_, n) => Promise.all([order(n), payments(n)])));
+  await cluster.node(0).until('the last steps', TIMEOUT_MS, async () => {
+    const { rows } = await client.sql(
+      `SELECT id FROM crossings WHERE ended_at IS NULL UNION ALL SELECT status FROM holds WHERE status = 'pending'`,
+      { consistency: 'linearizable' },
+    );
+    return rows.length === 0;
+  });
+});
+
+afterAll(async () => {
+  await Promise.all([client?.close(), database?.close()]);
+  await cluster?.close();
+  await server?.stop();
+});
+
+test('the balances of all partitions sum to zero at every instant', async () => {
+  const sums = await rowsOf(`
+    SELECT DISTINCT sum(b.posted), sum(b.debits_pending - b.credits_pending), sum(ledger.effective_balance(a.name, t.time))
+      FROM (SELECT DISTINCT time FROM ledger.transfers) t CROSS JOIN ledger.accounts a
+      LEFT JOIN LATERAL ledger.balance_at(a.name, t.time) b ON true
+     WHERE NOT starts_with(a.name, 'in-transit:') GROUP BY t.time`);
+  expect(sums).toEqual([['0', '0', '0']]);
+});
+
+test('lists have each request once, in order of time, and statements add up', async () => {
+  const all = await list({ results: ['any'] });
+  const times = all.map(({ timestamp }) => timestamp);
+  expect(times).toEqual(times.toSorted((a, b) => a - b));
+  expect(all).toHaveLength(28 * ORDERS);
+  const account = nameIn(1);
+  const statement = await list({ account, results: ['any'] });
+  const own = all.filter(({ debitAccount, creditAccount }) => [debitAccount, creditAccount].includes(account));
+  expect(statement.map(({ timestamp }) => timestamp)).toEqual(own.map(({ timestamp }) => timestamp));
+  let balance = 0;
+  for (const { entry, result } of statement)
+    if (result === 'ok') expect(Number(entry?.balance)).toBe((balance += Number(entry?.change)));
+});
+
+test('ledger.sagas has each cross-partition transfer once, whoever decided it', async () => {
+  expect(await rowsOf('SELECT phase, reason, count(*) FROM ledger.sagas GROUP BY 1, 2 ORDER BY 1')).toEqual([
+    ['cancelled', 'insufficient_funds', '9'],
+    ['expired', null, '9'],
+    ['posted', null, '211'],
+    ['voided', null, '5'],
+  ]);
+});
+
+test('the rows match a replay of the logs', async () => {
+  await cluster.stop(0);
+  const node = { dataDir: cluster.node(0).dataDir, files: new NodeFiles(), onProgress: () => undefined };
+  expect((await checkProjection({ ...node, database: { kind: 'postgres', url: server.url } }))?.differences).toEqual(
+    [],
+  );
+});
