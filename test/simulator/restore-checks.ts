@@ -1,3 +1,7 @@
+import { type GroupPort, type SubmitRequest } from '../../src/group/node-port';
+import { COORDINATOR_VERSION } from '../../src/ledger/tables/tables';
+import { Coordinator } from '../../src/partitions/coordinator/coordinator';
+import { PartitionSet } from '../../src/partitions/partition-set';
 import { firstRulesOf } from '../../src/group/ledger-machine';
 import { decodeRulesVersion } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
@@ -27,23 +31,40 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
   // Partition 0 may be cut before it switched to rules that have cross-partition transfers. Its leader then does that.
   const first = partitions[0]!.state;
   if (first.rulesVersion < firstRulesOf(1)) first.switchRules(firstRulesOf(1));
+  // The leaders of the other partitions follow partition 0 to the rules of the coordinator.
+  if (first.rulesVersion >= COORDINATOR_VERSION)
+    for (const { state } of partitions) state.switchRules(COORDINATOR_VERSION);
   const readers = partitions.map(({ state }) => state.reader);
   const time = new VirtualTime();
   const errors: unknown[] = [];
   const ignore = (): void => undefined;
+  const clock = {
+    now: () => time.now / MILLISECOND,
+    after: (ms: number, task: () => void) => time.after(ms * MILLISECOND, task),
+  };
+  const events = {
+    debug: ignore,
+    info: ignore,
+    warn: ignore,
+    error: (fields: Record<string, unknown>) => void errors.push(fields['err']),
+  };
+  const port = (number: number) => partitions[number]!.port;
+  const source = { partitionCount: logs.length, clusterId: '', port, reader: (number: number) => readers[number]! };
+  new Coordinator({ partitions: new PartitionSet(source, clock), port, isLeader: () => true, events }).start();
+  const isFinished = () => areSettled(readers) && readers.every(({ rounds }) => !rounds.status().hasLocks);
   for (const [partition, reader] of readers.entries()) {
     new CrossTransferDriver({
       partition,
       ledger: () => reader,
       partitionAt: (other) => partitions[other]!,
       isLeader: () => true,
-      time: { now: () => time.now / MILLISECOND, after: (ms, task) => time.after(ms * MILLISECOND, task) },
-      events: { debug: ignore, info: ignore, warn: ignore, error: (fields) => void errors.push(fields['err']) },
+      time: clock,
+      events,
     }).start();
   }
-  while (!areSettled(readers) && time.now < SETTLING_MICROS && errors.length === 0) await time.step();
+  while (!isFinished() && time.now < SETTLING_MICROS && errors.length === 0) await time.step();
   if (errors.length > 0) violated('restore', `a restored partition cannot go on: ${String(errors[0])}`);
-  if (!areSettled(readers)) violated('restore', 'the restored partitions do not finish their transfers');
+  if (!isFinished()) violated('restore', 'the restored partitions do not finish their transfers');
   expectPartitionsAgree(readers, 'restored partition');
 }
 
@@ -60,6 +81,11 @@ function logOf(batches: readonly Buffer[]): PartitionLog {
  */
 class RestoredPartition implements CrossTransferPartition {
   readonly state = new LedgerState();
+  readonly port = {
+    submit: ({ chunk, count }: SubmitRequest) => this.submit(chunk, count),
+    barrier: () => Promise.resolve(),
+    tokenFor: () => '',
+  } as unknown as GroupPort;
   private index: number;
   private time = 0;
 
