@@ -35,7 +35,7 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
   {
     version: 5,
-    description: 'retention limits of streams',
+    description: 'one decision and one time for a cross-partition request, and retention limits of streams',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

@@ -77,8 +77,8 @@ export class SealAudit {
 
 function imbalanceText(sum: bigint, scale: number): string {
   return (
-    `does not balance: its closing balances sum to ${formatMinor(sum, scale)} instead of zero. With several partitions, ` +
-    'a close can fall between the two sides of a transfer. Current balances are not affected. ' +
+    `does not balance: its closing balances sum to ${formatMinor(sum, scale)} instead of zero. Before rules version 5, ` +
+    'a close could fall between the two sides of a transfer between partitions. Current balances are not affected. ' +
     'A seal cannot change, so close a later period to get one that includes both sides.'
   );
 }
