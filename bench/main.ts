@@ -24,8 +24,6 @@ import { MEASURED_HEADER, measuredRow, measurePartitionCosts } from './partition
 import { type MixResult, PartitionedCluster } from './partitions/partitioned-cluster';
 import { measureProjection, type ProjectionFigures, projectionText } from './projection/measure';
 import { optimiseEarly } from '../src/platform/tuning/early-optimisation';
-import { idleGroupsText, measureIdleGroups } from './groups/idle-groups';
-import { measureRollingRestart, rollingRestartText } from './groups/rolling-restart';
 import { largeStateText, measureLargeState } from './large-state';
 import { estimateLatencySeconds, LATENCY_LINES, measureLatency } from './latency';
 import { onStep, sayDuration, sayResult } from './progress';
@@ -128,18 +126,6 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '3')
     .action(actionFor(partitionCosts));
-  program
-    .command('idle-groups')
-    .description('CPU and memory use of three idle nodes, without and with many groups')
-    .option('--groups <n>', 'partitions of a stream', '1000')
-    .option('--for <seconds>', 'length of each of the two measurements', '30')
-    .option('--settle <seconds>', 'time to wait before each measurement', '20')
-    .action(actionFor(idleGroups));
-  program
-    .command('rolling-restart')
-    .description('how long each partition of a stream takes no records while the nodes restart in turn')
-    .option('--partitions <n>', 'partitions that are written to', '64')
-    .action(actionFor(rollingRestart));
   program
     .command('projection')
     .description('how fast rows are written, rebuilt and read, in the embedded Postgres and in a server')
@@ -330,21 +316,6 @@ async function restart(options: { transfers: string; starts: string }, signal: A
 async function largeState(options: { transfers: string }, signal: AbortSignal): Promise<string> {
   const transfers = parseInteger('--transfers', options.transfers, 1, 500_000_000);
   return largeStateText(await measureLargeState({ transfers, ...LARGE_STATE_ROUNDS, signal, onStep }));
-}
-
-async function idleGroups(
-  options: { groups: string; for: string; settle: string },
-  signal: AbortSignal,
-): Promise<string> {
-  const groups = parseInteger('--groups', options.groups, 1, 1_024);
-  const seconds = parseInteger('--for', options.for, 1, 3_600);
-  const settlingSeconds = parseInteger('--settle', options.settle, 0, 3_600);
-  return idleGroupsText(await measureIdleGroups({ groups, seconds, settlingSeconds, signal, onStep }));
-}
-
-async function rollingRestart(options: { partitions: string }, signal: AbortSignal): Promise<string> {
-  const partitions = parseInteger('--partitions', options.partitions, 1, 1_024);
-  return rollingRestartText(await measureRollingRestart({ partitions, signal, onStep }));
 }
 
 interface ProjectionOptions {

@@ -6,14 +6,13 @@ import { grpcBalanceCall, grpcProduceCall, grpcTransferCall } from '../load/grpc
 import { httpBalanceCall, httpTransferCall } from '../load/http-calls';
 import { type Call, type Load } from '../load/load';
 import { grpcEcho, httpEcho } from '../peers/echo';
-import { etcd } from '../peers/etcd';
 import { nats } from '../peers/nats';
 import { type Operation, type PeerLoad } from '../peers/peer';
 import { postgres } from '../peers/postgres';
 import { tigerbeetle } from '../peers/tigerbeetle';
 import { type LedgerCluster } from './ledger-cluster';
 
-export const PEERS = { nats, postgres, 'grpc-echo': grpcEcho, 'http-echo': httpEcho, etcd, tigerbeetle };
+export const PEERS = { nats, postgres, 'grpc-echo': grpcEcho, 'http-echo': httpEcho, tigerbeetle };
 export type PeerName = keyof typeof PEERS;
 export const DEFAULT_PEERS: readonly PeerName[] = ['nats', 'postgres', 'grpc-echo', 'http-echo'];
 
@@ -102,9 +101,6 @@ export const COMPARISONS: readonly Comparison[] = [
   versus('grpc-echo', 'unary', 256, ['grpc-produce', 'grpc-balance', 'grpc-transfer'], 0.7),
   versus('http-echo', 'post', 64, ['http-transfer'], 0.5),
   versus('http-echo', 'get', 64, ['http-balance'], 0.5),
-  versus('etcd', 'write', 256, ['transfer-256']),
-  versus('etcd', 'write', 16, ['transfer-16']),
-  versus('etcd', 'write', 1, ['transfer-1']),
   versus('baseline', 'write', 256, ['transfer-256'], 1),
   versus('baseline', 'write', 16, ['transfer-16'], 1),
   versus('baseline', 'write', 1, ['transfer-1'], 1),
