@@ -119,6 +119,14 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }}, so history is unavailable. "ledger health" says what to do.'
           runbook: 'docs/operations.md#check-health'
 
+      - alert: LedgerCrossPartitionIsStuck
+        expr: ledger_health_problems{cause="cross_partition_stuck"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Cross-partition requests make no progress on {{ $labels.instance }}. "ledger health" names the partitions.'
+          runbook: 'docs/operations.md#check-health'
+
       - alert: LedgerConsumerIsStuck
         expr: ledger_health_problems{check="consumers"} > 0
         for: 5m

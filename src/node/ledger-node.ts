@@ -103,6 +103,7 @@ export class LedgerNode {
   private topology: TopologyWatch | undefined;
   private projection: NodeProjection | undefined;
   private archiver: NodeArchiver | undefined;
+  private stuckPartitions = (): readonly number[] => [];
   private health: ClusterHealth | undefined;
   private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
@@ -506,6 +507,7 @@ export class LedgerNode {
     this.memberParts = { first: group, others: this.groups, partitionCount, cluster, consumers, forwardCall };
     if (ledgerGroups) {
       ledgerGroups.start();
+      this.stuckPartitions = () => ledgerGroups.stuck.list();
       this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
     }
     return group;
@@ -622,6 +624,7 @@ export class LedgerNode {
       ledgerPartitions: data.partitions,
       groups: () => [first, ...(this.groups?.all() ?? [])],
       certificateExpiries: () => certificates.ends(),
+      stuckPartitions: () => this.stuckPartitions(),
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
     this.health = new ClusterHealth(node, rpc.transport);

@@ -10,6 +10,7 @@ import { copyLedgers, lacksLedgers, missingSetup } from '../../partitions/ledger
 import { PartitionSet, type PartitionSource } from '../../partitions/partition-set';
 import { type EventLog, type Scheduler } from '../../platform/environment';
 import { type LeaderWrite } from '../../group/leader-write';
+import { StuckPartitions } from './stuck-partitions';
 
 interface LedgerGroupsOptions {
   /** Number of partitions of the ledger. */
@@ -41,13 +42,16 @@ const MIN_URGENT_TRANSFERS = 32;
  * partitions.
  */
 export class LedgerGroups {
+  readonly stuck: StuckPartitions;
   private readonly drivers: readonly CrossTransferDriver[];
   private readonly coordinator: Coordinator;
   private cancelCopyTimer = (): void => undefined;
   private busy = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
-    const { count, group, port, emptyReader, events, time = systemCrossTransferClock, responseTimeoutMs } = options;
+    const { count, group, emptyReader, events, time = systemCrossTransferClock, responseTimeoutMs } = options;
+    this.stuck = new StuckPartitions(() => time.now());
+    const port: LedgerGroupsOptions['port'] = (partition) => this.stuck.watch(partition, options.port(partition));
     this.coordinator = new Coordinator({
       partitions: new PartitionSet(options.source, time),
       port,
@@ -101,13 +105,23 @@ export class LedgerGroups {
   start(): void {
     this.coordinator.start();
     for (const driver of this.drivers) driver.start();
-    this.cancelCopyTimer = this.options.scheduler.every(COPY_INTERVAL_MS, () => void this.copyLedgers());
+    this.cancelCopyTimer = this.options.scheduler.every(COPY_INTERVAL_MS, () => {
+      this.sampleLocks();
+      void this.copyLedgers();
+    });
   }
 
   stop(): void {
     this.coordinator.stop();
     this.cancelCopyTimer();
     for (const driver of this.drivers) driver.stop();
+  }
+
+  private sampleLocks(): void {
+    for (let partition = 0; partition < this.options.count; partition++) {
+      const group = this.options.group(partition);
+      this.stuck.sampleLocks(partition, group?.replica.isLeader ? group.machine.reader.rounds.status() : undefined);
+    }
   }
 
   /**

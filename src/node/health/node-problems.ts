@@ -3,8 +3,9 @@ import type { CertificateExpiry } from '../../security/live-certificates';
 import type { Cluster, HealthProblem } from '../../service/backend';
 import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
 import type { NodeConfig } from '../config/node-config';
+import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import { checkConsumers } from './consumer-checks';
-import type { Finding } from './finding';
+import { type Finding, groupsText } from './finding';
 import { checkReplicas } from './replica-checks';
 import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection, memoryUse } from './resource-checks';
 
@@ -14,6 +15,7 @@ export interface CheckedNode {
   readonly ledgerPartitions: number;
   /** The groups on this node, beginning with group 0. */
   readonly groups: () => readonly GroupRuntime[];
+  readonly stuckPartitions: () => readonly number[];
   readonly projectionStalledMs: () => number;
   readonly certificateExpiries: () => readonly CertificateExpiry[];
 }
@@ -27,7 +29,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
   const status = cluster.status();
   const findings: Record<HealthCheck, Iterable<Finding>> = {
     // Only the reports of all members together show whether a group has a majority.
-    quorum: [],
+    quorum: checkProgress(node.stuckPartitions(), ledgerPartitions),
     replicas: [...checkReadiness(cluster), ...checkReplicas(groups, ledgerPartitions)],
     disks: checkDisk(groups, config.segmentBytes),
     memory: checkMemory(memoryUse()),
@@ -45,6 +47,17 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
   return HEALTH_CHECKS.flatMap((check) =>
     [...findings[check]].filter(isWithinLimit).map((finding) => ({ check, node: config.nodeName, ...finding })),
   );
+}
+
+function* checkProgress(stuck: readonly number[], ledgerPartitions: number): Iterable<Finding> {
+  if (stuck.length === 0) return;
+  yield {
+    cause: 'cross_partition_stuck',
+    message: `Cross-partition requests have made no progress in ${groupsText(stuck, ledgerPartitions)} for more than ${STUCK_AFTER_MS / 1_000} s.`,
+    advice:
+      'They continue by themselves once every partition has a leader that the other leaders can reach. ' +
+      '"ledger status" shows the leaders, and "ledger saga list" shows the waiting transfers.',
+  };
 }
 
 function* checkReadiness(cluster: Cluster): Iterable<Finding> {
