@@ -1,7 +1,7 @@
 import { Chunk, RecordType } from '../log/chunk';
 import { decodeProducedRecord } from '../log/produced-record';
 import { RuleSet } from './command-rules';
-import { CommandRange, decodeCommand } from './commands/command-codec';
+import { CommandRange, decodeCommandAt } from './commands/command-codec';
 import { type Command } from './commands/commands';
 import { accessOf, meetsRequirements, unitSize } from './commands/definitions';
 import { usesMoneyFlows } from './commands/money-flows';
@@ -178,14 +178,13 @@ export class RecordApplier {
   private applySplit(bytes: Buffer, at: number, remaining: number, usesGate: boolean): number {
     const { context, rules } = this;
     if (!meetsRequirements('split', this.tables.rulesVersion, context.offset)) return 0;
-    const commands = usesGate ? requestAt(bytes, at, remaining) : [];
-    const isLegacy = isLegacySplit(commands[0]);
-    const postponed = usesGate && !isLegacy ? this.postponeUnlessAdmitted(commands) : 0;
-    const { splits } = isLegacy ? rules.legacy : rules.money;
-    return (
-      postponed ||
-      splits.apply(bytes, at, remaining, context, (body, count) => this.applyMessages(body, count, isLegacy))
-    );
+    const commands = requestAt(bytes, at, remaining);
+    if (isLegacySplit(commands[0]) && (usesGate || !rules.isCurrent))
+      return rules.legacy.splits.applyAcross(commands, context, (body, count) =>
+        this.applyMessages(body, count, usesGate),
+      );
+    const postponed = usesGate ? this.postponeUnlessAdmitted(commands) : 0;
+    return postponed || rules.money.splits.apply(commands, context);
   }
 
   private applyOther(bytes: Buffer, usesGate: boolean): boolean {
@@ -250,7 +249,7 @@ function requestAt(body: Buffer, at: number, remaining: number): readonly Comman
   for (let next = at, size = 1; commands.length < Math.min(size, remaining);) {
     const start = next + LENGTH_BYTES;
     next = start + body.readUInt32LE(next);
-    const command = decodeCommand(body.subarray(start, next));
+    const command = decodeCommandAt(body, start, next);
     if (command === undefined) break;
     if (commands.push(command) === 1) size = unitSize(command);
   }

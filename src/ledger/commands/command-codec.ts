@@ -108,7 +108,12 @@ const sharedRange = new CommandRange();
 
 /** Decodes a LogRecord that has no outcome. Returns undefined if it contains no valid command. */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
-  sharedRange.find(bytes, 0, bytes.length);
+  return decodeCommandAt(bytes, 0, bytes.length);
+}
+
+/** Like `decodeCommand`, for a record in a part of a buffer. */
+export function decodeCommandAt(bytes: Uint8Array, start: number, end: number): Command | undefined {
+  sharedRange.find(bytes, start, end);
   return sharedRange.decode(bytes);
 }
 
@@ -118,7 +123,7 @@ export function decodeCommands(body: Buffer): Command[] {
   for (let at = 0; at < body.length;) {
     const start = at + RECORD_LENGTH_BYTES;
     at = start + body.readUInt32LE(at);
-    const command = decodeCommand(body.subarray(start, at));
+    const command = decodeCommandAt(body, start, at);
     invariant(command !== undefined, 'A record that this program has encoded must decode to a command.');
     commands.push(command);
   }

@@ -173,6 +173,16 @@ export function isUtf8Range(bytes: Uint8Array, start: number, end: number): bool
   return true;
 }
 
+/** Whether a range is UTF-8 without U+0000. */
+export function isStorableRange(bytes: Uint8Array, start: number, end: number): boolean {
+  let bits = 0;
+  for (let at = start; at < end; at++) {
+    if (bytes[at] === 0) return false;
+    bits |= bytes[at] as number;
+  }
+  return bits < 0x80 || isUtf8Range(bytes, start, end);
+}
+
 /** Decodes a range as UTF-8. */
 export function textOf(bytes: Uint8Array, start: number, end: number): string {
   let text = '';

@@ -44,14 +44,12 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   out.uint(Field.CODE, command.code);
   out.uint(Field.USER_DATA, command.userData);
   out.bytes(Field.METADATA, command.metadata);
-  if (command.kind === 'transfer') {
-    out.uint(Field.FLAGS, command.flags);
-    out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
-  } else if (command.action === 'reverse') id(out, Field.REVERSES, Field.REVERSES_TEXT_ID, command.to);
+  if (command.kind === 'refer' && command.action === 'reverse')
+    id(out, Field.REVERSES, Field.REVERSES_TEXT_ID, command.to);
   else {
-    out.uint(Field.FLAGS, HOLD_ACTION_FLAGS[command.action] | (command.keepRest === true ? TransferFlag.KEEP_REST : 0));
+    out.uint(Field.FLAGS, flagsOf(command));
     out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
-    id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
+    if (command.kind === 'refer') id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
   }
   for (const { commandField, key } of TRANSFER_ATTRIBUTES) out.uint(commandField, command[key] ?? 0);
   if (group !== undefined) {
@@ -62,6 +60,12 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   const { labels, inheritedLabels, conditions } = command;
   if (labels ?? inheritedLabels) out.bytes(Field.LABELS, encodeLabels(labels, inheritedLabels));
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
+}
+
+export function flagsOf(command: TransferCommand | ReferringCommand): number {
+  if (command.kind === 'transfer') return command.flags;
+  if (command.action === 'reverse') return 0;
+  return HOLD_ACTION_FLAGS[command.action] | (command.keepRest === true ? TransferFlag.KEEP_REST : 0);
 }
 
 /** Writes an amount in minor units. Nearly all amounts fit into one 32-bit word and need no temporary buffer. */

@@ -1,6 +1,5 @@
-import { textOf } from './message-fields';
-import { isUtf8 } from 'node:buffer';
-import { hash } from 'node:crypto';
+import { isStorableRange, textOf } from './message-fields';
+import { writeTextIdKey } from './text-id-key';
 import { formatUuid, parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
 import { joinWords, toBigInt64 } from './words';
 import { ATTRIBUTE_INDEX, AttributeValues } from './attribute-values';
@@ -70,7 +69,7 @@ export class AccountFields {
 /** An id in a command: the transfer's own id, the id of another transfer, or a transaction id. */
 export class IdFields {
   kind: number = IdKind.NONE;
-  /** Four words: the bytes of a UUID, or the hash of a text id (see `textIdWords`). */
+  /** Four words: the bytes of a UUID, or the hash of a text id (see text-id-key.ts). */
   readonly words = new Uint32Array(4);
   /** The byte range of the id's text in `source`. Used only if the kind is TEXT. */
   textStart = 0;
@@ -84,6 +83,11 @@ export class IdFields {
 
   get isGiven(): boolean {
     return this.kind !== IdKind.NONE;
+  }
+
+  setUuid(bytes: Buffer): void {
+    this.kind = IdKind.UUID;
+    for (let i = 0; i < 4; i++) this.words[i] = bytes.readInt32LE(4 * i);
   }
 
   /** The nil and the max UUID are not valid ids. */
@@ -216,12 +220,11 @@ export class TransferFields {
     if (id.kind === IdKind.UUID) return !id.isReserved();
     const { textStart: start, textLength: length } = id;
     if (length > TEXT_ID_MAX_BYTES) return false;
-    const bytes = this.source.subarray(start, start + length);
-    if (!isUtf8(bytes) || bytes.includes(0)) return false;
+    if (!isStorableRange(this.source, start, start + length)) return false;
     // UUIDs are always stored as bytes. If a UUID were also accepted as text, the same UUID would count as two
     // different ids.
     if (length >= 32 && parseUuid(this.text(start, length)) !== undefined) return false;
-    textIdWords(bytes, id.words);
+    writeTextIdKey(this.source, start, length, id.words);
     return true;
   }
 
@@ -231,22 +234,6 @@ export class TransferFields {
 }
 
 const EMPTY = new Uint8Array(0);
-
-/**
- * A prefix that is added to a text id before hashing, so that the input differs from every other kind of hashed input.
- */
-const TEXT_ID_DOMAIN = Buffer.from('ledger-node/transfer-text-id/v1\0');
-
-/** Computes the 128-bit lookup key of a text id, which is the first half of its SHA-256 hash. */
-export function textIdWords(text: Uint8Array, target: Uint32Array): void {
-  const input = Buffer.allocUnsafe(TEXT_ID_DOMAIN.length + text.length);
-  input.set(TEXT_ID_DOMAIN);
-  input.set(text, TEXT_ID_DOMAIN.length);
-  // The one-shot call with hex output is three times faster than a Hash object with a Buffer, and hashing dominates the
-  // cost of a text id.
-  const digest = hash('sha256', input, 'hex');
-  for (let i = 0; i < 4; i++) target[i] = parseInt(digest.slice(8 * i, 8 * i + 8), 16);
-}
 
 /** An id in the form in which tables look it up. */
 export interface IdSource {
@@ -258,13 +245,12 @@ export interface IdSource {
 export function idFieldsOf(value: TransferId): IdSource {
   const id = new IdFields();
   if (value.kind === 'uuid') {
-    id.kind = IdKind.UUID;
-    for (let i = 0; i < 4; i++) id.words[i] = value.bytes.readUInt32LE(4 * i);
+    id.setUuid(value.bytes);
     return { id, source: EMPTY };
   }
   const source = Buffer.from(value.text, 'utf8');
   id.kind = IdKind.TEXT;
   id.textLength = source.length;
-  textIdWords(source, id.words);
+  writeTextIdKey(source, 0, source.length, id.words);
   return { id, source };
 }

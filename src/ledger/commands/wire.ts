@@ -108,6 +108,7 @@ const ONE_BYTE_LENGTH_LIMIT = 0x80;
 /** Up to this length, a loop copies bytes faster than a call into C++. */
 const MAX_LOOP_COPY_BYTES = 48;
 const WORD_BYTES = 4;
+const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /** Writes the fields of a message to a growing buffer. As usual in proto3, fields with default values are left out. */
 export class WireWriter {
@@ -121,6 +122,11 @@ export class WireWriter {
   /** Bytes written so far. */
   get length(): number {
     return this.used;
+  }
+
+  /** The buffer whose first `length` bytes have been written. A later write may replace it with a larger copy. */
+  get memory(): Buffer {
+    return this.buffer;
   }
 
   /** Empties the writer for reuse. Later writes overwrite the bytes that `finish` has returned. */
@@ -157,8 +163,10 @@ export class WireWriter {
   }
 
   string(field: number, value: string): void {
-    if (value === '' || this.tryWriteShortAscii(field, value)) return;
-    this.message(field, Buffer.from(value, 'utf8'));
+    if (value === '') return;
+    const start = this.beginNested(field);
+    this.rawText(value);
+    this.endNested(start);
   }
 
   /** Writes a message in place. `write` adds its fields to this writer. */
@@ -224,6 +232,17 @@ export class WireWriter {
     this.used = used + length;
   }
 
+  /** Writes a string as UTF-8, without a tag or a length. Returns the number of bytes. */
+  rawText(value: string): number {
+    this.ensureCapacity(value.length);
+    const { buffer, used } = this;
+    let bits = 0;
+    for (let i = 0; i < value.length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
+    if (bits >= 0x80) this.ensureCapacity(MAX_BYTES_PER_CODE_UNIT * value.length);
+    this.used += bits < 0x80 ? value.length : this.buffer.write(value, used);
+    return this.used - used;
+  }
+
   byte(value: number): void {
     this.ensureCapacity(1);
     this.buffer[this.used++] = value;
@@ -233,21 +252,6 @@ export class WireWriter {
   word(value: number): void {
     this.ensureCapacity(WORD_BYTES);
     for (let shift = 0; shift < 32; shift += 8) this.buffer[this.used++] = value >>> shift;
-  }
-
-  /**
-   * Fast path for short ASCII strings that avoids a call into C++. Returns false and writes nothing for other strings.
-   */
-  private tryWriteShortAscii(field: number, value: string): boolean {
-    if (value.length >= ONE_BYTE_LENGTH_LIMIT) return false;
-    const start = this.used;
-    this.beginBytes(field, value.length);
-    this.ensureCapacity(value.length);
-    const { buffer, used } = this;
-    let bits = 0;
-    for (let i = 0; i < value.length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
-    this.used = bits < 0x80 ? used + value.length : start;
-    return bits < 0x80;
   }
 
   private tag(field: number, type: number): void {

@@ -4,7 +4,6 @@ import { AccountRules } from '../rules/account-rules';
 import { MoneyRules } from '../rules/money-rules';
 import { Posting } from '../rules/posting';
 import { TransactionRules } from '../rules/transaction-rules';
-import { SplitRules } from '../splits/split-rules';
 import { Tables } from '../tables/tables';
 import { CrossTransferRules } from './cross-transfer-rules';
 import { LegacyAccountRules } from './legacy-account-rules';
@@ -22,7 +21,7 @@ export class LegacyRules implements MoneyRules {
   readonly accounting: AccountingRules;
   readonly transfers: LegacyTransferRules;
   readonly transactions: TransactionRules;
-  readonly splits: SplitRules;
+  readonly splits: LegacySplitRules;
   readonly crossTransfers: CrossTransferRules;
 
   constructor(tables: Tables) {

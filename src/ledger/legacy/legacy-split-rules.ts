@@ -1,20 +1,34 @@
-import { type Condition } from '../commands/conditions';
+import { encodeCommands } from '../commands/command-codec';
+import { type Command } from '../commands/commands';
+import { type Condition, conditionsOfMember } from '../commands/conditions';
 import { formatId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import { type SplitRequest } from '../commands/split-command';
 import { type IdSource, idFieldsOf } from '../commands/transfer-fields';
 import { ApplyContext } from '../rules/apply-context';
 import { sendLegs } from '../splits/send-legs';
-import { type Leg, type LegCommand } from '../splits/split';
-import { type SplitRecord, legIdOf } from '../splits/split-codec';
+import { type Leg, legCommand, type SplitCommand } from '../splits/split';
 import { type SplitNote, decodeSplitNote } from '../splits/split-note';
-import { type ApplyRecords, type Split, SplitRules } from '../splits/split-rules';
+import { type Split, SplitRules } from '../splits/split-rules';
 import { findClaim } from '../tables/claim-rows';
 import { NoteKind } from '../tables/note-table';
 import { LegacyTransferRules } from './legacy-transfer-rules';
 
+/** Applies ordinary records, each preceded by its length, and writes one outcome for each. */
+type ApplyRecords = (body: Buffer, count: number) => void;
+
 /** The rules for splits in version 4, whose legs may be the first steps of cross-partition transfers. */
 export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
+  private applyRecords: ApplyRecords | undefined;
+
+  /** Like `apply`, for a split that was prepared for several partitions. Its legs are applied as step records. */
+  applyAcross(commands: readonly Command[], context: ApplyContext, applyRecords: ApplyRecords): number {
+    this.applyRecords = applyRecords;
+    const count = this.apply(commands, context);
+    this.applyRecords = undefined;
+    return count;
+  }
+
   protected override isIdUsed(key: IdSource): boolean {
     return super.isIdUsed(key) || this.tables.notes.find(NoteKind.TRANSACTION_MEMBER, key.id.words) !== undefined;
   }
@@ -23,28 +37,29 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
     return request.resultWithoutLegs ?? super.legsOf(request, time);
   }
 
-  protected override execute(
-    split: Split,
-    legs: readonly Leg[] | ResultCode,
-    context: ApplyContext,
-    applyRecords: ApplyRecords,
-  ): void {
+  protected override execute(split: Split, legs: readonly Leg[] | ResultCode, context: ApplyContext): void {
     const { waiting } = this.rules;
     const hasNoLegs = typeof legs === 'number' || legs.length === 0;
     if (waiting.isRetired || this.mustWait(split.request, legs) || (hasNoLegs && this.isIdInDoubt(split)))
       this.writeResult(split, waiting.postponeAll(), context);
-    else super.execute(split, legs, context, applyRecords);
+    else super.execute(split, legs, context);
   }
 
   protected override keepsLegs({ request }: Split, isIdUsedUp: boolean): boolean {
     return isIdUsedUp || request.partitions !== undefined;
   }
 
-  protected override legCommands(split: Split, legs: readonly Leg[]): LegCommand[] {
+  protected override decideLegs(split: Split, legs: readonly Leg[], context: ApplyContext): void {
+    if (this.applyRecords === undefined) return super.decideLegs(split, legs, context);
+    const { records, request } = split;
+    const size = legs.length;
     const transactionDigest = this.transactionDigestOf(split);
-    return super
-      .legCommands(split, legs)
-      .map((command) => (command.kind === 'start_crossing' ? { transactionDigest, ...command } : command));
+    const commands = legs.map((leg, index) => {
+      const position = { id: (records[index] as SplitCommand).id, index, size };
+      const command = legCommand(request, leg, position, conditionsOfMember(request.conditions, index, size));
+      return command.kind === 'start_crossing' ? { transactionDigest, ...command } : command;
+    });
+    this.applyRecords(encodeCommands(commands), size);
   }
 
   protected override failedConditionOf(request: SplitRequest, computed: ResultCode): Condition | undefined {
@@ -57,12 +72,11 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
    * Returns the note of an earlier split that has used up this id. Cross-partition legs may have been cancelled without
    * using up the id, in which case the legs have to be computed again.
    */
-  protected override findEarlierSplit({ body, key, records }: Split): SplitNote | undefined {
+  protected override findEarlierSplit({ key, records }: Split): SplitNote | undefined {
     const { crossTransfers, notes, transactions, transfers } = this.tables;
     const bytes = notes.find(NoteKind.SPLIT, key.id.words);
     if (bytes === undefined) return undefined;
-    const isKnown = (record: SplitRecord): boolean => {
-      const id = legIdOf(body, record);
+    const isKnown = ({ id }: SplitCommand): boolean => {
       const { words } = idFieldsOf(id).id;
       const undecidedTransfers = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
       return (

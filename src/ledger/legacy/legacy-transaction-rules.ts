@@ -7,9 +7,9 @@ import { transactionIdOf } from './waiting-rules';
 
 /** The rules for transactions in versions 1 to 4. */
 export class LegacyTransactionRules extends TransactionRules<LegacyTransferRules> {
-  protected override execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
+  protected override execute(size: number, digest: Uint32Array, context: ApplyContext): void {
     const { rules, tables } = this;
-    const fields = this.member(body, 0);
+    const fields = this.member(0);
     const { crossTransfers } = tables;
     const isInFlight =
       crossTransfers.oldest !== undefined &&
@@ -19,6 +19,6 @@ export class LegacyTransactionRules extends TransactionRules<LegacyTransferRules
       this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     else if (isInFlight || rules.waiting.isClaimedElsewhere(fields, true))
       this.refuseAll(size, rules.waiting.postpone(fields, 0, 0), context);
-    else super.execute(body, size, digest, context);
+    else super.execute(size, digest, context);
   }
 }

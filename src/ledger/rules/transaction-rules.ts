@@ -5,7 +5,6 @@ import { decodeTransfer } from '../commands/transfer-codec';
 import { IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
 import { compare128 } from '../commands/words';
-import { invariant } from '../invariant';
 import { sameBytes } from '../tables/byte-arena';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
@@ -17,7 +16,10 @@ const LENGTH_BYTES = 4;
  * The number of transfers per transaction that are kept in decoded form. Any further transfers are decoded each time
  * they are needed.
  */
-export const DECODED_MEMBERS = 8;
+const DECODED_MEMBERS = 8;
+
+/** Overwrites `fields` with the transfer at `index` of a transaction. */
+export type LoadMember = (index: number, fields: TransferFields) => unknown;
 
 /**
  * Rules for transactions, in which either all transfers are applied or none (see docs/rules-of-money.md). The records
@@ -32,6 +34,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
   private readonly content: TransactionContent;
   /** Start and end of each transfer's TransferCommand in the chunk, as two entries per transfer. */
   private readonly commandRanges: number[] = [];
+  private loadMember: LoadMember | undefined;
 
   constructor(
     protected readonly tables: Tables,
@@ -49,56 +52,46 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
    */
   apply(body: Buffer, at: number, remaining: number, context: ApplyContext): number {
     const size = this.readMembers(body, at, remaining);
-    if (size > 0) this.decide(body, size, context);
+    if (size > 0) this.decide(size, context, (index, fields) => this.decode(body, index, fields));
     return size;
   }
 
   /**
-   * Applies a transaction whose transfers have no log records of their own. It may have at most DECODED_MEMBERS
-   * transfers.
-   * @param setFields fills in the fields of one transfer. The byte ranges must refer to `body`, and every call must set
-   * the same valid transaction id.
+   * Applies a transaction whose transfers have no log records of their own.
+   * @param load must give every transfer its position and the same valid transaction id
    */
-  applyComputed(
-    body: Buffer,
-    size: number,
-    context: ApplyContext,
-    setFields: (fields: TransferFields, index: number) => void,
-  ): void {
+  applyComputed(size: number, context: ApplyContext, load: LoadMember): void {
     this.content.begin();
     for (let i = 0; i < size; i++) {
-      const fields = this.decodedMembers[i];
-      invariant(fields !== undefined, 'All transfers of a computed transaction must stay decoded.');
-      fields.clear(body);
-      fields.groupIndex = i;
-      fields.groupSize = size;
-      setFields(fields, i);
+      const fields = this.decodedMembers[i] ?? this.laterMemberFields;
+      load(i, fields);
       this.content.add(fields);
     }
-    this.decide(body, size, context);
+    const first = this.member(0);
+    // This call computes the words of a text id, which are needed to look up the transaction.
+    first.isIdValid(first.group);
+    this.decide(size, context, load);
   }
 
-  private decide(body: Buffer, size: number, context: ApplyContext): void {
+  private decide(size: number, context: ApplyContext, load: LoadMember): void {
+    this.loadMember = load;
     const { rules, tables } = this;
     const digest = this.content.digest();
-    const fields = this.member(body, 0);
+    const fields = this.member(0);
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
     const existing = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
-    else if (existing < 0) this.execute(body, size, digest, context);
-    else if (
-      !tables.transactions.hasDigest(existing, digest) &&
-      !this.isSameTransaction(body, existing, size, context)
-    ) {
+    else if (existing < 0) this.execute(size, digest, context);
+    else if (!tables.transactions.hasDigest(existing, digest) && !this.isSameTransaction(existing, size, context)) {
       this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
-    } else if (this.hasSameLabels(body, existing)) this.replayOutcomes(existing, context);
+    } else if (this.hasSameLabels(existing)) this.replayOutcomes(existing, context);
     else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
   }
 
   /** Checks that the transaction is complete and computes its digest. Returns its size, or 0 if it is not valid. */
   private readMembers(body: Buffer, at: number, remaining: number): number {
     const { content, commandRanges } = this;
-    const first = this.member(body, 0);
+    const first = this.member(0);
     content.begin();
     let size = 1;
     for (let i = 0, next = at; i < size; i++) {
@@ -119,9 +112,9 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
     return size;
   }
 
-  /** Returns a transfer of the transaction that `readMembers` has read. The next call may overwrite the result. */
-  protected member(body: Buffer, index: number): TransferFields {
-    if (index >= DECODED_MEMBERS) this.decode(body, index, this.laterMemberFields);
+  /** Returns a transfer of the current transaction. The next call may overwrite the result. */
+  protected member(index: number): TransferFields {
+    if (index >= DECODED_MEMBERS) this.loadMember?.(index, this.laterMemberFields);
     return this.decodedMembers[index] ?? this.laterMemberFields;
   }
 
@@ -138,12 +131,12 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
    * Whether a retry has the same labels as the stored transaction. The digest does not cover labels. For a refused
    * transaction, only the transfer that failed was stored and can be compared.
    */
-  private hasSameLabels(body: Buffer, transaction: number): boolean {
+  private hasSameLabels(transaction: number): boolean {
     const { transactions, transfers } = this.tables;
     const failed = transactions.failed(transaction);
     for (let i = 0; i < transactions.size(transaction); i++) {
       if (failed >= 0 && i !== failed) continue;
-      const fields = this.member(body, i);
+      const fields = this.member(i);
       const { id, source } = fields;
       const row = fields.isIdValid(id) ? transfers.find(transfers.hashOf(id.words, 0), source, id) : -1;
       if (row >= 0 && !this.rules.repeatRules.hasSameLabels(row, fields)) return false;
@@ -151,15 +144,16 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
     return true;
   }
 
-  protected execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
+  protected execute(size: number, digest: Uint32Array, context: ApplyContext): void {
     const { rules, tables } = this;
     const savepoint = tables.begin();
     const { offset, time } = context;
     const firstRow = tables.transfers.count;
     const number = tables.transactions.count + 1;
+    const { group: id, source } = this.member(0);
     const adjustedHolds: number[] = [];
     for (let i = 0; i < size; i++) {
-      const fields = this.member(body, i);
+      const fields = this.member(i);
       const result = this.decideMember(fields, context);
       if (result === ResultCode.OK) {
         rules.execute(fields, context, number);
@@ -174,33 +168,13 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
       // Store the transaction only if this failure is what uses up the transfer's id. If the id was used before, a
       // retry fails again anyway.
       if (!burnsId(result) || rules.originalRow >= 0) return;
-      tables.transactions.add({
-        id: fields.group,
-        source: body,
-        digest,
-        offset,
-        time,
-        firstRow,
-        size,
-        failed: i,
-        result,
-      });
+      tables.transactions.add({ id, source, digest, offset, time, firstRow, size, failed: i, result });
       return;
     }
     tables.commit(savepoint);
     for (const hold of adjustedHolds) tables.queueExpiry(hold);
     const result = ResultCode.OK;
-    tables.transactions.add({
-      id: this.member(body, 0).group,
-      source: body,
-      digest,
-      offset,
-      time,
-      firstRow,
-      size,
-      failed: -1,
-      result,
-    });
+    tables.transactions.add({ id, source, digest, offset, time, firstRow, size, failed: -1, result });
   }
 
   /**
@@ -248,12 +222,12 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
    * differ because an account may be given by handle instead of by name, or an amount in minor units instead of as a
    * decimal.
    */
-  private isSameTransaction(body: Buffer, transaction: number, size: number, context: ApplyContext): boolean {
+  private isSameTransaction(transaction: number, size: number, context: ApplyContext): boolean {
     const { rules } = this;
     const { transactions } = this.tables;
     if (transactions.failed(transaction) >= 0 || transactions.size(transaction) !== size) return false;
     for (let i = 0; i < size; i++) {
-      const isSame = rules.decide(this.member(body, i), context.time) === ResultCode.OK;
+      const isSame = rules.decide(this.member(i), context.time) === ResultCode.OK;
       if (!isSame || rules.originalRow !== transactions.firstRow(transaction) + i) return false;
     }
     return true;

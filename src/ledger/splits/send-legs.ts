@@ -5,7 +5,6 @@ import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { divide, smaller, sumOf, weightsOf } from './shares';
 import { type Destination, type Leg, type Send, sendLegSelector, type Source, type SplitRequest } from './split';
-import { StoredParty } from './stored-parties';
 
 type Precision = Pick<LedgerEntry, 'scale' | 'halfUp'>;
 
@@ -21,7 +20,7 @@ export function sendLegs(
   send: Send,
   extraOf?: (handle: number) => bigint,
 ): readonly Leg[] | ResultCode {
-  const handles = send.sources.map((source) => handleOf(tables, source));
+  const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
   const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : NO_SOURCES;
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
@@ -62,10 +61,6 @@ export function divideSend(
   if (typeof destinationAmounts === 'number') return destinationAmounts;
   const sourceAmounts = capacities.map((capacity) => capacity ?? total);
   return sumOf(sourceAmounts) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(sourceAmounts, destinationAmounts);
-}
-
-function handleOf({ accounts }: Tables, source: Source): number {
-  return source instanceof StoredParty ? source.findIn(accounts) : accounts.findText(source.account);
 }
 
 /**

@@ -82,18 +82,15 @@ export function writeSplitPosition(out: WireWriter, id: TransferId, index: numbe
  * The ledger, the targets and the partitions are left out, because the node that receives the request fills them in.
  */
 export function requestDigest(request: SplitRequest): Buffer {
+  return Buffer.from(requestDigestText(request), 'latin1');
+}
+
+/** Returns `requestDigest` as a string with one character per byte, which is much cheaper to create than a Buffer. */
+export function requestDigestText(request: SplitRequest): string {
   const { writer } = scratch;
   writer.clear();
   writeComparedFields(writer, request);
-  return Buffer.from(digestOf(writer.finish()), 'latin1');
-}
-
-/**
- * Hashes the encoded fields that `requestDigest` covers. Returns the digest as a string with one character per byte.
- */
-export function digestOf(comparedFields: Uint8Array): string {
-  // A binary string is much cheaper to create than a Buffer.
-  return hash('sha256', comparedFields, 'binary');
+  return hash('sha256', writer.finish(), 'binary');
 }
 
 function writeComparedFields(out: WireWriter, request: SplitRequest): void {
@@ -147,36 +144,8 @@ function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void 
   out.uint(4, leg);
 }
 
-/** A `SplitCommand` whose id has not been copied out of the record. */
-export interface SplitRecord extends Pick<SplitCommand, 'index' | 'size' | 'request'> {
-  /** The position of the 16 bytes of the id. */
-  readonly idStart: number;
-}
-
 /** Returns undefined if the record is malformed. */
 export function decodeSplit(bytes: Uint8Array, start: number, end: number): SplitCommand | undefined {
-  const record = readSplitRecord(bytes, start, end, readRequest);
-  if (record === undefined) return undefined;
-  const { index, size, request } = record;
-  const id = legIdOf(bytes, record);
-  return request === undefined ? { kind: 'split', id, index, size } : { kind: 'split', id, index, size, request };
-}
-
-/** @param bytes the buffer that the record was read from */
-export function legIdOf(bytes: Uint8Array, { idStart }: SplitRecord): TransferId {
-  return { kind: 'uuid', bytes: copyOf(bytes, idStart, idStart + UUID_BYTES) };
-}
-
-/**
- * Decodes a `ledger.v1.Split`. Returns undefined if it is malformed.
- * @param read decodes the request
- */
-export function readSplitRecord<Bytes extends Uint8Array>(
-  bytes: Bytes,
-  start: number,
-  end: number,
-  read: (bytes: Bytes, start: number, end: number) => SplitRequest | undefined,
-): SplitRecord | undefined {
   const { reader } = scratch;
   reader.reset(bytes, start, end);
   let index = 0;
@@ -189,14 +158,16 @@ export function readSplitRecord<Bytes extends Uint8Array>(
     if (field === 1 && length === UUID_BYTES) idStart = at;
     else if (field === 2) index = reader.value;
     else if (field === 3) size = reader.value;
-    else if (field !== 4 || (request = read(bytes, at, at + length)) === undefined) return undefined;
+    else if (field !== 4 || (request = readRequest(bytes, at, at + length)) === undefined) return undefined;
   }
   if (reader.malformed || idStart < 0 || index >= size) return undefined;
   const isValid = request === undefined ? index > 0 : index === 0 && size === maxLegsOf(request.order);
-  return isValid ? { idStart, index, size, request } : undefined;
+  if (!isValid) return undefined;
+  const id = { kind: 'uuid', bytes: copyOf(bytes, idStart, idStart + UUID_BYTES) } as const;
+  return { kind: 'split', id, index, size, request };
 }
 
-export function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
+function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
   const message = scratch.request;
   const isReadable =
     message.read(bytes, start, end, FIELD_TYPES) &&
@@ -291,6 +262,6 @@ function optionalText(message: MessageFields, field: number): string | undefined
   return message.text(field) || undefined;
 }
 
-export function isAmount(text: string | undefined): boolean {
+function isAmount(text: string | undefined): boolean {
   return text === undefined || text === '0' || 'text' in normaliseAmount(text);
 }

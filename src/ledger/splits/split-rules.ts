@@ -1,8 +1,9 @@
-import { CommandRange, encodeCommands, LogRecordField } from '../commands/command-codec';
+import { type Command } from '../commands/commands';
 import { type Condition, conditionsOfMember } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
+import { TransferLoader } from '../commands/transfer-loader';
 import { encodeLabels } from '../labels/labels';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransactionRules } from '../rules/transaction-rules';
@@ -13,34 +14,24 @@ import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import { conditionsWithoutLegs, type Leg, legCommand, type SplitRequest, type LegCommand } from './split';
-import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
+import { conditionsWithoutLegs, type Leg, legTransfer, type SplitCommand, type SplitRequest } from './split';
+import { requestDigestText } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
-import { readUuidFields, setLegFields, storedDigest, StoredSend } from './stored-send';
 
-const LENGTH_BYTES = 4;
 const NO_BYTES = Buffer.alloc(0);
 
 /** A split whose records are all present. */
 export interface Split {
-  /** The body of the chunk that contains the records. */
-  readonly body: Buffer;
   readonly request: SplitRequest;
-  readonly records: readonly SplitRecord[];
+  readonly records: readonly SplitCommand[];
   readonly key: IdSource;
   readonly digest: string;
   readonly labels: Buffer;
 }
 
-/** Applies ordinary records, each preceded by its length, and writes one outcome for each. */
-export type ApplyRecords = (body: Buffer, count: number) => void;
-
 /** Expands splits into ordinary transactions (see split.ts). The usual rules then decide those transactions. */
 export class SplitRules<Transfers extends TransferRules = TransferRules> {
-  private readonly range = new CommandRange();
-  private readonly storedSend = new StoredSend();
-  private readonly readAnyRequest = (bytes: Buffer, start: number, end: number): SplitRequest | undefined =>
-    this.storedSend.read(bytes, start, end) ? this.storedSend : readRequest(bytes, start, end);
+  private readonly loader = new TransferLoader();
 
   constructor(
     protected readonly tables: Tables,
@@ -49,53 +40,26 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
   ) {}
 
   /**
-   * Applies the split that begins with the record whose length prefix is at `at`.
-   * @param remaining number of records left in the chunk, including this one
+   * Applies a split, given its records.
    * @returns the number of records in the split. Returns 0 if the records do not form a split, in which case nothing is
    * changed or written.
    */
-  apply(body: Buffer, at: number, remaining: number, context: ApplyContext, applyRecords: ApplyRecords): number {
-    const split = this.read(body, at, remaining);
+  apply(commands: readonly Command[], context: ApplyContext): number {
+    const split = splitOf(commands);
     if (split === undefined) return 0;
     const { records, key } = split;
     const end = context.offset + records.length;
     const ageResult = this.rules.checkAge(key.source, key.id, context.time);
     const note = ageResult === ResultCode.OK ? this.findEarlierSplit(split) : undefined;
     if (ageResult !== ResultCode.OK) this.writeResult(split, ageResult, context);
-    else if (note !== undefined) this.retry(split, note, context, applyRecords);
+    else if (note !== undefined) this.retry(split, note, context);
     else if (this.isIdUsed(key)) this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
-    else this.execute(split, this.legsOf(split.request, context.time), context, applyRecords);
+    else this.execute(split, this.legsOf(split.request, context.time), context);
     while (context.offset < end) {
       context.write(ResultCode.RECORD_UNUSED, 0, 0, 0, undefined);
       context.nextRecord();
     }
     return records.length;
-  }
-
-  private read(body: Buffer, at: number, remaining: number): Split | undefined {
-    const { range } = this;
-    const records: SplitRecord[] = [];
-    for (let next = at, size = 1; records.length < size;) {
-      const start = next + LENGTH_BYTES;
-      next = start + body.readUInt32LE(next);
-      range.find(body, start, next);
-      const record =
-        range.field === LogRecordField.SPLIT
-          ? readSplitRecord(body, range.start, range.end, this.readAnyRequest)
-          : undefined;
-      if (record?.index !== records.length || record.size > remaining) return undefined;
-      if (record.index > 0 && record.size !== size) return undefined;
-      records.push(record);
-      ({ size } = record);
-    }
-    const request = records[0]?.request;
-    if (request === undefined) return undefined;
-    if (request instanceof StoredSend) {
-      return { body, request, records, key: request.key, digest: storedDigest(request, body), labels: NO_BYTES };
-    }
-    const labels = request.labels === undefined ? NO_BYTES : encodeLabels(request.labels);
-    const digest = requestDigest(request).toString('latin1');
-    return { body, request, records, key: idFieldsOf(request.id), digest, labels };
   }
 
   /** Returns the note of an earlier split that has used up this id. */
@@ -109,14 +73,14 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
   }
 
   /** Submits the original legs again, so that the rules for transactions replay their outcomes. */
-  private retry(split: Split, note: SplitNote, context: ApplyContext, applyRecords: ApplyRecords): void {
+  private retry(split: Split, note: SplitNote, context: ApplyContext): void {
     const isSame = split.digest.startsWith(note.digest);
     if (!isSame || note.legs.length > split.records.length) {
       return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     }
     if (!note.labels.equals(split.labels))
       return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
-    if (note.legs.length > 0) return this.applyLegs(split, note.legs, context, applyRecords);
+    if (note.legs.length > 0) return this.applyLegs(split, note.legs, context);
     const refusedBeforeFlag = note.result === ResultCode.OK ? 0 : OutcomeFlag.REFUSED_BEFORE;
     context.write(note.result, OutcomeFlag.REPLAYED | refusedBeforeFlag, 0, 0, undefined);
     context.setOffsetAndTime(note.offset, note.time);
@@ -125,19 +89,14 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     context.nextRecord();
   }
 
-  protected execute(
-    split: Split,
-    legs: readonly Leg[] | ResultCode,
-    context: ApplyContext,
-    applyRecords: ApplyRecords,
-  ): void {
+  protected execute(split: Split, legs: readonly Leg[] | ResultCode, context: ApplyContext): void {
     const { notes, transactions } = this.tables;
     const { key, digest, labels } = split;
     const { offset, time } = context;
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const transactionCountBefore = transactions.count;
-    this.applyLegs(split, legs, context, applyRecords);
+    this.applyLegs(split, legs, context);
     if (!this.keepsLegs(split, transactions.count > transactionCountBefore)) return;
     const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
@@ -155,34 +114,23 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
   }
 
-  private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
-    const { request } = split;
+  private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext): void {
     const size = legs.length;
-    if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
-    else applyRecords(encodeCommands(this.legCommands(split, legs)), size);
+    this.decideLegs(split, legs, context);
     for (let index = 0; index < size; index++) {
       const { selector, amount } = legs[index] as Leg;
       context.markLeg(size - index, selector, size, amount);
     }
   }
 
-  protected legCommands({ body, request, records }: Split, legs: readonly Leg[]): LegCommand[] {
+  /** Hands the legs to the rules for transactions, which write one outcome for each. */
+  protected decideLegs({ labels, records, request }: Split, legs: readonly Leg[], context: ApplyContext): void {
     const size = legs.length;
-    return legs.map((leg, index) => {
-      const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
-      return legCommand(request, leg, position, conditionsOfMember(request.conditions, index, size));
-    });
-  }
-
-  private applyStoredLegs(
-    { body, records }: Split,
-    send: StoredSend,
-    legs: readonly Leg[],
-    context: ApplyContext,
-  ): void {
-    this.transactionRules.applyComputed(body, legs.length, context, (fields, index) => {
-      readUuidFields(fields.id, body, (records[index] as SplitRecord).idStart);
-      setLegFields(fields, send, legs[index] as Leg);
+    this.loader.begin(request.labels, labels);
+    this.transactionRules.applyComputed(size, context, (index, fields) => {
+      const position = { id: (records[index] as SplitCommand).id, index, size };
+      const conditions = conditionsOfMember(request.conditions, index, size);
+      this.loader.load(legTransfer(request, legs[index] as Leg, position, conditions), fields);
     });
   }
 
@@ -218,4 +166,15 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     writeOutcomeWithoutLegs(this.tables, request, result, context);
     context.nextRecord();
   }
+}
+
+/** Returns undefined unless the records are exactly those of one split. */
+function splitOf(records: readonly Command[]): Split | undefined {
+  const isInPlace = (record: Command, index: number): record is SplitCommand =>
+    record.kind === 'split' && record.index === index && record.size === records.length;
+  if (!records.every(isInPlace)) return undefined;
+  const request = records[0]?.request;
+  if (request === undefined) return undefined;
+  const labels = request.labels === undefined ? NO_BYTES : encodeLabels(request.labels);
+  return { request, records, key: idFieldsOf(request.id), digest: requestDigestText(request), labels };
 }

@@ -2,10 +2,11 @@
  * Reads the sources or destinations of a send in place. Sources and destinations have the same field numbers in API
  * requests as in log records.
  */
-import { DECODED_MEMBERS } from '../rules/transaction-rules';
 import { type AccountTable } from '../tables/account-table';
 import { ByteRange, type CanonicalReader, decodeTextRange } from '../commands/canonical-reader';
 import { type Destination, type Source } from './split';
+
+const MAX_PARTIES = 8;
 
 /** A source or a destination. The name is decoded only on demand. A successful send never needs the decoded name. */
 export class StoredParty implements Source, Destination {
@@ -37,14 +38,14 @@ export class StoredParty implements Source, Destination {
  * call.
  */
 export class PartyReader {
-  private readonly parties = Array.from({ length: DECODED_MEMBERS }, () => new StoredParty());
+  private readonly parties = Array.from({ length: MAX_PARTIES }, () => new StoredParty());
   /** For each possible count, a list of that many parties. */
   private readonly partyListsByLength = this.parties.map((_, i) => this.parties.slice(0, i + 1));
 
   constructor(private readonly side: 'sources' | 'destinations') {}
 
   /**
-   * Reads the parties in `field`. Returns undefined unless there are 1 to DECODED_MEMBERS parties. Also returns
+   * Reads the parties in `field`. Returns undefined unless there are 1 to MAX_PARTIES parties. Also returns
    * undefined if a party has no name, or has both an amount and a share. Amounts and shares are not validated.
    */
   read(reader: CanonicalReader, field: number): readonly StoredParty[] | undefined {
