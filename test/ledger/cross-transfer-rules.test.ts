@@ -23,10 +23,10 @@ import {
 const PAYERS = 0;
 const PAYEES = 3;
 
-/** A payer's and a payee's partition, with one method for each step of the protocol. */
+/** A payer's and a payee's partition, with one method for each step of the protocol of rules version 4. */
 class TwoPartitions {
-  readonly payers = LedgerUnderTest.withAccounts('alice', 'carol');
-  readonly payees = LedgerUnderTest.withAccounts('bob', 'dora');
+  readonly payers = LedgerUnderTest.underRules(4, 'alice', 'carol');
+  readonly payees = LedgerUnderTest.underRules(4, 'bob', 'dora');
 
   constructor() {
     this.payers.do(transfer({ id: 'fund', from: 'bank', to: 'alice', amount: '10' }));

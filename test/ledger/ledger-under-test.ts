@@ -231,7 +231,12 @@ export class LedgerUnderTest {
    * A ledger `USD` of scale 2, a funding account `bank` without a lower limit, and empty accounts of the given names.
    */
   static withAccounts(...names: string[]): LedgerUnderTest {
-    const ledger = new LedgerUnderTest();
+    return LedgerUnderTest.underRules(RULES_VERSIONS.length, ...names);
+  }
+
+  /** Like `withAccounts`, under the given rules version. */
+  static underRules(rules: number, ...names: string[]): LedgerUnderTest {
+    const ledger = new LedgerUnderTest(undefined, rules);
     ledger.do(createLedger('USD'), openAccount('bank', { min: 'none' }), ...names.map((name) => openAccount(name)));
     return ledger;
   }

@@ -10,7 +10,7 @@ import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { type HoldView } from '../../src/ledger/reader';
 import { recordValue } from '../../src/ledger/commands/record-value';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
-import { LedgerState } from '../../src/ledger/state';
+import { type LedgerBatch, LedgerState } from '../../src/ledger/state';
 import { encodeValues, iterateChunks, RecordType, withSubject } from '../../src/log/chunk';
 import { decodeProducedRecord } from '../../src/log/produced-record';
 import { groupNotFound, NodeError } from '../../src/errors/node-error';
@@ -73,6 +73,8 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   beforeRead: (consistency: Consistency) => Promise<void> | void = () => undefined;
   /** Chunks that were submitted, in order. */
   readonly submitted: SubmitRequest[] = [];
+  /** The batches that were applied, in order. */
+  readonly batches: (LedgerBatch & { payload: Buffer; outcomes: Buffer })[] = [];
   leader: string | undefined = 'node-1';
   ready: Readiness = { ready: true, reason: '' };
   firstOffset = 0;
@@ -200,6 +202,13 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     const baseOffset = this.state.nextOffset;
     const time = (this.time += 1000);
     const outcomes = this.state.apply({ time, baseOffset, kind: request.kind }, request.chunk);
+    this.batches.push({
+      time,
+      baseOffset,
+      kind: request.kind,
+      payload: request.chunk,
+      outcomes: Buffer.from(outcomes),
+    });
     this.index++;
     if (request.kind === 'records') this.keep(request.chunk, outcomes, baseOffset, time);
     for (const wake of [...this.waiting]) wake();
