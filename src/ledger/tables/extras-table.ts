@@ -22,6 +22,8 @@ interface Page {
  */
 export class ExtrasTable {
   private readonly pages: Page[] = [];
+  /** An empty page that a rollback has removed. Without it, repeated rollbacks would allocate a page each time. */
+  private sparePage: Uint8Array | undefined;
   /** Number of pages that have been dropped. */
   private droppedPages = 0;
   /**
@@ -47,8 +49,9 @@ export class ExtrasTable {
     invariant(fits, 'The extras of a transfer must have 1 to 524,288 bytes.');
     let page = this.pages.at(-1);
     if (page === undefined || page.used + length > EXTRAS_PAGE_BYTES) {
-      page = { bytes: new Uint8Array(EXTRAS_PAGE_BYTES), used: 0, lastRow: row };
+      page = { bytes: this.sparePage ?? new Uint8Array(EXTRAS_PAGE_BYTES), used: 0, lastRow: row };
       this.pages.push(page);
+      this.sparePage = undefined;
     }
     const address = (this.droppedPages + this.pages.length - 1) * EXTRAS_PAGE_BYTES + page.used;
     (this.addresses[row >>> BLOCK_SHIFT] ??= new Float64Array(BLOCK_ROWS))[row % BLOCK_ROWS] = address + 1;
@@ -134,7 +137,8 @@ export class ExtrasTable {
 
   /** Removes the entries of `row` and later rows. Used when the transfers in those rows are rolled back. */
   truncate(row: number): void {
-    const address = this.firstAddressFrom(row);
+    const rows = (this.pages.at(-1)?.lastRow ?? -1) + 1 - row;
+    const address = rows > 0 ? this.firstAddressFrom(row) : -1;
     if (address < 0) return;
     const lastPage = Math.floor(address / EXTRAS_PAGE_BYTES) - this.droppedPages;
     for (const { used } of this.pages.splice(lastPage + 1)) this.totalBytes -= used;
@@ -144,9 +148,9 @@ export class ExtrasTable {
     this.totalBytes -= page.used - start;
     page.used = start;
     page.lastRow = row - 1;
-    if (start === 0) this.pages.pop();
+    if (start === 0) this.sparePage = this.pages.pop()?.bytes;
     this.addresses.length = (row >>> BLOCK_SHIFT) + 1;
-    this.addresses.at(-1)?.fill(0, row % BLOCK_ROWS);
+    this.addresses.at(-1)?.fill(0, row % BLOCK_ROWS, (row % BLOCK_ROWS) + rows);
   }
 
   /** Returns the address of the first entry that belongs to `row` or a later row, or -1 if there is none. */
