@@ -28,6 +28,8 @@ interface Correction {
   readonly posted: bigint;
   /** Whether the amount on hold is hidden. If so, the version increment that the hold caused is hidden too. */
   readonly isHidden: boolean;
+  /** Whether a hold has expired at the payer. Its release will increment the version here. */
+  readonly isExpiry?: boolean;
 }
 
 /**
@@ -254,12 +256,18 @@ function holdChange(
   const command = transfer.length === 0 ? undefined : decodeTransferCommand(transfer, 0, transfer.length);
   const keepsRest = command?.kind === 'refer' && command.keepRest === true;
   const remaining = kind === 'adjust' ? amount : keepsRest ? held - moved : 0n;
-  return { debit, isHidden: false, pending: remaining - held, posted: kind === 'post' ? moved : 0n };
+  return {
+    debit,
+    isHidden: false,
+    isExpiry: kind === 'expiry',
+    pending: remaining - held,
+    posted: kind === 'post' ? moved : 0n,
+  };
 }
 
-function withCorrection(balance: BalanceView, { debit, pending, posted, isHidden }: Correction): BalanceView {
+function withCorrection(balance: BalanceView, { debit, pending, posted, isHidden, isExpiry }: Correction): BalanceView {
   const { available } = balance;
-  const version = balance.version - (isHidden ? 1 : 0);
+  const version = balance.version - (isHidden ? 1 : 0) + (isExpiry ? 1 : 0);
   if (debit === localHandle(balance.handle)) {
     return {
       ...balance,
