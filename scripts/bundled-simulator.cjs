@@ -55,24 +55,33 @@ function loadMutations() {
 }
 
 /**
+ * @param {readonly string[]} argv
+ * @returns {Promise<Editor | undefined>} the editor that plants the bug which `--mutate` names
+ */
+async function editorOf(argv) {
+  const { mutate } = parseArgs({ args: [...argv], strict: false, options: { mutate: { type: 'string' } } }).values;
+  return typeof mutate === 'string' ? (await loadMutations()).editorOf(mutate, ROOT) : undefined;
+}
+
+/**
  * @param {string[]} argv
  * @param {(text: string) => void} print
  * @returns {Promise<number>} the exit status
  */
 async function main(argv, print) {
-  const { values } = parseArgs({ args: argv, strict: false, options: { mutate: { type: 'string' } } });
+  const { values } = parseArgs({ args: argv, strict: false });
   if (Object.keys(values).some((name) => name.includes('planted-bug') || name === 'list-mutations')) {
     return (await loadMutations()).main(argv, print, SCRIPT);
   }
-  const { mutate, worker, seeds } = values;
-  const edit = typeof mutate === 'string' ? (await loadMutations()).editorOf(mutate, ROOT) : undefined;
+  const { worker, seeds } = values;
+  const edit = await editorOf(argv);
   // A source map slows down startup and the creation of errors, so it is generated only when a single seed is rerun.
   const options = { edit, hasSourceMap: seeds === undefined && !worker };
   const simulator = /** @type {typeof import('../test/simulator/main')} */ (await load('main.ts', options));
   return worker ? simulator.serveSeeds() : simulator.main(argv, print, SCRIPT);
 }
 
-module.exports = { load, main };
+module.exports = { editorOf, load, main };
 
 // The simulator's worker processes and its tests start this file directly.
 if (require.main === module) {

@@ -3,9 +3,9 @@ import { CROSS_TRANSFER_LEDGERS } from './cross-transfer-accounts';
 import { balanceOf } from './cross-transfer-history';
 import { violated } from './violation';
 
-/** Returns true if no partition has a cross-partition transfer in progress. */
+/** Returns true if no partition has a cross-partition transfer in progress, or a lock. */
 export function areSettled(partitions: readonly LedgerReader[]): boolean {
-  return partitions.every((reader) => reader.crossTransferStarts().length === 0);
+  return partitions.every((reader) => reader.crossTransferStarts().length === 0 && !reader.rounds.status().hasLocks);
 }
 
 /**

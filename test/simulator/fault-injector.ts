@@ -1,3 +1,4 @@
+import type { Rules } from '../../src/ledger/rules-versions';
 import type { SeededRandom } from '../support/seeded-random';
 import type { DamageTracker } from './damage-tracker';
 import type { FaultCounts } from './fault-counts';
@@ -18,6 +19,7 @@ export interface FaultTargets {
   readonly network: Network;
   readonly requests: Requests;
   /** All machines, including spares. */
+  readonly oldRules: Rules;
   readonly nodes: readonly SimNode[];
   readonly damage: DamageTracker;
   readonly settings: NodeSettings;

@@ -2,7 +2,7 @@ import { MAX_VOTERS } from '../../src/group/limits';
 import type { Rules } from '../../src/ledger/rules-versions';
 import { FaultInjector } from './fault-injector';
 import type { SimNode } from './sim-node';
-import { NEW_RULES, OLD_RULES } from './sim-rules';
+import { NEW_RULES } from './sim-rules';
 import { MILLISECOND, SECOND } from './virtual-time';
 
 const FEWEST_MEMBERS = 3;
@@ -109,7 +109,7 @@ export class MembershipOrders extends FaultInjector {
   upgrade(): void {
     const { nodes, time } = this.targets;
     if (this.rolledOut) {
-      this.install(this.any(nodes)!, this.random.chance(0.5) ? NEW_RULES : OLD_RULES);
+      this.install(this.any(nodes)!, this.random.chance(0.5) ? NEW_RULES : this.targets.oldRules);
       return;
     }
     this.rolledOut = true;

@@ -1,3 +1,4 @@
+import { COORDINATOR_VERSION } from '../../src/ledger/tables/tables';
 import { isRead, KINDS } from '../partitions/races/kinds';
 import { newPartitions } from '../partitions/races/race';
 import { FIRST_TIME, finalReads, type RacePlan } from '../partitions/races/race-plan';
@@ -42,6 +43,10 @@ export class RaceClient {
   }
 
   async run(stopped: () => boolean): Promise<void> {
+    const { groups, time } = this.sim;
+    // Older rules do not promise a serial order.
+    while (!stopped() && groups.some(({ committed }) => committed.newestState().rulesVersion() < COORDINATOR_VERSION))
+      await time.sleep(100 * MILLISECOND);
     await this.answer(this.createLedger, stopped);
     while (!stopped()) {
       const plan = this.newPlan();
@@ -49,7 +54,7 @@ export class RaceClient {
       const race = { plan, attempts: new Map(), startTimes: new Map() };
       this.races.push(race);
       await this.play(race, stopped);
-      await this.sim.time.sleep(this.random.below(200 * MILLISECOND));
+      await time.sleep(this.random.below(200 * MILLISECOND));
     }
   }
 

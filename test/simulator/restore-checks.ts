@@ -51,7 +51,7 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
   const port = (number: number) => partitions[number]!.port;
   const source = { partitionCount: logs.length, clusterId: '', port, reader: (number: number) => readers[number]! };
   new Coordinator({ partitions: new PartitionSet(source, clock), port, isLeader: () => true, events }).start();
-  const isFinished = () => areSettled(readers) && readers.every(({ rounds }) => !rounds.status().hasLocks);
+
   for (const [partition, reader] of readers.entries()) {
     new CrossTransferDriver({
       partition,
@@ -62,9 +62,9 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
       events,
     }).start();
   }
-  while (!isFinished() && time.now < SETTLING_MICROS && errors.length === 0) await time.step();
+  while (!areSettled(readers) && time.now < SETTLING_MICROS && errors.length === 0) await time.step();
   if (errors.length > 0) violated('restore', `a restored partition cannot go on: ${String(errors[0])}`);
-  if (!isFinished()) violated('restore', 'the restored partitions do not finish their transfers');
+  if (!areSettled(readers)) violated('restore', 'the restored partitions do not finish their transfers');
   expectPartitionsAgree(readers, 'restored partition');
 }
 

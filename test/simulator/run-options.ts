@@ -1,4 +1,6 @@
 import { parseArgs } from 'node:util';
+import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { MONEY_FLOWS_VERSION } from '../../src/ledger/tables/tables';
 import { FAULT_HELP } from './fault-help';
 import { FAULT_KINDS, type FaultKind } from './fault-plan';
 
@@ -6,7 +8,7 @@ const MAX_PARTITIONS = 4;
 
 export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--nodes 3|5] [--partitions N] [--seconds S] [--jobs N]
                           [--keep-going] [--minutes M] [--without KIND,...] [--only KIND,...] [--shrink] [--trace]
-                          [--mutate NAME] [--spread]
+                          [--mutate NAME] [--spread] [--rules N]
        ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
        ./scripts/simulate --list-mutations
 
@@ -17,6 +19,7 @@ Runs whole clusters of the real program on simulated machines, one cluster per s
   --partitions N partitions of the ledger, 1 to ${MAX_PARTITIONS} (default: 1 for two seeds, then several for two, and so on)
   --spread       keep each partition on three nodes during the faults (default: with 5 nodes and 4 partitions, unless
                  --partitions is given)
+  --rules N      begin with this older rules version, and upgrade the nodes during the first 8 seconds of faults
   --minutes M    begin no further seed after this much real time
   --seconds S    simulated seconds with faults (default 20)
   --jobs N       the number of processes (default 1), which does not affect the output
@@ -46,6 +49,7 @@ export interface RunOptions {
   /** Number of partitions. If undefined, it depends on the seed. */
   readonly partitions: number | undefined;
   readonly spread: boolean;
+  readonly rules: number | undefined;
   readonly seconds: number;
   /** Wall-clock time after which no further seed is started. */
   readonly minutes: number;
@@ -71,6 +75,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
       seeds: option,
       nodes: option,
       partitions: option,
+      rules: option,
       seconds: option,
       minutes: option,
       jobs: option,
@@ -91,6 +96,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
     nodes: values.nodes === undefined ? undefined : Number(values.nodes),
     partitions: values.partitions === undefined ? undefined : Number(values.partitions),
     spread: values.spread ?? false,
+    rules: rulesIn(values.rules),
     minutes: Number(values.minutes ?? Infinity),
     seconds: Number(values.seconds ?? 20),
     jobs: Number(values.jobs ?? 1),
@@ -135,13 +141,22 @@ export function isSpread(seed: number, choice: Pick<RunOptions, 'nodes' | 'parti
 
 /** Returns the command that reruns one seed. */
 export function commandFor(seed: number, choice: RunOptions): string {
-  const { seconds, without, mutate } = choice;
+  const { rules, seconds, without, mutate } = choice;
   const cluster = `--nodes ${nodesOf(seed, choice)} --partitions ${partitionsOf(seed, choice)}`;
   const parts = [`./scripts/simulate --seed ${seed} ${cluster} --seconds ${seconds}`];
   if (isSpread(seed, choice)) parts.push('--spread');
+  if (rules !== undefined) parts.push(`--rules ${rules}`);
   if (without.length > 0) parts.push(`--without ${without.join(',')}`);
   if (mutate !== undefined) parts.push(`--mutate ${mutate}`);
   return parts.join(' ');
+}
+
+function rulesIn(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const version = Number(text);
+  // The clients use sends and conditions, which earlier versions lack.
+  if (Number.isInteger(version) && version >= MONEY_FLOWS_VERSION && version <= RULES_VERSIONS.length) return version;
+  throw new RangeError(`--rules must be between ${MONEY_FLOWS_VERSION} and ${RULES_VERSIONS.length}.`);
 }
 
 function kindsIn(list: string | undefined): FaultKind[] {

@@ -21,7 +21,7 @@ export type SeedResult =
   | { readonly kind: 'clean'; readonly report: SeedReport }
   | { readonly kind: 'failed'; readonly seed: number; readonly failure: SeedFailure };
 
-export type SeedChoice = Pick<RunOptions, 'nodes' | 'partitions' | 'spread' | 'seconds' | 'without'>;
+export type SeedChoice = Pick<RunOptions, 'nodes' | 'partitions' | 'spread' | 'rules' | 'seconds' | 'without'>;
 
 /** Runs one seed to completion. */
 export async function runSeed(
@@ -31,9 +31,9 @@ export async function runSeed(
 ): Promise<SeedResult> {
   const nodes = nodesOf(seed, choice);
   const partitions = partitionsOf(seed, choice);
-  const { seconds, without } = choice;
+  const { rules, seconds, without } = choice;
   const spread = isSpread(seed, choice);
-  const sim = new Simulation({ seed, nodes, partitions, spread, seconds, without, everyLine });
+  const sim = new Simulation({ seed, nodes, partitions, spread, rules, seconds, without, everyLine });
   // An unhandled rejection would end a real node. Here it must fail this seed, and not the process that runs many seeds.
   const fail = (error: unknown): void => sim.fail(error);
   process.on('unhandledRejection', fail);

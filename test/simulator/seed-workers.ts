@@ -16,7 +16,7 @@ export interface SeedRequest {
  * on the number or speed of the workers.
  */
 export async function* inWorkers(choice: RunOptions, script: string): AsyncGenerator<SeedResult> {
-  const { seed: first, seeds, jobs, nodes, partitions, spread, seconds, without, mutate } = choice;
+  const { seed: first, seeds, jobs, nodes, partitions, spread, rules, seconds, without, mutate } = choice;
   const results = new Map<number, SeedResult>();
   let next = first;
   let broken: Error | undefined;
@@ -29,7 +29,10 @@ export async function* inWorkers(choice: RunOptions, script: string): AsyncGener
     let served = 0;
     const ask = (): void => {
       if (next < first + seeds)
-        worker.send({ seed: next++, choice: { nodes, partitions, spread, seconds, without } } satisfies SeedRequest);
+        worker.send({
+          seed: next++,
+          choice: { nodes, partitions, spread, rules, seconds, without },
+        } satisfies SeedRequest);
     };
     worker.on('message', (message) => {
       const result = message as SeedResult;

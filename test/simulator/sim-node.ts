@@ -1,5 +1,5 @@
 import type { Tags } from '../../src/discovery/member';
-import { RulesVersionError } from '../../src/ledger/rules-versions';
+import { type Rules, RulesVersionError } from '../../src/ledger/rules-versions';
 import { FileSystemError } from '../../src/platform/files';
 import { LogDamageError } from '../../src/log/log-errors';
 import { DiskFullError } from '../../src/platform/disk-space';
@@ -24,7 +24,6 @@ import type { SimTransport } from './sim-transport';
 import type { SimWorld } from './sim-world';
 import { Violation } from './violation';
 import type { SimServer } from './sim-server';
-import { OLD_RULES } from './sim-rules';
 import { MILLISECOND } from './virtual-time';
 
 /**
@@ -76,7 +75,7 @@ export class SimNode {
   clusterId = '';
   duty: Duty = 'spare';
   /** The rules versions that the installed server supports. */
-  rules = OLD_RULES;
+  rules: Rules;
   /** True if the server exited because it does not support the active rules version. */
   needsUpgrade = false;
   /** True if the node announces through gossip that it has left permanently. */
@@ -116,6 +115,7 @@ export class SimNode {
     readonly name: string,
     seed: number,
   ) {
+    this.rules = world.oldRules;
     this.random = new SeededRandom(seed);
     this.members = Array.from({ length: world.partitions }, (_, group) => new GroupMember(this, group));
   }
@@ -298,7 +298,7 @@ export class SimNode {
     this.world.trace.add(this.name, `ends itself: ${error instanceof Error ? error.message : String(error)}`);
     if (isDiskFault(error)) this.endedByItsDisk();
     else if (this.disk.capacityBytes < Infinity && isDiskFullError(error)) this.kill();
-    else if (this.rules === OLD_RULES && isRulesVersionError(error)) {
+    else if (this.rules === this.world.oldRules && isRulesVersionError(error)) {
       this.world.counts.add('program too old');
       this.needsUpgrade = true;
       this.kill();

@@ -15,8 +15,10 @@ export function decidedAt(time: number, rulesVersion: number): number {
   return rulesVersion >= LATER.version ? time + 1 : time;
 }
 
-/** The rules that the server supports before an upgrade. */
-export const OLD_RULES = new Rules(RULES_VERSIONS);
+/** Returns the rules that the server supports before an upgrade. */
+export function rulesUpTo(version = RULES_VERSIONS.length): Rules {
+  return new Rules(RULES_VERSIONS.slice(0, version));
+}
 
 /** The rules that the server supports after an upgrade. */
 export const NEW_RULES = new Rules([...RULES_VERSIONS, LATER]);

@@ -1,5 +1,6 @@
 import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
+import type { Rules } from '../../src/ledger/rules-versions';
 import type { Message, NodeId } from '../../src/raft/core';
 import type { ReplicaLimits, ReplicaTiming } from '../../src/raft/replica/replica-options';
 import type { StateMachine } from '../../src/raft/replica/state-machine';
@@ -33,6 +34,8 @@ export interface SimWorld {
   readonly nodes: readonly SimNode[];
   readonly counts: FaultCounts;
   readonly settings: NodeSettings;
+  /** The rules that every node supports at first. */
+  readonly oldRules: Rules;
   readonly clusterId: string;
   /** Number of ledger partitions. Each is a Raft group on all machines. */
   readonly partitions: number;

@@ -1,6 +1,7 @@
 import { BatchKind } from '../../src/log/batch';
 import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
+import type { Rules } from '../../src/ledger/rules-versions';
 import type { Configuration, Message, NodeId } from '../../src/raft/core';
 import type { StateMachine } from '../../src/raft/replica/state-machine';
 import { FrameType } from '../../src/raft/transport/frame';
@@ -25,6 +26,7 @@ import { Redials } from './redials';
 import { Requests } from './requests';
 import { drawSettings } from './settings';
 import { SimNode } from './sim-node';
+import { rulesUpTo } from './sim-rules';
 import type { ConnectionWorld } from './sim-connection';
 import type { NodeSettings, SimWorld } from './sim-world';
 import { Trace } from './trace';
@@ -38,6 +40,8 @@ export interface SimulationOptions {
   readonly partitions?: number;
   /** Whether each partition other than 0 is on three nodes during the faults. */
   readonly spread?: boolean;
+  /** The newest rules version that the nodes support before their upgrade. Default: the current one. */
+  readonly rules?: number;
   /** Length of the phase with faults, in simulated seconds. */
   readonly seconds: number;
   /** Kinds of faults to skip. */
@@ -86,6 +90,7 @@ export class Simulation implements SimWorld {
   readonly touched = new Set<SimNode>();
   readonly clusterId = CLUSTER_ID;
   readonly settings: NodeSettings;
+  readonly oldRules: Rules;
   /** All machines: the initial members and the spares. */
   readonly nodes: readonly SimNode[];
   readonly network: Network;
@@ -109,6 +114,7 @@ export class Simulation implements SimWorld {
   constructor(readonly options: SimulationOptions) {
     this.trace = new Trace(() => this.time.now, options.everyLine);
     this.settings = drawSettings(this.random('settings'));
+    this.oldRules = rulesUpTo(options.rules);
     this.partitions = options.partitions ?? 1;
     this.history = new ClientHistory(this.partitions > 1);
     this.groups = Array.from({ length: this.partitions }, () => new GroupChecks(this));

@@ -154,12 +154,17 @@ export const KINDS: Record<string, Draw> = {
   }),
 };
 
+/** Among the kinds of a race, this one makes a hold expire in addition to the calls. */
+export const EXPIRY = 'expiry';
+export const KIND_NAMES = [...Object.keys(KINDS), EXPIRY];
+
 /** Kinds that compete for the same things. Half of all races stay within one such family. */
 export const FAMILIES: readonly (readonly string[])[] = [
   ['plain', 'conditional', 'capped', 'send-all'],
   ['plain', 'balancing', 'conditional', 'send', 'send-all', 'transaction'],
   ['plain', 'conditional', 'limit', 'close-account', 'open-account', 'read-account', 'read-balances'],
   ['hold', 'post', 'void', 'adjust', 'label', 'read-transfer'],
+  ['post', 'void', 'adjust', 'read-transfer', 'read-balances', EXPIRY],
   ['reversal', 'label', 'read-transfer'],
   ['capture', 'release', 'refund', 'read-transaction'],
   ['plain', 'send', 'backdated', 'close-period'],

@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
+import { disablePretenuring, reduceFullCollections } from '../../../src/platform/tuning/heap-settings';
 import { BUSY_COMBINATIONS, runBusyAccounts } from './busy-account';
-import { KINDS } from './kinds';
+import { KIND_NAMES } from './kinds';
 import { type RaceResult, runRaces } from './race';
 import { FAULTS } from './world';
 
@@ -12,12 +13,14 @@ Overlaps two or three calls on several partitions, and compares the result with 
   --kinds A,B       draw only these kinds of calls
   --faults A,B      ${FAULTS.join(', ')} or all (default none)
   --busy            check instead that no call starves on a busy account
+  --bail            stop at the first failure
+  --mutate NAME     insert a bug from ./scripts/simulate --list-mutations
   --verbose         print every call, commit and fault
   --show COUNT      describe this many failures of each check (default 0; for one seed 1)
   --ignore A,B      leave out these checks or fields of answers, to look past a known fault
   --partitions N    default 4
   --rules VERSION   default the newest
-Kinds: ${Object.keys(KINDS).join(' ')}
+Kinds: ${KIND_NAMES.join(' ')}
 `;
 
 const LISTED_GROUPS = 8;
@@ -28,6 +31,8 @@ const OPTIONS = {
   kinds: TEXT,
   faults: TEXT,
   busy: FLAG,
+  bail: FLAG,
+  mutate: TEXT,
   verbose: FLAG,
   show: TEXT,
   ignore: TEXT,
@@ -49,10 +54,10 @@ function listOf<T extends string>(text: string | undefined, known: readonly T[])
 
 function parse(argv: readonly string[], print: (text: string) => void) {
   const { values } = parseArgs({ args: [...argv], options: OPTIONS });
-  const { seed, seeds, show, verbose, ...repeated } = values;
+  const { seed, seeds, show, verbose, bail, ...repeated } = values;
   const count = numberOf(seeds) ?? (seed !== undefined ? 1 : values.busy ? BUSY_COMBINATIONS : 1_000);
   const results = (values.busy ? runBusyAccounts : runRaces)(numberOf(seed) ?? 0, count, {
-    kinds: listOf(values.kinds, Object.keys(KINDS)),
+    kinds: listOf(values.kinds, KIND_NAMES),
     faults: listOf(values.faults, FAULTS),
     ignored: values.ignore?.split(','),
     partitions: numberOf(values.partitions),
@@ -63,6 +68,7 @@ function parse(argv: readonly string[], print: (text: string) => void) {
   return {
     results,
     count,
+    bail,
     shown: numberOf(show) ?? (count === 1 ? 1 : 0),
     command: `./scripts/races${flags.join('')}`,
   };
@@ -93,6 +99,8 @@ export async function main(argv: readonly string[], print: (text: string) => voi
     print(`${(error as Error).message}\n${USAGE}`);
     return 2;
   }
+  reduceFullCollections();
+  disablePretenuring();
   const usageAtStart = process.cpuUsage();
   const failuresByCheck = new Map<string, Failure[]>();
   let [done, failed] = [0, 0];
@@ -104,6 +112,9 @@ export async function main(argv: readonly string[], print: (text: string) => voi
       if (failures.push({ seed, kinds }) <= run.shown) print(`== seed ${seed}: ${check}\n${describe()}\n${text}\n\n`);
     }
     if (++done % 10_000 === 0 && done < run.count) print(`${done} races, ${failed} failed\n`);
+    if (!run.bail || !problems[0]) continue;
+    print(`seed ${seed}: Violation: ${problems[0].check}\n`);
+    break;
   }
   for (const [check, failures] of failuresByCheck) print(summaryOf(check, failures));
   if (failed > 0) print(`To repeat one: ${run.command} --verbose --seed SEED\n`);

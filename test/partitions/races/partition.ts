@@ -1,4 +1,6 @@
 import { type SubmitRequest } from '../../../src/group/node-port';
+import { decodeCommand } from '../../../src/ledger/commands/command-codec';
+import { iterateChunks } from '../../../src/log/chunk';
 import { type LedgerBatch, LedgerState } from '../../../src/ledger/state';
 
 export const CLUSTER_ID = '1'.padStart(32, '0');
@@ -43,6 +45,7 @@ export class Partition {
   readonly log: Entry[] = [];
   readonly leader: Replica;
   readonly follower: Replica;
+  private locked = { time: 0, applied: 0, epoch: 0, sequence: 0 };
 
   constructor(rulesVersion: number) {
     this.leader = new Replica(rulesVersion);
@@ -56,7 +59,17 @@ export class Partition {
     const payload = Buffer.from(chunk);
     const entry = { batch, payload, outcomes: this.leader.apply(batch, payload) };
     this.log.push(entry);
+    this.checkRoundTime(payload);
     return entry;
+  }
+
+  /** A round has read its rows after it locked them, so it must not be earlier than that. */
+  private checkRoundTime(payload: Buffer): void {
+    const [{ locked }, status] = [this, this.leader.state.reader.rounds.status()];
+    const round = status.applied > locked.applied ? decodeCommand(iterateChunks(payload)[0]!.record(0)) : undefined;
+    if (round?.kind === 'apply_round' && round.time < locked.time)
+      throw new Error('A round is earlier than its locks.');
+    if (round || status.epoch !== locked.epoch || status.sequence !== locked.sequence) this.locked = status;
   }
 
   replicate(index = this.log.length): void {

@@ -1,13 +1,15 @@
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
-import { FAMILIES, hasId, KINDS } from './kinds';
+import { EXPIRY, FAMILIES, hasId, KINDS } from './kinds';
 import { Scene, transfers } from './scene';
 
 /** A new state machine costs more than a race, so this many consecutive seeds share theirs. Each has its own ledger. */
-export const RACES_PER_BLOCK = 25;
+export const RACES_PER_BLOCK = 50;
 /** The wall clock advances by this much from the setup to the race, and from the race to the serial runs. */
 export const PHASE = 1_000 * SECOND;
+/** Ends during a race only if the clock is advanced, and leaves the clock before the next race's setup. */
+const HOLD_TIMEOUT = 1.5 * PHASE;
 export const FIRST_TIME = 1_700_000_000_000_000;
 
 export interface RacePlan {
@@ -24,7 +26,10 @@ export function planRace(seed: number, only?: readonly string[]): RacePlan {
   const [random, number] = [new SeededRandom(seed), seed % RACES_PER_BLOCK];
   const scene = new Scene(random, number);
   const startTime = FIRST_TIME + 3 * PHASE * number;
-  const kinds = only ?? scene.maybe(0.5, FAMILIES) ?? Object.keys(KINDS);
+  const family = only ?? scene.maybe(0.5, FAMILIES) ?? Object.keys(KINDS);
+  const others = family.filter((kind) => kind !== EXPIRY);
+  const kinds = others.length > 0 ? others : ['post'];
+  if (family.includes(EXPIRY)) scene.addExpiringHold(HOLD_TIMEOUT / MILLISECOND);
   const writes = kinds.filter((kind) => !/^(read-|repeat|same-id)/.test(kind));
   const spread = scene.pick([0, 2, 4, 8, 20]) * MILLISECOND;
   const calls: Call[] = [];
@@ -34,6 +39,13 @@ export function planRace(seed: number, only?: readonly string[]): RacePlan {
     calls.push(call);
     return { kind, call, delay, node: random.below(2) };
   });
+  if (family.includes(EXPIRY)) {
+    const delay = random.below(spread + 10 * MILLISECOND);
+    racers.push(
+      { kind: 'timeout', call: { method: 'AdvanceClock', request: { micros: HOLD_TIMEOUT } }, delay, node: 0 },
+      { kind: EXPIRY, call: { method: 'ExpireHolds', request: {} }, delay, node: 0 },
+    );
+  }
   const afterwards = [...(random.chance(0.2) ? [...calls.filter(hasId), lockProbe(scene)] : []), ...finalReads(scene)];
   return { scene, startTime, racers, afterwards };
 }

@@ -28,7 +28,9 @@ export interface RaceResult {
 }
 
 /** Each order that is tried needs its own reference. Few races need more than this many. */
-const KEPT_REFERENCES = 12;
+const KEPT_REFERENCES = 40;
+/** The nodes are replaced after this many races, so that races meet both new and running coordinators. */
+const RACES_PER_START = 10;
 
 export function newPartitions({ partitions = 4, rulesVersion = RULES_VERSIONS.length }: RaceOptions): Partition[] {
   return Array.from({ length: partitions }, () => new Partition(rulesVersion));
@@ -59,17 +61,21 @@ export async function play(world: World, plan: RacePlan, faults: readonly Fault[
 export async function* runRaces(first: number, count: number, options: RaceOptions = {}): AsyncGenerator<RaceResult> {
   const { faults = [], ignored = [] } = options;
   let partitions: Partition[] = [];
-  let references: Partition[][] = [];
+  let references: World[] = [];
+  let cluster: World | undefined;
   for (let seed = first - (first % RACES_PER_BLOCK); seed < first + count; seed++) {
     if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [newPartitions(options), []];
     const plan = planRace(seed, options.kinds);
-    const world = new World(partitions, plan.startTime - PHASE, seed);
+    if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
+    const world = cluster;
+    world.setClock(plan.startTime - PHASE);
     if (seed >= first) traceTo(world, options);
     let tried = 0;
     const newReference = (): World => {
-      const single = references[tried] ?? newPartitions({ ...options, partitions: 1 });
+      const single = references[tried] ?? new World(newPartitions({ ...options, partitions: 1 }), 0);
       if (tried < KEPT_REFERENCES) references[tried++] = single;
-      return new World(single, plan.startTime + PHASE);
+      single.setClock(plan.startTime + PHASE);
+      return single;
     };
     const problems: Problem[] = [];
     try {

@@ -149,6 +149,13 @@ export class Scene {
     return this.targets.get(sort)!;
   }
 
+  /** Creates the hold that the calls refer to, with a timeout. */
+  addExpiringHold(timeout_ms: number): void {
+    const hold = { ...this.payment(), amount: '30', kind: TransferKind.PENDING, timeout_ms };
+    this.setup.push(transfers(hold));
+    this.targets.set('hold', hold.id);
+  }
+
   private prepare(sort: Target): string {
     const pending = sort === 'hold' || sort === 'held order';
     const kind = pending ? TransferKind.PENDING : TransferKind.PLAIN;

@@ -6,7 +6,7 @@ import { show } from './trace';
 import { type Attempt, type World } from './world';
 
 /** These fields say where and when something is stored, which depends on the partitions by definition. */
-const LOCATIONS = new Set(['position', 'offset', 'handle', 'number', 'timestamp', 'opened_at']);
+const LOCATIONS = new Set(['position', 'offset', 'handle', 'number', 'timestamp', 'opened_at', 'expires_at']);
 
 const SHOWN_ORDERS = 6;
 
@@ -30,13 +30,20 @@ interface Difference {
   readonly text: string;
 }
 
+function isCompared(key: string, ignored: readonly string[]): boolean {
+  return !LOCATIONS.has(key) && !ignored.includes(key);
+}
+
 function differenceOf(actual: any, serial: any, ignored: readonly string[]): Difference | undefined {
   if (actual === serial) return undefined;
   const areObjects = actual && serial && typeof actual === 'object' && typeof serial === 'object';
   if (!areObjects || actual.length !== serial.length || actual.error !== serial.error)
     return { path: [], text: `${show(actual)}, but serially ${show(serial)}` };
-  for (const key of Object.keys({ ...actual, ...serial })) {
-    if (actual[key] === serial[key] || LOCATIONS.has(key) || ignored.includes(key)) continue;
+  for (const key in serial)
+    if (actual[key] === undefined && serial[key] !== undefined && isCompared(key, ignored))
+      return { path: [key], text: `missing, but serially ${show(serial[key])}` };
+  for (const key in actual) {
+    if (actual[key] === serial[key] || !isCompared(key, ignored)) continue;
     const difference = differenceOf(actual[key], serial[key], ignored);
     if (difference) return { ...difference, path: [key, ...difference.path] };
   }

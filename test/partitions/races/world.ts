@@ -1,6 +1,7 @@
 /** Runs calls on virtual time. Every message to or from a partition, and every commit, takes a random time. */
 import { NodeError } from '../../../src/errors/node-error';
 import { decodeToken, encodeToken } from '../../../src/placement/consistency-token';
+import { expiryRecords } from '../../../src/group/hold-expiry';
 import { type LeaderWrite } from '../../../src/group/leader-write';
 import {
   type Committed,
@@ -25,6 +26,9 @@ import { countInFlight, type Driver, newDriver, newLedger, type Timers } from '.
  */
 export const FAULTS = ['lose', 'restart', 'lag', 'skew'] as const;
 export type Fault = (typeof FAULTS)[number];
+
+/** A hold's time runs out, and later its funds are released. These are two events, even with one partition. */
+const CLOCK_CALLS = new Set(['AdvanceClock', 'ExpireHolds']);
 
 const WORK_MS = 8_000;
 const PATIENCE = 120 * SECOND;
@@ -81,10 +85,16 @@ export class World {
     if (partitions.length > 1) this.startDriver([...partitions.keys()]);
   }
 
+  /** @param wallClock in microseconds */
+  setClock(wallClock: number): void {
+    this.epoch = wallClock - this.time.now;
+  }
+
   /** Sets the wall clock, and turns on delays and faults until `settle` has finished. */
   beginRace(wallClock: number, faults: readonly Fault[]): void {
-    this.epoch = wallClock - this.time.now;
+    this.setClock(wallClock);
     this.isRacing = true;
+    this.faultsLeft = MAX_FAULTS;
     this.faults = faults;
     if (faults.includes('skew')) this.skews = this.partitions.map(() => this.random.below(MAX_SKEW));
     if (faults.includes('lag')) for (const partition of this.partitions) partition.replicate();
@@ -101,7 +111,7 @@ export class World {
     for (let pause = 10 * MILLISECOND; ; pause = Math.min(2 * pause, SECOND)) {
       const startedAt = time.now;
       this.trace?.(`call ${call.method} ${show(call.request)}`);
-      const answer = await service(call, WORK_MS);
+      const answer = await (CLOCK_CALLS.has(call.method) ? this.runClockCall(call) : service(call, WORK_MS));
       this.trace?.(`answer to ${call.method} of ${startedAt / MILLISECOND} ms: ${show(answer)}`);
       // An invalid call would get the same answer everywhere, and test nothing.
       if (answer.code === 'INVALID_ARGUMENT' && call.method !== 'ClosePeriod')
@@ -131,12 +141,29 @@ export class World {
 
   /** Lets time pass until nothing is in flight. */
   async settle(): Promise<void> {
-    const isIdle = ({ leader }: Partition): boolean => countInFlight(leader.state.reader) === 0;
-    await this.runUntil(() => this.messages === 0 && this.partitions.every(isIdle), 'A request is still in flight');
+    await this.runUntil(() => this.isIdle, 'A request is still in flight');
     this.isRacing = false;
     this.faults = [];
     this.epoch += MAX_SKEW;
     this.skews = [];
+  }
+
+  private get isIdle(): boolean {
+    return this.messages === 0 && this.partitions.every(({ leader }) => countInFlight(leader.state.reader) === 0);
+  }
+
+  /** Ends when nothing is in flight, because a request may have got its time before, or may have locked the hold. */
+  private async runClockCall({ method, request }: Call): Promise<Answer> {
+    this.epoch += request.micros ?? 0;
+    for (let pause = MILLISECOND; ; pause = Math.min(2 * pause, SECOND / 4)) {
+      const wasIdle = this.isIdle;
+      for (const [number, { leader }] of this.partitions.entries()) {
+        const due = method === 'ExpireHolds' && expiryRecords(leader.state.reader, this.wallClock(number));
+        if (due) await this.commit(number, { type: 1, kind: 'records', subject: '', ...due }, () => true);
+      }
+      if (wasIdle && this.isIdle) return {};
+      await this.time.sleep(pause);
+    }
   }
 
   private async runUntil(isDone: () => boolean, complaint: string): Promise<void> {

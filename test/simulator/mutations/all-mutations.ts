@@ -2,6 +2,9 @@ import { ACCOUNTING_MUTATIONS } from './accounting';
 import { CLIENT_MUTATIONS } from './clients';
 import { COMMIT_MUTATIONS } from './commitment';
 import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
+import { COORDINATOR_MUTATIONS } from './coordinator';
+import { LEGACY_MUTATIONS } from './legacy-cross-transfers';
+import { SERIAL_ORDER_MUTATIONS } from './serial-order';
 import { DISK_MUTATIONS } from './disk';
 import { MEMBERSHIP_MUTATIONS } from './membership';
 import type { Mutation } from './mutation';
@@ -15,7 +18,7 @@ import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';
 import { MONEY_FLOW_MUTATIONS } from './money-flows';
 
-/** Every bug that the simulator must find. `./scripts/simulate --all-planted-bugs` injects them one at a time. */
+/** Every bug that a search must find. `./scripts/simulate --all-planted-bugs` injects them one at a time. */
 export const ALL_MUTATIONS: readonly Mutation[] = [
   ...VOTE_MUTATIONS,
   ...COMMIT_MUTATIONS,
@@ -29,6 +32,9 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...CLIENT_MUTATIONS,
   ...STREAM_MUTATIONS,
   ...CROSS_TRANSFER_MUTATIONS,
+  ...COORDINATOR_MUTATIONS,
+  ...SERIAL_ORDER_MUTATIONS,
+  ...LEGACY_MUTATIONS,
   ...PLACEMENT_MUTATIONS,
   ...MONEY_FLOW_MUTATIONS,
   ...ACCOUNTING_MUTATIONS,

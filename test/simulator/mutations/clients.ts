@@ -35,7 +35,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'Each node writes its own time into its outcomes.',
     edits: [
       {
-        file: 'src/ledger/state.ts',
+        file: 'src/ledger/record-applier.ts',
         original: `context.begin(batch.time, batch.baseOffset`,
         replacement: `context.begin(Date.now() * 1000 + Math.floor(performance.now()), batch.baseOffset`,
       },
@@ -173,9 +173,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/reversal-rules.ts',
-        original: `reversals.addSum(entry, this.sum);`,
-        replacement: `reversals.addSum(entry, this.sum);
-      fromBigInt128(this.moved, 0, this.tables.transfers.amount(row));`,
+        original: `return transfers.moved(row) -`,
+        replacement: `return (entry < 0 ? transfers.moved(row) : transfers.amount(row)) -`,
       },
     ],
   },

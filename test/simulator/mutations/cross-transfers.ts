@@ -1,21 +1,12 @@
 import type { Mutation } from './mutation';
 
-const RULES = 'src/ledger/legacy/cross-transfer-rules.ts';
-const PAYER = 'src/ledger/legacy/cross-transfer-payer-rules.ts';
-const PAYEE = 'src/ledger/legacy/cross-transfer-payee-rules.ts';
-const DRIVER = 'src/partitions/cross/cross-transfer-driver.ts';
-const SPREAD = 'src/partitions/legacy/multi-payer-transaction.ts';
-const RESERVATIONS = 'src/partitions/legacy/reservations.ts';
-const ROUTES = 'src/partitions/legacy/ledger-routes.ts';
-const STEPS = 'the steps of src/partitions/cross/cross-transfer.ts';
-const ACKNOWLEDGE = `context.write(0, 0, 0, 0, undefined);
-        return true;`;
+const PLAIN = 'src/ledger/participant/plain-transfer-steps.ts';
+const EXPIRY = 'src/ledger/participant/expiry-steps.ts';
+const ROUTING = 'src/partitions/routing.ts';
+const STEPS = 'docs/internals/cross-partition.md';
 
 /** These bugs need transfers more than they need failures, so small clusters and short runs find them soonest. */
-const RUNS = ['--partitions', '2', '--nodes', '3', '--seconds', '4'];
-
-/** For bugs that need a third partition, or steps that arrive out of order. */
-const LATE_RUNS = ['--partitions', '3', '--nodes', '3', '--seconds', '8', '--only', 'late-steps'];
+export const RUNS = ['--partitions', '2', '--nodes', '3', '--seconds', '4'];
 
 const BUGS: readonly Mutation[] = [
   {
@@ -57,141 +48,15 @@ const BUGS: readonly Mutation[] = [
     ],
   },
   {
-    name: 'settlement-only-acknowledged',
-    source: STEPS,
-    breaks: "The payee's partition acknowledges the settlement of a transaction, and keeps the amounts on hold.",
-    edits: [{ file: RULES, original: `return this.payee.settle(command, context);`, replacement: ACKNOWLEDGE }],
-  },
-  {
-    name: 'payment-only-acknowledged',
-    source: STEPS,
-    breaks: "The payee's partition acknowledges a payment without posting it.",
-    edits: [
-      {
-        file: RULES,
-        original: `return this.payee.reserve(command, context);`,
-        replacement: `if (!command.settles) return this.payee.reserve(command, context);
-        ${ACKNOWLEDGE}`,
-      },
-    ],
-  },
-  {
-    name: 'payee-forgets-a-payment-early',
-    source: STEPS,
-    breaks: "The payee's partition forgets a payment before the payer's partition knows of it.",
-    edits: [
-      {
-        file: PAYEE,
-        original: `if (settles) context.setHold(this.rules.plan.hold);`,
-        replacement: `if (settles) context.setHold(this.rules.plan.hold);
-    if (settles) crossTransfers.finishBefore(from, start + 1);`,
-      },
-    ],
-  },
-  {
     name: 'payee-gets-more',
     source: 'double entry',
     breaks: 'The payee gets a cent more than the payer pays.',
     edits: [
       {
-        file: 'src/partitions/legacy/cross-transfer-steps.ts',
-        original: `scale, amount, subject, settles };`,
-        replacement: `scale, amount: amount + 1n, subject, settles };`,
-      },
-    ],
-  },
-  {
-    name: 'retry-pays-again',
-    source: 'idempotency',
-    breaks: 'A repeated transfer to another partition is taken for a new one.',
-    edits: [
-      {
-        file: ROUTES,
-        original: `const command = { kind: 'start_crossing', transfer: named, from, to } as const;`,
-        replacement: `const text = 'attempt ' + (globalThis.attempts = (globalThis.attempts ?? 0) + 1);
-    const command = { kind: 'start_crossing', transfer: { ...named, id: { kind: 'text', text } }, from, to };`,
-      },
-    ],
-  },
-  {
-    name: 'acknowledged-before-the-payee-has-it',
-    source: STEPS,
-    breaks: 'A transaction or a post is acknowledged as soon as it is decided.',
-    edits: [
-      {
-        file: DRIVER,
-        original: `if (!posts) reply(finalResultsOf(crossTransfers, decided));`,
-        replacement: `reply(finalResultsOf(crossTransfers, decided));`,
-      },
-    ],
-  },
-  {
-    name: 'later-decision-counts-too',
-    source: STEPS,
-    breaks: 'A decision that arrives again is carried out again.',
-    edits: [
-      {
-        file: PAYER,
-        original: `else if (crossTransfer.decision !== undefined)
-      this.writeDecisionOutcome(`,
-        replacement: `else if (false) this.writeDecisionOutcome(`,
-      },
-    ],
-  },
-  {
-    name: 'group-decided-one-by-one',
-    source: 'atomicity of transactions',
-    breaks: 'Each transfer of a transaction is decided by the answer of its own payee.',
-    edits: [
-      {
-        file: RESERVATIONS,
-        original: `const defaultResult = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;`,
-        replacement: `const defaultResult = ResultCode.OK;`,
-      },
-      { file: PAYER, original: `if (group === undefined) return result;`, replacement: `return result;` },
-    ],
-  },
-  {
-    name: 'payers-post-a-cancelled-group',
-    source: 'two-phase commit',
-    breaks: 'A transaction with payers in several partitions is applied where they can pay, and cancelled elsewhere.',
-    edits: [
-      {
-        file: SPREAD,
-        original: `const result = decodeOutcomeRow((decided[at] as AppliedRecord).outcome).result;`,
-        replacement: `const result = OK;`,
-      },
-    ],
-  },
-  {
-    name: 'group-committed-without-all-votes',
-    source: 'two-phase commit',
-    breaks: 'A payer is told to pay for a transaction although another one cannot.',
-    edits: [{ file: SPREAD, original: `const result = results[i] as ResultCode;`, replacement: `const result = OK;` }],
-  },
-  {
-    name: 'payer-forgets-its-vote',
-    runs: LATE_RUNS,
-    source: 'two-phase commit',
-    breaks: "A payer's partition forgets what it has answered about a transaction.",
-    edits: [
-      {
-        file: PAYER,
-        original: `context.subject = recordSubject;`,
-        replacement: `context.subject = recordSubject;
-    this.tables.crossTransfers.proposals.finishBefore(proposal.partition, proposal.start + 1);`,
-      },
-    ],
-  },
-  {
-    name: 'every-group-cancelled',
-    source: 'liveness',
-    breaks: 'Every transaction is cancelled as if another partition were silent.',
-    edits: [
-      {
-        file: RESERVATIONS,
-        original: `responses[i]?.outcome.readUInt8(0) ?? ResultCode.PARTITION_UNAVAILABLE`,
-        replacement: `ResultCode.PARTITION_UNAVAILABLE`,
+        file: 'src/partitions/cross/plain-steps.ts',
+        original: `scale,
+    amount,`,
+        replacement: `scale, amount: amount + 1n,`,
       },
     ],
   },
@@ -201,137 +66,9 @@ const BUGS: readonly Mutation[] = [
     breaks: 'Transfers that have ended in both partitions are never forgotten.',
     edits: [
       {
-        file: PAYER,
+        file: EXPIRY,
         original: `if (crossTransfer?.decision === undefined) continue;`,
         replacement: `continue;`,
-      },
-    ],
-  },
-  {
-    name: 'hold-ends-only-at-the-payer',
-    source: STEPS,
-    breaks: "The payee's partition acknowledges the end of a hold, and keeps the hold.",
-    edits: [{ file: RULES, original: `return this.payee.resolve(command, context);`, replacement: ACKNOWLEDGE }],
-  },
-  {
-    name: 'expired-hold-stays-at-the-payee',
-    source: STEPS,
-    breaks: "A hold that has expired is released only in the payer's partition.",
-    edits: [
-      {
-        file: RULES,
-        original: `return this.payee.resolve(command, context);`,
-        replacement: `if (command.transfer) return this.payee.resolve(command, context);
-        ${ACKNOWLEDGE}`,
-      },
-    ],
-  },
-  {
-    name: 'payee-gets-all-of-a-partial-post',
-    source: 'double entry',
-    breaks: 'The payee gets all of a hold that is posted in part.',
-    edits: [
-      {
-        file: PAYEE,
-        original: `const amount = command.amount > 0n ? command.amount : holds.amount(hold);`,
-        replacement: `const amount = holds.amount(hold);`,
-      },
-    ],
-  },
-  {
-    name: 'hold-ended-twice',
-    source: STEPS,
-    breaks: 'Two posts or voids of one hold that are in flight together are both done.',
-    edits: [
-      {
-        file: PAYER,
-        original: `if (status !== ResultCode.OK) return status;`,
-        replacement: ``,
-      },
-    ],
-  },
-  {
-    name: 'reversals-in-flight-not-counted',
-    source: STEPS,
-    breaks: 'Reversals that are in flight together take back more than was paid.',
-    edits: [
-      {
-        file: 'src/ledger/rules/reversal-rules.ts',
-        original: `crossTransfers.undecidedReversalTotal(row)`,
-        replacement: `0n`,
-      },
-    ],
-  },
-  {
-    name: 'repeated-refund-is-divided-again',
-    source: 'idempotency',
-    breaks: 'A retry of a refund across partitions is divided by what is left after the first attempt.',
-    edits: [
-      {
-        file: 'src/service/flows/legacy/cross-partition-split.ts',
-        original: `if (earlier.result !== ResultCode.OK)
-    return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };`,
-        replacement: `if (earlier.result === ResultCode.OK) return { legs: currentLegs(request, reader), isIdUsed: true };
-  if (earlier.size > 0) return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };`,
-      },
-    ],
-  },
-  {
-    name: 'open-transfer-depends-on-the-node',
-    source: 'deterministic state machines',
-    breaks: 'The state of an open transfer has a value that is not in the log.',
-    edits: [
-      {
-        file: PAYER,
-        original: `start: context.offset,
-      time: context.time,`,
-        replacement: `start: context.offset,
-      time: context.time + (globalThis.starts = (globalThis.starts ?? 0) + 1),`,
-      },
-    ],
-  },
-  {
-    name: 'amount-changed-by-the-routing',
-    source: 'double entry',
-    breaks: 'A transfer within a partition moves another amount than was asked for.',
-    edits: [
-      {
-        file: ROUTES,
-        original: `if ('name' in debit && 'name' in credit) return { partition, command };`,
-        replacement: `if ('name' in debit && 'name' in credit) return { partition, command: { ...command, amount: { text: '11' } } };`,
-      },
-    ],
-  },
-  {
-    name: 'limit-lowered-below-a-reservation',
-    source: 'the limits of accounts',
-    breaks: "A payee's maximum is lowered although an amount is reserved for it.",
-    edits: [
-      {
-        file: PAYEE,
-        original: `else crossTransfers.putIncoming(incoming);`,
-        replacement: `else crossTransfers.putIncoming(incoming);
-    if (!settles) this.tables.accounts.setLimits(credit, this.tables.limits.add(undefined, 0n));`,
-      },
-    ],
-  },
-  {
-    name: 'money-appears-in-a-partition',
-    source: 'double entry',
-    breaks: 'The settlement of a transaction credits a cent that no account has paid.',
-    edits: [
-      {
-        file: PAYEE,
-        original: `import { type Tables }`,
-        replacement: `import { HotWord } from '../tables/account-table';
-import { type Tables }`,
-      },
-      {
-        file: PAYEE,
-        original: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);`,
-        replacement: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
-    const { hot } = tables.accounts;
-    hot.writablePageOf(debit)[hot.startOf(debit) + HotWord.CREDITS_POSTED] += 1;`,
       },
     ],
   },
@@ -344,6 +81,95 @@ import { type Tables }`,
         file: 'src/partitions/consistent-cut.ts',
         original: `if (!firstUnsatisfiedEntry) continue;`,
         replacement: `continue;`,
+      },
+    ],
+  },
+  {
+    name: 'payment-only-acknowledged',
+    source: STEPS,
+    breaks: "The payee's partition acknowledges a payment without posting it.",
+    edits: [
+      {
+        file: PLAIN,
+        original: `side.executeSide(context);
+    else context.write(`,
+        replacement: `context.writeResult(result);
+    else context.write(`,
+      },
+    ],
+  },
+  {
+    name: 'payee-forgets-a-payment-early',
+    source: STEPS,
+    breaks: "The payee's partition forgets a payment before the payer's partition knows of it.",
+    edits: [
+      {
+        file: PLAIN,
+        original: `      transfer: NO_BYTES,
+    });`,
+        replacement: `transfer: NO_BYTES });
+    crossTransfers.finishBefore(from, start + 1);`,
+      },
+    ],
+  },
+  {
+    name: 'retry-pays-again',
+    source: 'idempotency',
+    breaks: 'A repeated transfer to another partition is taken for a new one.',
+    edits: [
+      {
+        file: ROUTING,
+        original: `kind: 'start_crossing', transfer,`,
+        replacement: `kind: 'start_crossing',
+        transfer: { ...transfer, id: { kind: 'text', text: 'try ' + (globalThis.tries = (globalThis.tries ?? 0) + 1) } },`,
+      },
+    ],
+  },
+  {
+    name: 'expired-hold-stays-at-the-payee',
+    source: STEPS,
+    breaks: "A hold that has expired is released only in the payer's partition.",
+    edits: [
+      {
+        file: EXPIRY,
+        original: `this.releaseHold(hold, command, context);`,
+        replacement: `context.writeResult(ResultCode.OK);`,
+      },
+    ],
+  },
+  {
+    name: 'open-transfer-depends-on-the-node',
+    source: 'deterministic state machines',
+    breaks: 'The state of an open transfer has a value that is not in the log.',
+    edits: [
+      {
+        file: PLAIN,
+        original: `time: context.time,`,
+        replacement: `time: context.time + (globalThis.starts = (globalThis.starts ?? 0) + 1),`,
+      },
+    ],
+  },
+  {
+    name: 'amount-changed-by-the-routing',
+    source: 'double entry',
+    breaks: 'A transfer within a partition moves another amount than was asked for.',
+    edits: [
+      {
+        file: ROUTING,
+        original: `withAccounts(command, localRef)`,
+        replacement: `withAccounts(command.kind === 'transfer' ? { ...command, amount: { text: '11' } } : command, localRef)`,
+      },
+    ],
+  },
+  {
+    name: 'backup-ignores-rounds',
+    source: 'consistent cuts (Chandy and Lamport)',
+    breaks: "A round's records do not list what they depend on, so a backup or a read has only a part of the round.",
+    edits: [
+      {
+        file: 'src/partitions/coordinator/epoch-writer.ts',
+        original: `encodeCommand(command), seen)`,
+        replacement: `encodeCommand(command), [])`,
       },
     ],
   },

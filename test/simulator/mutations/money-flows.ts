@@ -29,8 +29,8 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/splits/follow-up-legs.ts',
-        original: `(entry < 0 ? 0n : reversals.sum(entry))`,
-        replacement: `0n`,
+        original: `rules.reversals.remainderOf(row)`,
+        replacement: `transfers.moved(row)`,
       },
     ],
   },

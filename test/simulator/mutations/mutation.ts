@@ -18,6 +18,8 @@ export interface Mutation {
   readonly edits: readonly Edit[];
   /** Options for the runs that search for the bug. By default they have one partition and the usual length. */
   readonly runs?: readonly string[];
+  /** If set, `./scripts/races` searches for the bug with these options, instead of the simulator. */
+  readonly races?: readonly string[];
 }
 
 /** Thrown when an edit no longer matches its source file. The mutation must then be updated to match the source. */

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ALL_MUTATIONS, mutationNamed } from './all-mutations';
 import type { Mutation } from './mutation';
@@ -7,13 +8,13 @@ import { sampleFor } from './sample';
 const USAGE = `usage: ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
                           [--jobs N] [--seed N] [--seeds COUNT]
 
-Puts known bugs into the sources, one after the other, and runs the simulator until it finds each of them.
+Puts known bugs into the sources, one after the other, and runs the simulator or the races until each is found.
   --all-planted-bugs        every bug of --list-mutations
   --planted-bugs NAME,...   these bugs
   --planted-bug-sample KEY  a few bugs that nearly every seed finds, chosen by any text, such as the hash of a commit
   --jobs N                  the number of bugs to search for at a time (default 1)
   --seed N                  the first seed (default 1)
-  --seeds COUNT             the maximum number of seeds for each bug (default 200)
+  --seeds COUNT             the maximum number of seeds for each bug (default 200); 100 races count as one seed
 `;
 
 /** Time limit for one search, in case a bug causes an infinite loop. */
@@ -25,6 +26,9 @@ const KEPT_CHARACTERS = 65_536;
  * about the simulator.
  */
 const BROKEN_MUTATION = /^(ReferenceError|SyntaxError): /;
+
+/** A race is much shorter than a run of the simulator. */
+const RACES_PER_SEED = 100;
 
 const USUAL_RUNS = ['--partitions', '1'];
 
@@ -61,9 +65,10 @@ export async function prove(argv: readonly string[], script: string, print: (tex
   let missed = 0;
   const work = async (): Promise<void> => {
     for (let mutation = waiting.shift(); mutation; mutation = waiting.shift()) {
-      const { name, runs = USUAL_RUNS } = mutation;
-      let verdict = await verdictOn([script, '--mutate', name, ...runs], seed, seeds);
-      if (hasControls) verdict = await controlled(verdict, [script, ...runs], controls);
+      const { name, races, runs = USUAL_RUNS } = mutation;
+      const command = races ? [join(dirname(script), 'bundled-races.cjs'), '--bail', ...races] : [script, ...runs];
+      let verdict = await verdictOn([...command, '--mutate', name], seed, races ? seeds * RACES_PER_SEED : seeds);
+      if (hasControls) verdict = await controlled(verdict, command, controls);
       if (verdict.kind === 'missed') missed += 1;
       print(rowOf(mutation, verdict, seed));
     }

@@ -1,0 +1,68 @@
+import type { Mutation } from './mutation';
+
+const SOURCE = 'this program, in rules version 4';
+
+/** The ways in which overlapping requests once matched no serial order. */
+export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'condition-does-not-lock-its-account',
+    source: SOURCE,
+    breaks: 'Two payments both succeed, although their conditions allow only one of them.',
+    races: ['--kinds', 'capped'],
+    edits: [
+      {
+        file: 'src/ledger/commands/access-set.ts',
+        original: `this.addAccount({ name }, Use.EXCLUSIVE);`,
+        replacement: `this.addAccount({ name }, Use.UNCHECKED);`,
+      },
+    ],
+  },
+  {
+    name: 'request-sees-a-payment-in-flight',
+    source: SOURCE,
+    breaks: 'A send of everything or a condition counts the amount of a payment that is later refused.',
+    races: ['--kinds', 'plain,send-all'],
+    edits: [
+      {
+        file: 'src/ledger/locks/conflicts.ts',
+        original: `isInFlight: hasHolds &&`,
+        replacement: `isInFlight: false &&`,
+      },
+    ],
+  },
+  {
+    name: 'refund-sees-part-of-a-capture',
+    source: SOURCE,
+    breaks: 'A full refund during a capture returns only the legs that have arrived.',
+    races: ['--kinds', 'capture,refund'],
+    edits: [
+      {
+        file: 'src/partitions/reads/committed-view.ts',
+        original: `this.noteIfUndelivered(transfer.id);`,
+        replacement: `void transfer;`,
+      },
+    ],
+  },
+  {
+    name: 'payee-uses-its-own-time',
+    source: SOURCE,
+    breaks: 'The two sides of a transfer have different times, so a close can fall between them.',
+    races: ['--kinds', 'plain,close-period'],
+    edits: [
+      { file: 'src/ledger/participant/plain-transfer-steps.ts', original: `context.setTime(time);`, replacement: `` },
+    ],
+  },
+  {
+    name: 'labels-change-on-one-side',
+    source: SOURCE,
+    breaks: "The payee's copy of a transfer keeps its old labels.",
+    races: ['--kinds', 'label'],
+    edits: [
+      {
+        file: 'src/partitions/coordinator/effects.ts',
+        original: `if (remote && incoming)`,
+        replacement: `if (remote && incoming && false)`,
+      },
+    ],
+  },
+];
