@@ -42,6 +42,7 @@ import { ownPageUrl, PeerDetails } from './peers/peer-details';
 import { openCallForwarding } from './peers/call-forwarding';
 import { PeerAddresses } from './peers/peer-addresses';
 import { expectProjection, type NodeProjection, startProjection } from './projection';
+import { ReconciliationLocks } from './peers/reconciliation-locks';
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
 import { StartupError } from '../platform/startup-error';
@@ -501,16 +502,25 @@ export class LedgerNode {
     });
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
-    const consumers = openConsumerCoordinator(group, rpc.transport, data.partitions);
-    const forwardCall = openCallForwarding(this.backend, rpc.transport, this.events);
-    const partitionCount = data.partitions;
-    this.memberParts = { first: group, others: this.groups, partitionCount, cluster, consumers, forwardCall };
+    this.memberParts = this.openMemberParts(data, group, rpc, cluster);
     if (ledgerGroups) {
       ledgerGroups.start();
       this.stuckPartitions = () => ledgerGroups.stuck.list();
       this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
     }
     return group;
+  }
+
+  private openMemberParts(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, cluster: ClusterView): MemberParts {
+    return {
+      first,
+      others: this.groups,
+      partitionCount: data.partitions,
+      cluster,
+      consumers: openConsumerCoordinator(first, rpc.transport, data.partitions),
+      forwardCall: openCallForwarding(this.backend, rpc.transport, this.events),
+      reconciliationLocks: ReconciliationLocks.open(first.replica, rpc.transport, () => cluster.livePeers(data.nodeId)),
+    };
   }
 
   private watchTopology({ replica }: GroupRuntime, cluster: ClusterView, details: PeerDetails): TopologyWatch {

@@ -1,6 +1,6 @@
 import { type FileCheck } from './file-check';
 import { type FilePasses } from './file-passes';
-import { type AccountFigures } from './statement/statement-audit';
+import { type AccountFigures, type IdleAccount } from './statement/statement-audit';
 import { type ValidationErrors } from './validation-errors';
 
 /** A file whose formats have been detected, with the results of the checks that need no cluster. */
@@ -14,4 +14,5 @@ export interface ScannedFile {
   readonly notes: readonly string[];
   /** The totals and balances of each account, if the file is a statement. */
   readonly figures?: readonly AccountFigures[];
+  readonly idleAccounts?: readonly IdleAccount[];
 }

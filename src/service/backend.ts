@@ -55,6 +55,14 @@ export interface Streams {
   changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
 }
 
+export interface AccountLocks {
+  /**
+   * Runs `work` while no other work for the account runs on any node. It must await `confirm` before each write.
+   * Rejects with ACCOUNTING_BUSY if the account stays locked, as does `confirm` if the lock was lost.
+   */
+  withLock<T>(account: string, signal: AbortSignal, work: (confirm: () => Promise<void>) => Promise<T>): Promise<T>;
+}
+
 /** The cluster's members, this node's status, and administrative operations. */
 export interface Cluster {
   readonly info: NodeInfo;
@@ -84,6 +92,8 @@ export interface Cluster {
   backup(deadlineMs: number): Promise<RunningBackup>;
   /** Sends an encoded API call to another member. Rejects with a CallError. Undefined if there is no peer transport. */
   readonly forwardCall?: ((nodeId: string, call: Buffer, deadlineMs: number) => Promise<Buffer>) | undefined;
+  /** Undefined if there is no peer transport. */
+  readonly reconciliationLocks?: AccountLocks | undefined;
 }
 
 export interface Backend {

@@ -39,9 +39,9 @@ function csv(rows: string, header = 'Date,Description,Amount'): string {
   return path;
 }
 
-async function http(who: string, path: string, body?: string) {
+async function http(who: string, path: string, body?: string, node = follower) {
   const headers = { authorization: `Bearer ${cluster.keys[who]}` };
-  const response = await fetch(`http://${follower.addresses.http}/api/v1/${path}`, {
+  const response = await fetch(`http://${node.addresses.http}/api/v1/${path}`, {
     method: body ? 'POST' : 'GET',
     headers,
     body,
@@ -79,7 +79,10 @@ beforeAll(async () => {
     timeoutMs: 120_000,
   });
   await root.accounting.setChart('USD', { accounts: [{ pattern: '*:bank:*', type: 'asset', minBalance: null }] });
-  const names = ['a:other', ...['shop', 'old', 'hand', 'club', 'long', 'closed'].map((name) => `a:bank:${name}`)];
+  const names = [
+    'a:other',
+    ...['shop', 'old', 'hand', 'club', 'long', 'closed', 'race'].map((name) => `a:bank:${name}`),
+  ];
   await root.openAccounts(names.map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });
 
@@ -159,6 +162,20 @@ test('a person matches instalments across statements, confirms a match and undoe
   });
   expect(await reconcile(bank, may)).toMatchObject(untouched);
   expect(await posted(bank)).toBe('-70.00');
+});
+
+test('runs and decisions that arrive together at different nodes take turns', async () => {
+  const together = (query: string, ...rows: string[]) =>
+    Promise.all(
+      [follower, cluster.leader].map((node, i) =>
+        http('a', `accounts/a:bank:race/reconcile?${query}`, `Date,Description,Amount\n2025-${rows[i]}`, node),
+      ),
+    );
+  const runs = await together('apply=true&book=a:other', '04-02,Gift,9', '04-02,Reworded,9');
+  expect(runs.map(({ applied }) => applied.booked).sort()).toEqual([0, 1]);
+  await book('a:bank:race', { id: 'bill-2', cents: 7000, day: 35 });
+  const decisions = await together('match=2%3Dbill-2', '04-10,First,70', '04-20,Second,70');
+  expect(decisions.map(({ code = 'stored' }) => code).sort()).toEqual(['match_invalid', 'stored']);
 });
 
 const importInto = (bank: string, file: string, flags = '', options?: CommandOptions) =>

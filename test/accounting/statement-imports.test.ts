@@ -45,6 +45,30 @@ const STORIES: Record<string, Step[]> = {
     [running('05-04,Fee,30,60'), /line 2: an identical row/],
     [running('05-04,Fee,30,60'), 60, '--overlap', 'take'],
   ],
+  'an identical row on a day that two files divide needs a decision': [
+    [plain('05-04,Wages,100|05-04,Tea,-3'), 97],
+    [plain('05-04,Tea,-3|05-05,Bus,-1'), /line 2: .*no balance shows/],
+    [plain('05-04,Tea,-3|05-05,Bus,-1'), 93, '--overlap', 'take'],
+    [plain('05-04,Tea,-3|05-05,Bus,-1'), 93, '--overlap', 'take'],
+    [plain('05-04,Tea,-3|05-05,Bus,-1'), 93],
+    [plain('05-03,Gift,7|05-04,Wages,100'), /line 3: .*no balance shows/],
+    [plain('05-03,Gift,7|05-04,Wages,100'), 100, '--overlap', 'skip'],
+  ],
+  'a day that a file repeats completely needs a decision only with --split-days': [
+    [plain('05-04,Fee,30'), 30],
+    [plain('05-04,Fee,30|05-05,Bus,-1'), /line 2: .*no balance shows/, '--split-days'],
+    [plain('05-04,Fee,30|05-05,Bus,-1'), 29],
+    [plain('05-05,Bus,-1|05-06,Tea,-3'), 25, '--split-days', '--overlap', 'take'],
+  ],
+  'a time of day or a sequence of rows shows that files overlap': [
+    [plain('05-04,Wages,100|05-04,Tea,-3|05-04,Bus,-1'), 96],
+    [plain('05-04,Tea,-3|05-04,Bus,-1|05-05 09:00,Shop,-6|05-05 10:00,Meal,-10'), 80],
+    [plain('05-05 10:00,Meal,-10|05-06,Gift,7'), 87],
+  ],
+  'a statement without lines moves nothing': [
+    [camt(statement(500, 500), 2), 5],
+    [mt940({ ...statement(500), opening: 500 }, false), 5],
+  ],
   'renumbered rows are not paid again': [
     [numbered('05-01,Wages,100,100,OWN1|05-04,Shop,-30,70,OWN2'), 70],
     [numbered('05-04,Shop,-30,70,OWN1|05-06,Shop,-30,40,OWN3'), 40],

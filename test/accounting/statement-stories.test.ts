@@ -78,6 +78,10 @@ test.each<[string, string[], any[], string[]]>([
   ['sales less a refund', ['Payout,70'], [paid('x', 90), paid('y', -20, '05-09')], ['x', 'y']],
   ['instalments', ['First,30', 'Second,40'], [paid('x', 70)], ['x']],
   ['one unnamed instalment', ['First,3'], [paid('x', 70)], ['x']],
+  ['an instalment that is worded like a bank fee', ['Bank fee,-10'], [paid('x', -120)], ['x']],
+  ["a small part of somebody else's fee", ['School fee,-1'], [paid('x', -900)], ['x']],
+  ['a small part of a fee', ['Card fee,-1'], [paid('x', -900, '05-04', { creditAccount: 'costs:fees' })], ['x']],
+  ['a small part of interest', ['Interest,1'], [paid('loan-interest', 900)], ['loan-interest']],
   ['a batch less a fee', ['Payout,68'], [paid('x', 30), paid('y', 40)], ['x', 'y']],
   ['some instalments', ['INV-1,30', 'INV-1,20'], [paid('INV-1', 70)], ['INV-1']],
   ['a payment less a fee', ['Payout,68'], [paid('x', 70, '05-13')], ['x']],
@@ -100,6 +104,11 @@ test('a line that nothing explains is booked, unless the balance already include
   expect(await reconcile(file, [paid('x', 30, '05-14')], 10_000n)).toMatchObject(agreed);
 });
 
+test.each(['Account fee May 2025', 'Kontoführungsgebühr'])('"%s" is booked beside a large cheque', async (text) => {
+  const cheque = paid('00000fee-0000-4000-8000-000000000000', -900);
+  expect((await reconcile(csv(`${text},-5`), [cheque])).writes).toEqual([-500n]);
+});
+
 const MAY = '<FrToDt><FrDtTm>2025-05-01T00:00:00+02:00</FrDtTm><ToDtTm>2025-05-31T23:59:59+02:00</ToDtTm></FrToDt>';
 test.each([
   ['CAMT.053', camt(statement(), 2).replace('<Acct>', `${MAY}<Acct>`)],
@@ -110,6 +119,21 @@ test.each([
   expect(await reconcile(file, transfers)).toMatchObject({
     only_in_ledger: [{ transfer: '05-01' }, { transfer: '05-31' }],
   });
+});
+
+const IDLE = { opening: 7000, closing: 7000, payments: [] };
+test.each([
+  ['CAMT.053', camt(IDLE, 2).replace('<Acct>', `${MAY}<Acct>`)],
+  ['MT940', mt940(IDLE, false).replaceAll('250301', '250531')],
+  ['OFX', ofx(IDLE, 1).replace('</LEDGERBAL>', '<DTASOF>20250531</LEDGERBAL>')],
+])('%s without lines is compared by its balance', async (_, file) => {
+  const transfers = [paid('capital', 70, '04-01'), paid('cheque', -5), paid('later', 1, '06-01')];
+  expect(await reconcile(file, transfers, 6500n)).toMatchObject({
+    writes: [],
+    only_in_ledger: [{ transfer: 'cheque' }],
+    balances: { bank: '70.00', unexplained: '0.00' },
+  });
+  await expect(reconcile(file.replaceAll('USD', 'EUR'))).rejects.toThrow('is in EUR');
 });
 
 describe('OFX', () => {

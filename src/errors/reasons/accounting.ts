@@ -33,7 +33,7 @@ export const ACCOUNTING_REASONS = {
   ],
   ACCOUNTING_BUSY: [
     'RESOURCE_EXHAUSTED',
-    'The node is running as many reconciliations and journal exports as it allows.',
+    'The node runs too many reconciliations and journal exports, or the account could not be locked.',
     'Try again when one has ended, or use another node.',
   ],
   STATEMENT_UNREADABLE: [

@@ -77,6 +77,8 @@ export const PEER_CALLS = {
   archiveId: 83,
   /** Gets a node's problems and the leaders that it knows, see ClusterHealth. */
   health: 61,
+  /** Locks an account for a reconciliation, see ReconciliationLocks. */
+  reconciliationLock: 87,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

@@ -53,6 +53,10 @@ export class NodeCluster implements Cluster {
     return this.state.parts?.forwardCall;
   }
 
+  get reconciliationLocks(): Cluster['reconciliationLocks'] {
+    return this.state.parts?.reconciliationLocks;
+  }
+
   servers(): readonly ServerView[] {
     return this.state.parts?.cluster.servers() ?? [];
   }

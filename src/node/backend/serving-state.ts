@@ -25,6 +25,7 @@ export interface MemberParts {
     | undefined;
   readonly partitionCount: number;
   readonly forwardCall?: Cluster['forwardCall'];
+  readonly reconciliationLocks?: Cluster['reconciliationLocks'];
   readonly cluster: ClusterView;
   readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change'>;
 }

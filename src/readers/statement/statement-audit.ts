@@ -5,6 +5,7 @@ import { type ValidationErrors } from '../validation-errors';
 import { BalanceCheck } from './balance-check';
 import { type Ambiguity } from './column-survey';
 import { formatDecimal, ZERO } from './exact';
+import { type FieldTexts } from './statement-fields';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
 import { labelOf } from './summary-labels';
 import { type SummaryRow } from './summary-rows';
@@ -27,7 +28,14 @@ export interface AccountFigures {
   readonly openingRow: number | undefined;
 }
 
+/** An account for which a statement has a balance but no payments. */
+export interface IdleAccount {
+  readonly texts: FieldTexts;
+  readonly closing: Decimal | undefined;
+}
+
 class AccountAudit {
+  balanceTexts: FieldTexts | undefined;
   readonly sums = new Sums();
   moneyIn = ZERO;
   moneyOut = ZERO;
@@ -132,6 +140,13 @@ export class StatementAudit implements StatementObserver {
     });
   }
 
+  get idleAccounts(): IdleAccount[] {
+    const isChecked = this.checksSums && this.isConsistent;
+    return [...this.accountAudits.values()].flatMap(({ first, isPartial, balanceTexts: texts, balances }) =>
+      first || isPartial || !texts ? [] : { texts, closing: isChecked ? balances.closing : undefined },
+    );
+  }
+
   get notes(): string[] {
     return [
       ...this.summaryLines.note('balances, totals and remarks are not imported'),
@@ -145,7 +160,8 @@ export class StatementAudit implements StatementObserver {
     if (this.checksSums) this.errors.addMismatch(line, message);
   }
 
-  private addStatedBalance(audit: AccountAudit, { line, kind, balance, looksLikePayment }: SummaryRow): void {
+  private addStatedBalance(audit: AccountAudit, { line, kind, balance, looksLikePayment, texts }: SummaryRow): void {
+    audit.balanceTexts ??= texts;
     if (kind === 'opening' && looksLikePayment) audit.openingRow ??= line;
     if (balance) audit.balances.stated({ line, kind, value: balance });
   }

@@ -2,6 +2,8 @@
 import { hashedId } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
 
+const DAY_MICROS = 86_400_000_000;
+
 export interface RowContent {
   readonly account: string;
   /** The date and time as written in the file, in microseconds, ignoring `--time-zone`. */
@@ -40,6 +42,12 @@ export class ContentIds {
 /** Returns a text that is equal for identical rows. */
 export function contentKey({ account, localTime, amount, text }: RowContent): string {
   return JSON.stringify(['statement', account, localTime, amount, comparableText(text)]);
+}
+
+/** Whether a row's key has neither a time of day nor a reference, so that another payment can have the same key. */
+export function isAmbiguousKey(key: string, description: string): boolean {
+  const [, , localTime, , text] = JSON.parse(key) as [string, string, number, string, string];
+  return localTime % DAY_MICROS === 0 && text === comparableText(description);
 }
 
 export function contentId(key: string, occurrence: number): string {

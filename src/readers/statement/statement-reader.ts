@@ -143,7 +143,8 @@ export class StatementReader {
     if (kind === 'opening' && balance && account !== undefined) this.setBalance(account, balance);
     const hasAmount = Object.values(totals).some((figure) => !figure.isZero());
     const looksLikePayment = hasAmount && /^\d/.test(texts.get('effective_time') ?? '');
-    observer?.summary({ line, kind, account, balance, totals, looksLikePayment });
+    const included = this.header.accepts(row.cells) ? texts : undefined;
+    observer?.summary({ line, kind, account, balance, totals, looksLikePayment, texts: included });
   }
 
   /**

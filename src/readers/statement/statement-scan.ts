@@ -45,7 +45,8 @@ export async function scanStatement(first: FilePasses, context: StatementContext
   await check.read(passes.records(), false, audit);
   audit.finish(ambiguities);
   const notes = isReversed ? ['the newest row comes first, so the rows are imported from the last to the first'] : [];
-  return { passes, skipped: check.skipped, check, errors, notes: [...notes, ...audit.notes], figures: audit.figures };
+  const { figures, idleAccounts } = audit;
+  return { passes, skipped: check.skipped, check, errors, notes: [...notes, ...audit.notes], figures, idleAccounts };
 }
 
 async function isNewestFirst(passes: FilePasses, observer: RowOrder, { order }: ImportProfile): Promise<boolean> {

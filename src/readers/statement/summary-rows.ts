@@ -17,6 +17,8 @@ export interface SummaryRow {
   readonly totals: Readonly<Partial<Record<MoneyField, Decimal>>>;
   /** Whether the row has a date and an amount, like a payment. */
   readonly looksLikePayment: boolean;
+  /** The row's fields, unless it is above the header or the options exclude it. */
+  readonly texts?: FieldTexts | undefined;
 }
 
 export interface TableRow {

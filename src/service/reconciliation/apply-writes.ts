@@ -28,6 +28,8 @@ interface WriteTarget {
   readonly account: ReconciledAccount;
   readonly moneyIn: MoneyIn;
   readonly book: string;
+  /** Rejects if another run may have changed the account since it was read. */
+  readonly confirmLock: (() => Promise<void>) | undefined;
 }
 
 interface AppliedWrites {
@@ -56,7 +58,11 @@ export async function applyWrites(
         applied.refused.push({ line, result: error.reason.toLowerCase(), message: error.message });
       }
     };
-    await Promise.all(writes.flatMap((write) => ('transfer' in write ? labelMatchedTransfer(write) : [])));
+    if (writes.some((write) => 'transfer' in write)) await target.confirmLock?.();
+    const labelling = writes.flatMap((write) => ('transfer' in write ? labelMatchedTransfer(write) : []));
+    // A failure ends the lock, which no write may outlast.
+    await Promise.allSettled(labelling);
+    await Promise.all(labelling);
     await bookLines(
       services,
       writes.filter((write) => 'amount' in write),
@@ -94,6 +100,7 @@ async function bookLines(
     const items = await ledger.lookUp(context.budget.workMs, (reader) =>
       lines.map((line) => transferCommand(transferOf(line, attempt, target), reader)),
     );
+    await target.confirmLock?.();
     const { outcomes, position } = await transfers.submit(items, 'book', context);
     const { value: isUsedUp } = await readAt(ledger, atLeast(position.token), context.budget, (reader) =>
       items.map(

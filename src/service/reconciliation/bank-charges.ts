@@ -1,15 +1,35 @@
 /** Recognizes the lines that a bank adds by itself. */
-import { type StatementLine } from './items';
+import { monthNumberOf } from '../../readers/formats/month-names';
+import { sizeOf, type StatementLine } from './items';
+import { MAX_INSTALMENTS } from './match-labels';
 
-const INTEREST =
-  /(?<!\p{L})(?:interest|\p{L}*zinsen|intérêts|intereses|interessi|(?:credit|debet)rente|juros)(?!\p{L})/iu;
-const FEE =
-  /(?<!\p{L})(?:fees?|charges?|commissions?|frais|comisi[oó]n|commission[ei]|spese|tarifa|kosten)(?!\p{L})|geb(?:ü|ue)hr|entgelt/iu;
-const BANK_FEE =
-  /(?:^\s*|\b(?:bank|account|card|wire|overdraft) )(?:fees?|charges?)[\s\d/.-]*$|\bbank (?:fee|charge)|kontof(?:ü|ue)hrung|frais bancaires/iu;
+const CHARGE =
+  'interest|zinsen|intérêts|intereses|interessi|rente|juros|fees?|charges?|commission[sei]?|frais|comisi[oó]n|spese|' +
+  'tarifa|kosten|geb(?:ü|ue)hr(?:en)?|entgelte?|kontof(?:ü|ue)hrungs?';
+const QUALIFIER =
+  'bank|account|card|wire|overdraft|service|maintenance|monthly|credit|debit|debet|paid|earned|sepa|konto|haben|soll|' +
+  'bancaires|for|q';
+const MENTION = new RegExp(`(?:${CHARGE})(?!\\p{L})`, 'iu');
+/** A random id can contain the letters of "fee". */
+const HEX_ID = /[\da-f]{8}(?:-?[\da-f]{4}){6}/gi;
+/** German and Dutch join two words into one. */
+const BANK_WORD = new RegExp(`^(?:${CHARGE}|${QUALIFIER}){1,2}$`, 'iu');
+/** Nobody agrees on many instalments of less than this many minor units. */
+const PETTY_AMOUNT = 100n;
+const MAX_PETTY_INSTALMENTS = 5;
 
-/** A line that only mentions a fee or interest may also pay somebody else's, such as a school fee. */
-export function bankCharge({ text, amount }: StatementLine): 'certain' | 'likely' | undefined {
-  if (amount < 0n && BANK_FEE.test(text)) return 'certain';
-  return INTEREST.test(text) || (amount < 0n && FEE.test(text)) ? 'likely' : undefined;
+export function mentionsCharge(text: string): boolean {
+  return MENTION.test(text.replace(HEX_ID, ''));
+}
+
+/** A line with any other word may pay somebody else's fee, such as a school's. */
+export function isBankCharge({ text }: StatementLine): boolean {
+  const isBankWord = (word: string): boolean => BANK_WORD.test(word) || monthNumberOf(word) !== undefined;
+  return mentionsCharge(text) && (text.match(/\p{L}+/gu) ?? []).every(isBankWord);
+}
+
+/** Whether an amount is large enough to be one of the equal, rounded instalments of a total. */
+export function hasSizeOfInstalment(amount: bigint, total: bigint): boolean {
+  const count = sizeOf(amount) < PETTY_AMOUNT ? MAX_PETTY_INSTALMENTS : MAX_INSTALMENTS;
+  return sizeOf(amount) >= sizeOf(total) / BigInt(count);
 }

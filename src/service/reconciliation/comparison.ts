@@ -77,7 +77,10 @@ function compareLines(
   hasWholeDays: boolean,
 ): Comparison {
   const windowMicros = days * DAY_MICROS;
-  const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map((moneyIn) => {
+  // Without lines there are no matches, and only the balances suggest a side.
+  const bothSides: MoneyIn[] =
+    lines.length === 0 && (closing ?? 0n) * balance < 0n ? ['debit', 'credit'] : ['credit', 'debit'];
+  const [first, second] = (sides.length === 0 ? bothSides : sides).map((moneyIn) => {
     const signed =
       moneyIn === 'credit' ? transfers : transfers.map((transfer) => ({ ...transfer, amount: -transfer.amount }));
     return { ...match(lines, signed, { period, windowMicros, hasWholeDays }), moneyIn, transfers: signed };

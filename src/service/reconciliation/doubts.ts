@@ -1,5 +1,5 @@
 /** Finds the unmatched lines that the ledger may already contain. Such a line is listed for review and never booked. */
-import { bankCharge } from './bank-charges';
+import { hasSizeOfInstalment, isBankCharge } from './bank-charges';
 import { groupsBySum, ItemsBySize } from './combinations';
 import {
   createAmountFinder,
@@ -42,8 +42,6 @@ const MAX_CANDIDATES = 10;
 const GROUP_MICROS = 31 * DAY_MICROS;
 /** A bank may have deducted or added a fee of up to this share of a payment. */
 const FEE_PERCENT = 5n;
-/** A line that mentions a fee or interest may be an instalment if it has at least this share of a transfer. */
-const INSTALMENT_PERCENT = 20n;
 
 /**
  * Returns the lines that must not be booked.
@@ -77,8 +75,7 @@ export function findDoubts(
   noteParts(lines, outstanding, evidence, note);
   const rest = lines.filter((line) => !doubts.has(line));
   if (evidence.hasUnread && evidence.balances?.unexplained !== 0n)
-    for (const line of rest.filter((one) => !bankCharge(one)))
-      doubts.set(line, { doubt: 'possible_match', candidates: [] });
+    for (const line of rest) doubts.set(line, { doubt: 'possible_match', candidates: [] });
   for (const line of alreadyInBalance(rest, evidence)) doubts.set(line, { doubt: 'balances_agree', candidates: [] });
   return doubts;
 }
@@ -166,7 +163,8 @@ function noteBatchesAndFees(
 
 /**
  * Other instalments may be on other statements, a batch may include a fee, and not every combination was tried. A line
- * is therefore new only if all open transfers of its direction are too small for it, or if it is the bank's own charge.
+ * is therefore new only if all open transfers of its direction are too small for it, or if it is a bank's charge and
+ * nothing but its direction connects it to them.
  */
 function noteParts(
   lines: readonly StatementLine[],
@@ -178,14 +176,17 @@ function noteParts(
     one.clearedAt !== undefined ||
     (balances?.unexplained === 0n && one.time < start && !one.isHold && !carried.has(one));
   const open = transfers.filter((one) => !isSettled(one) && one.time < end + NEARBY_DAYS * DAY_MICROS);
-  const [incoming, outgoing] = [new ItemsBySize(open, 1n), new ItemsBySize(open, -1n)];
+  const likely = open.filter(({ mayIncludeCharges }) => mayIncludeCharges);
+  const [incoming, outgoing] = ([1n, -1n] as const).map((sign) => ({
+    bySize: new ItemsBySize(open, sign),
+    likelyBySize: new ItemsBySize(likely, sign),
+  }));
   for (const line of lines) {
-    const charge = bankCharge(line);
-    if (charge === 'certain') continue;
-    const bySize = line.amount > 0n ? incoming : outgoing;
+    const { bySize, likelyBySize } = line.amount > 0n ? incoming! : outgoing!;
+    const isCharge = isBankCharge(line);
     const withoutFee = line.amount - (line.amount * FEE_PERCENT) / 100n;
-    const mayInclude = ({ amount }: LedgerItem): boolean =>
-      !charge || sizeOf(line.amount) * 100n >= sizeOf(amount) * INSTALMENT_PERCENT;
+    const mayInclude = ({ amount }: LedgerItem): boolean => !isCharge || hasSizeOfInstalment(line.amount, amount);
+    if (isCharge) note(line, 'possible_match', likelyBySize.atLeast(withoutFee, MAX_CANDIDATES));
     note(line, 'possible_match', bySize.atLeast(withoutFee, MAX_CANDIDATES).filter(mayInclude));
     note(line, 'possible_match', bySize.possibleParts(withoutFee, MAX_CANDIDATES));
   }

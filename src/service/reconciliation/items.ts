@@ -29,6 +29,8 @@ export interface LedgerItem extends Item {
   readonly transaction: string | undefined;
   /** A hold can explain a line, but is never matched, because it has moved no money. */
   readonly isHold: boolean;
+  /** Whether the transfer mentions a fee or interest, or is partly paid, so that even a small charge may belong to it. */
+  readonly mayIncludeCharges: boolean;
 }
 
 /** A range of times in microseconds. The end is exclusive. */

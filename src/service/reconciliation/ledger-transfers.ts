@@ -5,6 +5,7 @@ import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { isDerivedId, provenSide } from '../../readers/statement/money-in';
 import { PARTY_LABEL } from '../../readers/statement/party';
 import { openingId } from '../../readers/statement/statement-ids';
+import { mentionsCharge } from './bank-charges';
 import { type LedgerItem, sumOf } from './items';
 import { decodeMatches } from './match-labels';
 import { type ReconciledAccount } from './reconciliation-types';
@@ -54,6 +55,8 @@ export class LedgerTransfers {
     );
     const groupOfHold = this.holds.get(refersTo ?? '')?.item.transaction;
     const references = [id, group, refersTo, groupOfHold, ...values].map((one) => normaliseReference(one ?? ''));
+    const otherAccount = creditAccount === name ? transfer.debitAccount : creditAccount;
+    const description = transfer.metadata && Buffer.from(transfer.metadata, 'hex').toString('utf8');
     return {
       id,
       labelSuffix: labelSuffix(transfer),
@@ -66,6 +69,7 @@ export class LedgerTransfers {
       isUndone: false,
       transaction: groupOfHold ?? group ?? refersTo,
       isHold: hold !== undefined,
+      mayIncludeCharges: mentionsCharge([id, group, refersTo, otherAccount, description, ...values].join(' ')),
     };
   }
 
@@ -76,7 +80,7 @@ export class LedgerTransfers {
     if (parts.length === 0 && !isUndone) return [isImported(name, transfer) ? { ...item, clearedAt: item.time } : item];
     const matched = parts.map(({ id, amount, time }) => ({ ...item, amount, reconciledWith: id, clearedAt: time }));
     const rest = item.amount - sumOf(parts);
-    return rest === 0n ? matched : [...matched, { ...item, amount: rest, isUndone }];
+    return rest === 0n ? matched : [...matched, { ...item, amount: rest, isUndone, mayIncludeCharges: true }];
   }
 }
 

@@ -21,6 +21,7 @@ import { parseProfile } from '../../readers/profiles/profile-text';
 import { statedDaysOf } from '../../readers/sources/bank/bank-table';
 import { type StatedPeriods } from '../../readers/sources/bank/stated-periods';
 import { tableOf } from '../../readers/sources/opened-input';
+import { type IdleAccount } from '../../readers/statement/statement-audit';
 import { DAY_MICROS, groupByKeys, type Period, type StatementLine } from './items';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
 import { withoutDatesAndAmounts } from './references';
@@ -174,6 +175,7 @@ async function readWithProfile(
     passes,
     errors,
     figures = [],
+    idleAccounts = [],
   } = await scanFile(firstPass, {
     profile: withFlags(overrides.baseProfile, overrides.flags),
     folder: form.folder,
@@ -186,7 +188,29 @@ async function readWithProfile(
   const [own, other] = figures.filter((one) => normaliseName(one.account) === account.name);
   const closing = other ? undefined : own?.closing;
   const lines = await linesOf(passes.rows(), account);
+  if (lines.length === 0) return withoutLines(idleAccounts, file.periods, account);
   return { lines, period: periodOf(lines, file.periods), closing: closing && minorUnits(closing.toFixed(), account) };
+}
+
+/** Without a stated day, every transfer would be reported as missing at the bank, so such a file is refused. */
+function withoutLines(
+  idle: readonly IdleAccount[],
+  periods: StatedPeriods | undefined,
+  account: ReconciledAccount,
+): Statement {
+  const { name, ledger } = account;
+  const [own, other] = idle.filter(({ texts }) => normaliseName(texts.get('own_account') ?? '') === name);
+  if (other)
+    throw statementError('The file has statements of several accounts; choose one with --only Account=NUMBER.');
+  const stated = own && periods?.byAccount.get(own.texts.get('bank_account') ?? '');
+  if (!stated || !Number.isFinite(stated.last))
+    throw new UsageError(`no row of the file is a payment of ${name}, and the file states no period with a balance`);
+  const currency = own.texts.get('currency')?.toUpperCase() ?? ledger;
+  if (/^[A-Z]{3}$/.test(ledger) && currency !== ledger)
+    throw statementError(`The statement is in ${currency}, but ${name} is in ${ledger}.`);
+  const first = stated.first >= stated.last - MAX_QUIET_DAYS ? Math.min(stated.first, stated.last) : stated.last;
+  const period = { start: first * DAY_MICROS, end: (stated.last + 1) * DAY_MICROS };
+  return { lines: [], period, closing: own.closing && minorUnits(own.closing.toFixed(), account) };
 }
 
 function periodOf(lines: readonly BankLine[], periods: StatedPeriods | undefined): Period {
@@ -221,8 +245,6 @@ async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: Reco
       }
     }
   }
-  // A statement without lines has no date range, so every transfer would be reported as missing at the bank.
-  if (lines.length === 0) throw new UsageError(`no row of the file is a payment of ${account.name}`);
   return [...groupByKeys(lines, ({ line }) => [line])].flatMap(([number, group]) =>
     group.map((line, i) => ({ ...line, key: group.length > 1 ? `${number}.${i + 1}` : String(number) })),
   );

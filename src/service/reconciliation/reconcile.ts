@@ -26,6 +26,7 @@ import {
   type Decisions,
   type Figures,
   type ListPart,
+  type Lists,
   type MoneyIn,
   type ReadingOptions,
   type ReconciledAccount,
@@ -88,22 +89,24 @@ export async function* reconcile(
     const jobContext = { ...context, signal: job.signal };
     const compare = async (sides: readonly MoneyIn[]): Promise<Figures> =>
       job.call('compare', { days, sides, ...(await readAccount(ledger, job, account, range, jobContext)) });
-    const figures = await compare(await likelySides(ledger, account, range.showsDebt, jobContext));
-    const moneyIn = figures.money_in;
-    if (isDecided) await job.call('planDecisions', decisions);
-    else if (apply) await job.call('planWrites', book !== '');
-    const { refused, ...counts } = await applyWrites(
-      { ledger, transfers },
-      job,
-      { account, moneyIn, book },
-      jobContext,
-    );
-    const summary = {
-      account: account.name,
-      ledger: account.ledger,
-      ...(isDecided || counts.booked > 0 ? await compare([moneyIn]) : figures),
-      applied: apply || isDecided ? counts : null,
+    const run = async (confirmLock?: () => Promise<void>): Promise<Summary & Pick<Lists, 'refused'>> => {
+      const figures = await compare(await likelySides(ledger, account, range.showsDebt, jobContext));
+      const moneyIn = figures.money_in;
+      if (isDecided) await job.call('planDecisions', decisions);
+      else if (apply) await job.call('planWrites', book !== '');
+      const target = { account, moneyIn, book, confirmLock };
+      const { refused, ...counts } = await applyWrites({ ledger, transfers }, job, target, jobContext);
+      return {
+        account: account.name,
+        ledger: account.ledger,
+        ...(isDecided || counts.booked > 0 ? await compare([moneyIn]) : figures),
+        applied: apply || isDecided ? counts : null,
+        refused,
+      };
     };
+    // The writes follow from what was read, so the lock covers both. It ends before a slow caller reads the result.
+    const locks = apply || isDecided ? node.cluster.reconciliationLocks : undefined;
+    const { refused, ...summary } = await (locks?.withLock(account.name, job.signal, run) ?? run());
     const { token, offset } = ledger.position();
     yield { summary, position: { token, offset } };
     for (let part; (part = await job.call('nextPart', undefined));) yield part;

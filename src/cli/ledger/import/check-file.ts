@@ -29,6 +29,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
       'check-balance': options.checkBalance || undefined,
       'money-in': options.moneyIn,
       overlap: options.overlap,
+      'split-days': options.splitDays,
     },
     haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
   });

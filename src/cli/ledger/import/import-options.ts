@@ -22,6 +22,7 @@ export interface ImportOptions {
   readonly checkBalance: boolean;
   readonly moneyIn?: Side;
   readonly overlap?: OverlapChoice;
+  readonly splitDays?: boolean;
   readonly resume: boolean;
   readonly state?: string;
   readonly refused?: string;
@@ -76,6 +77,7 @@ export function addImportOptions(command: Command): Command {
       'what to do with rows that the account may already have, if no balance decides (default: stop)',
       oneOf('--overlap', OVERLAP_CHOICES),
     )
+    .option('--split-days', 'the files can begin within a day, so a row that two of them have needs --overlap')
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)

@@ -80,8 +80,8 @@ class OfxReader {
     if (this.signError && !this.hasMinus) throw this.signError;
     // A positive PAYMENT is a refund only if the bank is known to sign its payments.
     if (this.paymentError && !this.hasSignedPayment) throw this.paymentError;
-    for (const { account, firstDay, lastDay } of this.balances.statements)
-      this.options.periods.add(account, firstDay, lastDay);
+    for (const { account, firstDay, lastDay, sumsByDay, balance } of this.balances.statements)
+      this.options.periods.add(account, firstDay, lastDay ?? (sumsByDay.size === 0 ? balance?.day : undefined));
     return this.balances.closingRows();
   }
 

@@ -11,9 +11,11 @@ import { lookUp } from '../known-ids';
 import { listHistory, otherAccount, provenSideOf } from './account-history';
 import { cancellationId, leadsTo, readOpenings, replacementId } from './earlier-opening';
 import { type AccountRows, MAX_COMPARED } from './file-rows';
+import { identicalRows } from './identical-rows';
 import { openingRow } from './opening-balance';
 import { rowsOfOtherParties } from './other-parties';
 import {
+  type Comparison,
   DAY,
   dayOf,
   type FileRow,
@@ -89,14 +91,15 @@ export class AccountPlan {
     this.difference = difference;
     this.problems = [...this.problems, ...problems];
     for (const { row } of skipped) this.changes.skipped.add(row.id);
-    this.renumber(figures.closing ? repeated : this.checkIdenticalRows(history), new Set(history.map(({ id }) => id)));
+    const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
+    const further = figures.closing ? repeated : this.checkIdenticalRows(comparison, history, hasNewRows);
+    this.renumber(further, new Set(history.map(({ id }) => id)));
     this.noteLines(
       skipped.map(({ row }) => row),
       `${name} has these payments under other ids, so they are not paid again`,
     );
     this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
     this.noteLines(similar, 'warning: these rows count as new, but other transfers have the same date and amount');
-    const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
     if (!hasNewRows || this.problems.length > 0 || options.overlap) return;
     if (!/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current) await this.checkManualOpening();
     if (this.problems.length === 0 && options.openingBalance !== 'none') this.checkClosingBalance();
@@ -161,23 +164,38 @@ export class AccountPlan {
   }
 
   /** Returns the rows to pay although they seem paid. The file has no balance that could decide this. */
-  private checkIdenticalRows(history: readonly TransferView[]): readonly FileRow[] {
+  private checkIdenticalRows(
+    comparison: Comparison,
+    history: readonly TransferView[],
+    hasNewRows: boolean,
+  ): readonly FileRow[] {
     const { rows, period, options } = this;
     // Only the first and the last day can be divided between two exports.
     const onEdges = rows.filter(({ time }) => time < period.start + DAY || time >= period.end - DAY);
     const others = rowsOfOtherParties(onEdges, history);
-    if (options.overlap) return options.overlap === 'take' ? others : [];
-    const message = 'a row with the same date, amount and text was imported before, but under another name';
-    this.problems = [...this.problems, ...others.map(({ line }) => ({ line, message }))];
-    const paid = rows.filter(({ isPaid }) => isPaid);
-    if (paid.length < rows.length && new Set(paid.map(({ time }) => dayOf(time))).size === 1) {
-      const text =
-        'identical rows were imported before, so these are not paid; transfer any that is another payment by hand';
+    const namedKeys = new Set(others.map(({ contentKey }) => contentKey));
+    const { onSplitDays, onWholeDays } = identicalRows(comparison);
+    const identical = [...onSplitDays, ...onWholeDays];
+    // A file that is repeated or resumed finds its own rows, and must not pay them again.
+    const isFirstImport = hasNewRows && !options.resume;
+    const doubtful = (options.splitDays ? identical : onSplitDays).filter(
+      ({ contentKey }) => isFirstImport && !namedKeys.has(contentKey),
+    );
+    if (!options.overlap || options.resume)
       this.noteLines(
-        onEdges.filter(({ isPaid, contentKey }) => isPaid && contentKey !== undefined),
-        text,
+        identical,
+        'identical rows were imported before, so these are not paid; transfer any that is another payment by hand',
       );
-    }
+    if (options.overlap) return options.overlap === 'take' ? [...others, ...doubtful] : [];
+    const known = 'a row with the same date, amount and text was imported before';
+    this.problems = [
+      ...this.problems,
+      ...others.map(({ line }) => ({ line, message: `${known}, but under another name` })),
+      ...doubtful.map(({ line }) => ({
+        line,
+        message: `${known}, and no balance shows whether this is another payment`,
+      })),
+    ];
     return [];
   }
 
