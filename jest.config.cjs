@@ -21,8 +21,9 @@ module.exports = {
   moduleNameMapper: { '^(\\.{1,2}/.*)\\.js$': ['$1', '$1.js'] },
   // For what hangs. A machine with much else to do takes many times as long as one that has not.
   testTimeout: 600_000,
-  // One more than there are processors, because many tests wait for timeouts and elections.
-  maxWorkers: availableParallelism() + 1,
+  // More than there are processors, because many tests wait for timeouts, elections and the disk.
+  maxWorkers: availableParallelism() + 2,
+  globalTeardown: '<rootDir>/test/support/exit-deadline.cjs',
   testSequencer: '<rootDir>/test/support/slowest-first.cjs',
   // A worker keeps what its tests leave behind, and collects garbage among it all the time; the next one begins with none of it.
   workerIdleMemoryLimit: '640MB',

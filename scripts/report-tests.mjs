@@ -12,7 +12,7 @@ import { isUnitTest, nameOf } from '../test/support/tiers.cjs';
 
 const SLOWEST_SHOWN = 10;
 const MAX_CAUSE_LENGTH = 400;
-/** Maximum total duration of the unit tests in the quick tier. With three workers, they take two and a half minutes. */
+/** Maximum total duration of the unit tests in the quick tier. With four workers, they take two minutes. */
 const QUICK_BUDGET_SECONDS = 450;
 
 /**

@@ -48,7 +48,8 @@ export async function startAll(): Promise<void> {
   await writeMarketplaceData(client, 36);
   await client.createStream('orders', 2);
   browser = await openBrowser();
-  page = await browser.newPage();
+  // Without a GPU, the animation of the placeholders takes processor time from the nodes.
+  page = await browser.newPage({ reducedMotion: 'reduce' });
   page.setDefaultTimeout(TIMEOUT_MS);
   page.on('pageerror', (error) => errors.push(error.message));
   page.on('dialog', (dialog) => errors.push(`a native dialog: ${dialog.message()}`));

@@ -108,8 +108,7 @@ describe('the members of a cluster never form a second one', () => {
       await untilSaid(cluster.node('node-1'), 'the cluster has not added this node yet');
       const client = LedgerClient.connect({
         addresses: [cluster.node('node-1').addresses.rpc],
-        timeoutMs: 1_000,
-        timeoutMs: 60_000,
+        timeoutMs: 3_000,
       });
       await expect(client).rejects.toMatchObject({ code: 'UNAVAILABLE' });
       cluster.node('node-3').start();

@@ -2,10 +2,12 @@
 
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+const { shareCompiledModules } = require('./shared-scripts.cjs');
 const { delayOptimization, delayWasmOptimization } = require('./short-lived-programs.cjs');
 
 delayOptimization();
 delayWasmOptimization();
+shareCompiledModules();
 const preload = `--require ${JSON.stringify(require.resolve('./short-lived-programs.cjs'))}`;
 process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
 

@@ -9,7 +9,9 @@ const { isUnitTest, nameOf, SLOW_FILES } = require('./tiers.cjs');
  */
 module.exports = class SlowestFirst extends Sequencer {
   sort(tests) {
-    const rank = ({ path }) => (SLOW_FILES.includes(nameOf(path)) ? 0 : isUnitTest(path) ? 2 : 1);
+    const positions = new Map(SLOW_FILES.map((name, position) => [name, position]));
+    // A new file that starts processes may be slow too, so it does not wait for the end of the list.
+    const rank = ({ path }) => positions.get(nameOf(path)) ?? SLOW_FILES.length / (isUnitTest(path) ? 1 : 2);
     const ranks = new Map(tests.map((test) => [test, rank(test)]));
     return super.sort(tests).sort((a, b) => ranks.get(a) - ranks.get(b));
   }

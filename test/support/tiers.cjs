@@ -6,8 +6,16 @@ const { dirname, join, relative, resolve, sep } = require('node:path');
 
 const TESTS = join(__dirname, '..');
 
-/** The quick tier runs these in addition to the unit tests. They need no program besides Node.js. */
-const END_TO_END = ['integration/history', 'simulator/seeds', 'platform/other-platforms'];
+/** The quick tier runs these however long they take. They need no program besides Node.js. */
+const END_TO_END = [
+  'api/http/transfers',
+  'api/http/kinds-of-transfers',
+  'api/http/referring-payments',
+  'api/http/payment-ledger',
+  'integration/history',
+  'simulator/seeds',
+  'platform/other-platforms',
+];
 
 /**
  * Files that start first, the slowest at the top. The quick tier leaves them out, even if they are unit tests.

@@ -11,6 +11,8 @@ test('the end-to-end tests of the quick tier exist', () => {
 test.each([
   ['support/tiers', true],
   ['integration/history', true],
+  ['api/http/transfers', true],
+  ['archive/restore-source', false],
   ['integration/restarts', false],
   ['projection/guards', false],
   ['deploy/services', false],
