@@ -7,32 +7,33 @@ import { LedgerClient, decodeLedgerRecord } from '../dist/client/index.js';
 const [address = 'localhost:8300'] = process.argv.slice(2);
 const client = await LedgerClient.connect({ addresses: [address] });
 
-/** @type {Map<string, string>} by handle */
-const names = new Map();
-/** @type {Map<string, bigint>} by handle, in minor units: never a floating-point number */
+/** @type {Map<string, bigint>} by account name, in minor units: never a floating-point number */
 const balances = new Map();
 
-/** @param {string} handle @param {bigint} change */
-function add(handle, change) {
-  balances.set(handle, (balances.get(handle) ?? 0n) + change);
+/** @param {string} name @param {bigint} change */
+function add(name, change) {
+  balances.set(name, (balances.get(name) ?? 0n) + change);
 }
 
 /** @param {import('../dist/client/index.js').LedgerRecord} record */
-function applyRecord({ command, fields, outcome }) {
-  // Skip refusals and duplicates, which changed nothing. The original of a duplicate is also in the log.
-  if (outcome === undefined || outcome.result !== 'ok' || outcome.replayed) return;
-  const [debit, credit] = [String(outcome.debit_handle), String(outcome.credit_handle)];
-  if (command === 'open_account') {
-    names.set(credit, String(fields.name));
-    add(credit, 0n);
+function applyRecord({ outcome }) {
+  // The amount is zero for refusals, duplicates and all records that are not transfers.
+  const moved = BigInt(String(outcome?.amount_moved ?? 0).replace('.', ''));
+  if (outcome === undefined || moved === 0n) return;
+  // Between partitions, each side has its own record, with an in-transit account in place of the other side.
+  add(String(outcome.debit_account), -moved);
+  add(String(outcome.credit_account), moved);
+}
+
+/** Applies the records of one partition, and returns their number. @param {number} partition */
+async function readPartition(partition) {
+  const { firstOffset, nextOffset } = await client.stream().range(partition);
+  if (firstOffset > 0) throw new Error(`The log begins at offset ${firstOffset}: what came before was dropped.`);
+  // The stream never ends by itself, so stop at the offset where the log ends now.
+  for await (const record of client.stream().consume({ partition, from: 0, until: nextOffset })) {
+    if (record.type === 1) applyRecord(decodeLedgerRecord(record.value));
   }
-  if (command !== 'transfer') return;
-  // With auto_open, an account is opened by its first transfer.
-  if (outcome.opened_debit) names.set(debit, String(fields.debit_account));
-  if (outcome.opened_credit) names.set(credit, String(fields.credit_account));
-  const moved = BigInt(String(outcome.amount_moved).replace('.', ''));
-  add(debit, -moved);
-  add(credit, moved);
+  return nextOffset;
 }
 
 /** Returns all accounts with their current balances according to the ledger. */
@@ -48,26 +49,18 @@ async function everyAccount() {
 }
 
 try {
-  const { firstOffset, nextOffset } = await client.logRange();
-  if (firstOffset > 0) throw new Error(`The log begins at offset ${firstOffset}: what came before was dropped.`);
-  for (let offset = 0; offset < nextOffset;) {
-    // The stream never ends by itself, so stop at the offset where the log ended when this program started.
-    for await (const record of client.consumeStream(offset)) {
-      if (record.type === 1) applyRecord(decodeLedgerRecord(record.value));
-      offset = record.offset + 1;
-      if (offset >= nextOffset) break;
-    }
-  }
+  let records = 0;
+  for (const { partition } of (await client.describeStream()).partitions) records += await readPartition(partition);
 
   let mismatches = 0;
   let shown = 0;
   for (const { account, balance } of await everyAccount()) {
-    const rebuilt = balances.get(String(account.handle)) ?? 0n;
+    const rebuilt = balances.get(account.name) ?? 0n;
     const reported = BigInt(balance.posted.replace('.', ''));
-    if (rebuilt !== reported || names.get(String(account.handle)) !== account.name) mismatches += 1;
+    if (rebuilt !== reported) mismatches += 1;
     if ((shown += 1) <= 10) console.log(`${account.name.padEnd(24)} ${balance.posted.padStart(14)}`);
   }
-  console.log(`${nextOffset} records read, ${shown} accounts, ${mismatches} differ from the ledger`);
+  console.log(`${records} records read, ${shown} accounts, ${mismatches} differ from the ledger`);
   if (mismatches > 0) process.exitCode = 1;
 } finally {
   await client.close();

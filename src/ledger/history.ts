@@ -100,6 +100,11 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly limit: number;
   /** Set for every page after the first: the `asOf` of the first page, and where the previous page ended. */
   readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };
+  /**
+   * Set if the list is merged with those of other partitions; see projection/history/round-order.ts. Without `after`,
+   * the list has the transfers from `cut` on, or those before it if the newest come first.
+   */
+  readonly merged?: { readonly cut?: { readonly time: number; readonly rank: number } };
 }
 
 /** Sums the postings of many accounts, grouped by account name and by matching chart entry. */
@@ -257,10 +262,20 @@ export interface PastTransfersResult {
   readonly transfers: readonly PastTransfer[];
   /** Where the next page begins; undefined for the last page. Any page can be shorter than `limit`, or even empty. */
   readonly next?: ListCursor;
+  /** For a merged list: the rank of each transfer, followed by that of `next` if it has a `scannedTime`. */
+  readonly ranks?: readonly number[];
   /** Balances before and after the whole range. Set only for a statement, which lists all transfers of one account. */
   readonly opening?: PastBalance;
   readonly closing?: PastBalance;
 }
+
+/** Returns the time by which the query orders a transfer. */
+export function timeOf({ effectiveTime, timestamp }: PastTransfer, { by }: PastTransfersQuery): number {
+  return by === 'effective' ? (effectiveTime ?? timestamp) : timestamp;
+}
+
+/** A position beyond every record. A later page that uses it includes the transfers added since the first page. */
+export const UNBOUNDED_POSITION: AsOf = { index: 0, offset: 2 ** 50 };
 
 export interface HistoryResults {
   readonly activity: ActivityResult;

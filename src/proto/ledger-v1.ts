@@ -225,6 +225,7 @@ export interface ApplyRound<N = string> {
   time: N;
   effects: RoundEffect[];
   moved_ids: MovedId[];
+  positions: number[];
 }
 
 export interface ApplyRoundOut {
@@ -232,6 +233,7 @@ export interface ApplyRoundOut {
   time?: Int64;
   effects?: RoundEffectOut[];
   moved_ids?: MovedIdOut[];
+  positions?: number[];
 }
 
 export interface Balance<N = string> {

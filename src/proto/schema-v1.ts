@@ -1769,6 +1769,7 @@ export const SCHEMA: object = {
                 time: {"type":"uint64","id":2},
                 effects: {"rule":"repeated","type":"RoundEffect","id":3},
                 moved_ids: {"rule":"repeated","type":"MovedId","id":4},
+                positions: {"rule":"repeated","type":"fixed32","id":5},
               },
             },
             RoundEffect: {

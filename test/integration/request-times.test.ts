@@ -1,8 +1,12 @@
 /** The history of overlapping cross-partition requests on a real node. */
-import { LedgerClient, type ListedTransfer, partitionOfKey } from '../../src/client';
+import { join } from 'node:path';
+import { LedgerClient, type ListedTransfer, parseKeys, partitionOfKey, verifyProof } from '../../src/client';
 import { checkProjection } from '../../src/offline/projection';
 import { NodeFiles } from '../../src/platform/node-files';
 import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { ledger } from '../cli/ledger/run-command';
+import { succeed } from '../deploy/program';
+import { ROOT } from '../docs/documents';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 
@@ -56,7 +60,7 @@ async function list(filter: Parameters<LedgerClient['listTransfers']>[0]): Promi
   const transfers: ListedTransfer[] = [];
   for (let pages = 0, pageToken = ''; pages === 0 || pageToken !== ''; pages++) {
     expect(pages).toBeLessThan(100);
-    const page = await client.listTransfers({ ...filter, pageSize: 23, pageToken });
+    const page = await client.listTransfers({ pageSize: 23, ...filter, pageToken });
     transfers.push(...page.transfers);
     pageToken = page.nextPageToken;
   }
@@ -116,6 +120,48 @@ test('ledger.sagas has each cross-partition transfer once, whoever decided it', 
     ['posted', null, '211'],
     ['voided', null, '5'],
   ]);
+});
+
+test('lists and exports have the requests of a round in the order in which they were decided', async () => {
+  // The money passes through the partitions in descending order, so no other order could be imported.
+  const link = (n: number) => ({
+    id: `chain${n}`,
+    ...pay(n === 0 ? nameIn(0) : nameIn(2 * n, `chain${n}`), nameIn(2 * n + 2, `chain${n + 1}`), '7'),
+  });
+  const chain = Array.from({ length: 9 }, (_, n) => link(n));
+  const { timestamp: fromTime } = (await client.transaction({ transfers: chain.slice(0, 4) })).transfers[0]!;
+  await client.transfers(chain.slice(4));
+  const ids = chain.map(({ id }) => id);
+  for (const by of ['posting', 'effective'] as const)
+    for (const newestFirst of [false, true])
+      for (const pageSize of [1, 2, 100]) {
+        const listed = await list({ by, newestFirst, pageSize, fromTime });
+        expect(listed.map(({ id }) => id)).toEqual(newestFirst ? ids.toReversed() : ids);
+      }
+  const { stdout } = await ledger([
+    '--addr',
+    cluster.addresses[0]!,
+    '--timeout',
+    '60s',
+    '--output',
+    'csv',
+    'transfers',
+  ]);
+  expect(stdout.match(/(?<=,)chain\d(?=,)/g)).toEqual(ids);
+});
+
+test('the proof of a cross-partition transfer has its result, amount and time', async () => {
+  const keys = parseKeys((await ledger(['--addr', cluster.addresses[0]!, '--timeout', '60s', 'keys'])).stdout);
+  const all = (await list({ results: ['any'] })).filter(({ id }) => id !== '');
+  for (const { id, result, amountMoved: amount, timestamp } of all.filter(
+    ({ result }, i) => i % 5 === 0 || result !== 'ok',
+  ))
+    expect(verifyProof(await client.proof(id), keys)).toMatchObject({ id, result, amount, timestamp });
+});
+
+test('the example rebuilds the balances from the logs of all partitions', () => {
+  const printed = succeed(process.execPath, join(ROOT, 'examples', 'rebuild-balances.mjs'), cluster.addresses[0]!);
+  expect(printed).toMatch(/\d\d accounts, 0 differ from the ledger/);
 });
 
 test('the rows match a replay of the logs', async () => {

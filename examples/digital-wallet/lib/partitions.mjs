@@ -54,6 +54,6 @@ function stepsOf(id, records) {
   const first = records.find(({ record }) => record.command === 'start_crossing' && record.fields.text_id === id);
   const isOwn = ({ partition, record: { fields } }) =>
     fields.start === `${first.offset}` && (fields.from ?? partition) === first.partition;
-  const timeOf = ({ record }) => Number(record.outcome.timestamp);
-  return [first, ...records.filter(isOwn)].sort((one, other) => timeOf(one) - timeOf(other));
+  const stepOf = ({ record }) => Object.keys(MEANINGS).indexOf(record.command);
+  return [first, ...records.filter((record) => record !== first && isOwn(record))].sort((a, b) => stepOf(a) - stepOf(b));
 }

@@ -30,6 +30,9 @@ import { WireWriter } from './wire';
 type Kind = Command['kind'];
 export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;
 
+/** The commands that are only valid in system batches. */
+export type SystemKind = keyof typeof METADATA_CODECS | 'set_dedup_age' | 'use_placement_keys' | 'claim_id';
+
 interface Format<C> {
   /** The number of the command's field in `ledger.v1.LogRecord`. */
   readonly field: number;

@@ -20,6 +20,20 @@ import { type Delivery, type Effect, type MovedId } from './round-commands';
 
 const INTEGER = /^(-?\d{1,38})?$/;
 
+const POSITION_BYTES = 4;
+
+export function encodePositions(positions: readonly number[] = []): Buffer {
+  const bytes = Buffer.allocUnsafe(positions.length * POSITION_BYTES);
+  positions.forEach((position, i) => bytes.writeUInt32LE(position, i * POSITION_BYTES));
+  return bytes;
+}
+
+export function decodePositions(bytes: Buffer): readonly number[] {
+  const positions: number[] = [];
+  for (let at = 0; at < bytes.length; at += POSITION_BYTES) positions.push(bytes.readUInt32LE(at));
+  return positions;
+}
+
 /** Amounts are stored as digits, because most are far shorter than 16 bytes. */
 function signedAmount(number: number): MessageField<bigint> {
   return convertedField(
@@ -75,4 +89,7 @@ export const APPLY_ROUND_CODEC = commandCodec('apply_round', 52, {
   time: safeUint(2),
   effects: messageListField(3, EFFECT_CODEC),
   movedIds: messageListField(4, MOVED_ID_CODEC),
+  positions: convertedField(blob(5), encodePositions, (bytes) =>
+    bytes.length % POSITION_BYTES !== 0 ? MALFORMED : bytes.length === 0 ? undefined : decodePositions(bytes),
+  ),
 });

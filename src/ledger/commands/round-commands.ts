@@ -34,13 +34,18 @@ export interface Delivery {
 /** Gives the results of the records that follow it in the same batch. */
 export interface ApplyRoundCommand {
   readonly kind: 'apply_round';
-  /** The number of the delivery. It is 0 in a dry run and in `repartition`, where no delivery is repeated. */
+  /** The number of the delivery. It is 0 if no round has committed it, as in a dry run. */
   readonly number: number;
   /** The time of the round in microseconds, or 0 for the time of the batch. */
   readonly time: number;
   readonly effects: readonly Effect[];
   /** The ids that this partition owned and that the round has used elsewhere. */
   readonly movedIds: readonly MovedId[];
+  /**
+   * The place of each record in the order of the whole round, counted from 1 over all partitions. The requests of a
+   * round share a time, so readers of several logs need it.
+   */
+  readonly positions?: readonly number[] | undefined;
 }
 
 export interface MovedId {

@@ -14,6 +14,7 @@ interface Part {
   readonly effects: Effect[];
   readonly records: { readonly bytes: Buffer; readonly subject: string }[];
   readonly movedIds: MovedId[];
+  readonly positions: number[];
 }
 
 const NO_BYTES = Buffer.alloc(0);
@@ -34,23 +35,25 @@ export const NO_EFFECT: Effect = {
 };
 
 /** Upper bounds for an encoded effect without its amounts and notes, with the record's length, and for a moved id. */
-const EFFECT_BYTES = 48;
+const EFFECT_BYTES = 52;
 const MOVED_ID_BYTES = 76;
 
 /** Collects the records of a round by partition. */
 export class Deliveries {
   /** An upper bound for the encoded size. */
   bytes = 0;
+  private count = 0;
   private readonly parts = new Map<number, Part>();
 
   add(partition: number, record: Command | EncodedStep, effect: Effect, subject: string): Place {
-    const { effects, records } = this.partOf(partition);
+    const { effects, records, positions } = this.partOf(partition);
     const bytes = encodeCommand(record);
     const amountBytes =
       effect.amount + effect.moved + (effect.pending < 0n ? -effect.pending : 0n) < 10n ** 10n ? 32 : 120;
     this.bytes += bytes.length + EFFECT_BYTES + amountBytes + effect.transactionNote.length + effect.splitNote.length;
     if (records.at(-1)?.subject !== subject) this.bytes += 2 * CHUNK_HEADER_BYTES + SUBJECT_MAX_BYTES;
     records.push({ bytes, subject });
+    positions.push(++this.count);
     return { partition, index: effects.push(effect) };
   }
 
@@ -65,8 +68,8 @@ export class Deliveries {
 
   /** Each run of records with the same caller becomes a chunk, so that the log names the caller as usual. */
   encode(partition: number, number: number, time: number): Buffer {
-    const { effects, records, movedIds } = this.partOf(partition);
-    const runs = [{ subject: '', values: [encodeCommand({ kind: 'apply_round', number, time, effects, movedIds })] }];
+    const { records, ...header } = this.partOf(partition);
+    const runs = [{ subject: '', values: [encodeCommand({ kind: 'apply_round', number, time, ...header })] }];
     for (const { bytes, subject } of records) {
       if (runs.at(-1)?.subject !== subject) runs.push({ subject, values: [] });
       runs.at(-1)?.values.push(bytes);
@@ -78,7 +81,7 @@ export class Deliveries {
 
   private partOf(partition: number): Part {
     let part = this.parts.get(partition);
-    if (!part) this.parts.set(partition, (part = { effects: [], records: [], movedIds: [] }));
+    if (!part) this.parts.set(partition, (part = { effects: [], records: [], movedIds: [], positions: [] }));
     return part;
   }
 }

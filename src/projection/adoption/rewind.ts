@@ -164,6 +164,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
     DELETE FROM ledger.shifted_records WHERE last_offset > ${offset};
+    DELETE FROM ledger.rounds WHERE log_offset > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};
     DELETE FROM ledger.crossings WHERE began_at > ${time};
     DELETE FROM ledger.balances b USING ledger.accounts a WHERE a.handle = b.account AND a.opened_offset > ${offset};

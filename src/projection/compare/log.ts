@@ -11,7 +11,7 @@ import { CHART_TABLE, chartRows } from './charts';
 import { LABEL_CHANGE_TABLE, labelChangeRows } from './labels';
 import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
-import { SHIFTED_TABLE, shiftedRows } from './shifted-records';
+import { ROUND_TABLE, roundRows, SHIFTED_TABLE, shiftedRows } from './shifted-records';
 import { type ComparedTable, comparedTable, type ExpectedRow, TableComparison } from './table';
 import { bytesText, timeText } from './text';
 import { BackwardTotals, changesBalances } from './totals';
@@ -31,6 +31,7 @@ const TABLES = [
   CHANGE_TABLE,
   BATCH_TABLE,
   SHIFTED_TABLE,
+  ROUND_TABLE,
   MALFORMED_TABLE,
   CALLER_TABLE,
   ENDED_SIDE_TABLE,
@@ -117,6 +118,7 @@ export class LogComparison {
       { offset: lastOffset, values: [String(this.group), String(baseOffset), batchTime] },
     ]);
     await expectRows(SHIFTED_TABLE, shiftedRows(events, header));
+    await expectRows(ROUND_TABLE, roundRows(events));
     const callers = [...this.callerRows(records, baseOffset), ...this.stepCallerRows(events, steps)];
     await expectRows(
       CALLER_TABLE,

@@ -1,9 +1,10 @@
-/** Computes the expected rows of `ledger.shifted_records`. */
+/** Computes the expected rows of `ledger.shifted_records` and `ledger.rounds`. */
+import { encodePositions } from '../../ledger/commands/round-codec';
 import { type BatchHeader } from '../../log/batch';
 import { COLUMNS } from '../rows/table-rows';
-import { type DecidedRecord } from './records';
+import { type DecidedRecord, isMalformed } from './records';
 import { comparedTable, type ExpectedRow } from './table';
-import { timeText } from './text';
+import { bytesText, timeText } from './text';
 
 export const SHIFTED_TABLE = comparedTable(
   'shifted_records',
@@ -24,4 +25,14 @@ export function shiftedRows(records: readonly DecidedRecord[], { group, time }: 
     first = undefined;
   });
   return rows;
+}
+
+export const ROUND_TABLE = comparedTable('rounds', 'round', COLUMNS.rounds);
+
+export function roundRows(records: readonly DecidedRecord[]): ExpectedRow[] {
+  return records.flatMap((record) => {
+    const { command, offset, outcome } = record;
+    if (command?.kind !== 'apply_round' || !command.positions || isMalformed(record)) return [];
+    return { offset, values: [timeText(command.time || outcome.timestamp), bytesText(encodePositions(command.positions))] };
+  });
 }

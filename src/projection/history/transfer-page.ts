@@ -8,6 +8,7 @@ import {
 import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalBalance } from './balance-query';
 import { type QueryRange, resolveQueryRange } from './query-range';
 import { type HistoryDatabase } from './history-database';
+import { withCutResolved, withRanks } from './round-order';
 import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
 import { areLabelsCommon, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
@@ -110,9 +111,10 @@ class ScanCursor {
 export async function queryTransfers(
   database: HistoryDatabase,
   group: number,
-  query: PastTransfersQuery,
+  request: PastTransfersQuery,
   isLate: () => boolean,
 ): Promise<PastTransfersResult | undefined> {
+  const query = await withCutResolved(database, request);
   const range = await resolveQueryRange(database, group, query);
   if (!range) return undefined;
   const usesLabelIndex = query.labels !== undefined && !(await areLabelsCommon(database, query.labels));
@@ -144,12 +146,12 @@ export async function queryTransfers(
   }
   const next = page.isFull ? page.last : firstInListOrder(sources, (source) => source.horizon, query)?.horizon;
   const fetchMore = sources.some((source) => source.head !== undefined || source.horizon !== undefined);
-  return {
+  return withRanks(database, query, {
     asOf: range.visible,
     transfers: page.transfers,
     ...(fetchMore && next && { next }),
     ...(rangeBalances && { opening: rangeBalances.opening.balance, closing: rangeBalances.closing.balance }),
-  };
+  });
 }
 
 class Page {

@@ -1,4 +1,4 @@
-import { isSystemCommand } from '../../ledger/commands/definitions';
+import { isSystemCommand, type SystemKind } from '../../ledger/commands/definitions';
 import { BatchKind, type BatchHeader, payloadOf, verifyBatch } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 import { type Command, decodeCommand } from '../../ledger/commands/command-codec';
@@ -11,6 +11,8 @@ import {
 } from '../../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES, packedCommand } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { encodePositions } from '../../ledger/commands/round-codec';
+import { type ApplyRoundCommand } from '../../ledger/commands/round-commands';
 import { AccountRows } from './account-rows';
 import { ChangedAccounts } from './changed-accounts';
 import { ChangedCrossTransfers } from './changed-cross-transfers';
@@ -353,10 +355,22 @@ export class ChangeSet {
       case 'resolve_crossing':
         this.crossTransferRows.add(command, outcome, context, subject);
         break;
-      default:
-        // System commands have no rows.
+      case 'apply_round':
+        this.addRound(command, context);
         break;
+      default:
+        // These commands have no rows.
+        command.kind satisfies SystemKind | 'close_period' | 'seal_period' | 'lock_rows' | 'commit_round';
     }
+  }
+
+  private addRound({ time, positions }: ApplyRoundCommand, context: RecordContext): void {
+    if (!positions) return;
+    const { rounds } = this.rows;
+    rounds.row();
+    rounds.int8(context.offset);
+    rounds.timestamptz(time || context.time);
+    rounds.bytes(encodePositions(positions));
   }
 
   private addMalformed(bytes: Uint8Array, { group, offset, time }: RecordContext): void {

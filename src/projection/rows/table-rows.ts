@@ -141,6 +141,7 @@ export const COLUMNS = {
   ],
   batches: ['partition', 'last_offset', 'first_offset', 'time'],
   shifted_records: ['partition', 'last_offset', 'first_offset', 'time', 'batch_time'],
+  rounds: ['log_offset', 'time', 'positions'],
   callers: ['partition', 'last_offset', 'first_offset', 'subject'],
   charts: ['log_offset', 'ledger', 'command'],
   malformed_records: ['partition', 'log_offset', 'time', 'bytes'],
@@ -209,6 +210,7 @@ export class NewRows {
   readonly changes = rowsOf('account_changes');
   readonly batches = rowsOf('batches');
   readonly shifted = rowsOf('shifted_records');
+  readonly rounds = rowsOf('rounds');
   readonly callers = rowsOf('callers');
   readonly charts = rowsOf('charts');
   readonly malformed = rowsOf('malformed_records');
@@ -237,6 +239,7 @@ export class NewRows {
       tableOf('account_changes', this.changes),
       tableOf('batches', this.batches),
       tableOf('shifted_records', this.shifted),
+      tableOf('rounds', this.rounds),
       tableOf('callers', this.callers),
       tableOf('charts', this.charts),
       tableOf('malformed_records', this.malformed),

@@ -64,6 +64,14 @@ COMMENT ON COLUMN ledger.crossings.start_offset IS 'The offset of the record in 
 COMMENT ON COLUMN ledger.crossings.began_at IS 'Like ended_at, the time at which this partition logged the step. The time of the transfer is in ledger.transfers.';
 COMMENT ON FUNCTION ledger.offset_at(timestamptz, integer) IS 'The offset of the last record that was logged at or before a time; -1 if there is none.';
 
+CREATE TABLE ledger.rounds (
+  log_offset bigint NOT NULL,
+  time timestamptz NOT NULL,
+  positions bytea NOT NULL,
+  PRIMARY KEY (time, log_offset)
+);
+COMMENT ON TABLE ledger.rounds IS 'For the records after log_offset that were decided together: their order over all partitions, as 32-bit little-endian numbers.';
+
 -- Roles that could call the balance functions keep that permission.
 DO $grants$
 DECLARE
@@ -71,7 +79,7 @@ DECLARE
 BEGIN
   FOR reader IN SELECT a.grantee FROM pg_class c, aclexplode(c.relacl) a
                  WHERE c.oid = 'ledger.batches'::regclass AND a.privilege_type = 'SELECT' LOOP
-    EXECUTE format('GRANT SELECT ON ledger.shifted_records TO %s', CASE reader WHEN 0 THEN 'PUBLIC' ELSE reader::regrole::text END);
+    EXECUTE format('GRANT SELECT ON ledger.shifted_records, ledger.rounds TO %s', CASE reader WHEN 0 THEN 'PUBLIC' ELSE reader::regrole::text END);
   END LOOP;
 END
 $grants$;

@@ -8,13 +8,12 @@ import {
   type HistoryPoint,
   type ListCursor,
   type PastBalanceResult,
-  type PastTransfer,
+  timeOf, type PastTransfer,
   type PastTransfersQuery,
   type PastTransfersResult,
 } from '../../ledger/history';
 import { type AccountView } from '../../ledger/reader';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
-import { timeOf } from './merged-transfers';
 import { type TransferWindow } from './readable-transfers';
 
 /** The balance after each of these refusals takes a query of its own, so their number per page is limited. */

@@ -1,8 +1,9 @@
 /**
  * Lists the transfers of all accounts in a ledger with several partitions, merged by time. The cursor is the last
- * transfer of a page, and all partitions resume from it. Transfers with the same time are ordered by partition number.
+ * transfer of a page, and all partitions resume from it. Transfers with the same time are ordered by their rank in the
+ * coordinator's round, and then by partition number.
  */
-import { type AsOf, type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
+import { timeOf, UNBOUNDED_POSITION, type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
 import { invalid } from '../errors';
 import { type TransferWindow } from './readable-transfers';
 
@@ -12,6 +13,7 @@ type PartitionQueryRunner = (partition: number, query: PastTransfersQuery) => Pr
 interface PartitionPlace {
   readonly partition: number;
   readonly time: number;
+  readonly rank: number;
   readonly offset: number;
 }
 
@@ -26,15 +28,16 @@ interface PartitionPage {
   readonly stop?: PartitionPlace;
 }
 
-/**
- * A position beyond every record. It is used as the upper bound, so that later pages include matching transfers that
- * were added after the first page was read.
- */
-const UNBOUNDED_POSITION: AsOf = { index: 0, offset: 2 ** 50 };
+/** A cursor keeps the rank and the partition in one number, so that tokens without a rank stay valid. */
+const RANK_FACTOR = 2 ** 16;
+
+function indexOf({ rank, partition }: PartitionPlace): number {
+  return rank * RANK_FACTOR + partition;
+}
 
 /**
  * Reads one page of transfers, merged from all partitions.
- * @returns a page whose `asOf.index` holds the partition of its last transfer; the next query passes that value back
+ * @returns a page whose `asOf.index` holds the rank and partition of its last transfer, for the next query
  */
 export async function mergedTransfers(
   query: PastTransfersQuery,
@@ -52,7 +55,7 @@ export async function mergedTransfers(
   const { limit, newestFirst = false } = query;
   const sortSign = newestFirst ? -1 : 1;
   const compare = (a: PartitionPlace, b: PartitionPlace): number =>
-    sortSign * (a.time - b.time || a.partition - b.partition || a.offset - b.offset);
+    sortSign * (a.time - b.time || indexOf(a) - indexOf(b) || a.offset - b.offset);
   const [firstStop] = partitionPages.flatMap(({ stop }) => stop ?? []).sort(compare);
   const found = partitionPages
     .flatMap((list) => list.found)
@@ -63,13 +66,13 @@ export async function mergedTransfers(
   const isEnd = found.length <= limit && partitionPages.every((list) => list.isEnd);
   const next = last && !isEnd && { time: last.time, offset: last.offset, ...(stop && { scannedTime: stop.time }) };
   const answer = {
-    asOf: { index: last?.partition ?? 0, offset: last?.offset ?? -1 },
+    asOf: { index: last ? indexOf(last) : 0, offset: last?.offset ?? -1 },
     transfers: page.map(({ past }) => past),
     ...(next && { next }),
   };
   const placeAfter: TransferWindow['placeAfter'] = (index) => {
-    const { partition, time, past } = page[index] as PartitionTransfer;
-    return { asOf: { index: partition, offset: past.offset }, place: { time, offset: past.offset } };
+    const row = page[index] as PartitionTransfer;
+    return { asOf: { index: indexOf(row), offset: row.offset }, place: { time: row.time, offset: row.offset } };
   };
   return { answer, placeAfter };
 }
@@ -83,10 +86,10 @@ async function readPartitionPage(
   const found: PartitionTransfer[] = [];
   let remainingQuery: PastTransfersQuery | undefined = resumedQuery(partition, query);
   while (remainingQuery && found.length < query.limit) {
-    const { asOf, next, transfers }: PastTransfersResult = await queryPartition(partition, remainingQuery);
-    for (const past of transfers) found.push({ partition, time: timeOf(past, query), offset: past.offset, past });
+    const { asOf, next, transfers, ranks = [] }: PastTransfersResult = await queryPartition(partition, remainingQuery);
+    for (const [i, past] of transfers.entries()) found.push({ partition, rank: ranks[i] ?? 0, time: timeOf(past, query), offset: past.offset, past });
     if (next?.scannedTime !== undefined)
-      return { found, isEnd: false, stop: { partition, time: next.scannedTime, offset: next.offset } };
+      return { found, isEnd: false, stop: { partition, rank: ranks.at(-1) ?? 0, time: next.scannedTime, offset: next.offset } };
     remainingQuery = next && { ...remainingQuery, after: { asOf, place: next } };
   }
   return { found, isEnd: remainingQuery === undefined };
@@ -94,26 +97,11 @@ async function readPartitionPage(
 
 /** Translates the merged cursor into a query for one partition that resumes after the previous page. */
 function resumedQuery(partition: number, query: PastTransfersQuery): PastTransfersQuery {
-  const { after, by, newestFirst = false, ...criteria } = query;
-  const firstPageQuery = { ...criteria, by, newestFirst };
-  if (!after) return firstPageQuery;
+  const { after, ...criteria } = query;
+  if (!after) return { ...criteria, merged: {} };
   const { time, offset } = after.place;
-  const last = after.asOf.index;
-  if (partition === last) {
-    return {
-      ...firstPageQuery,
-      after: { asOf: UNBOUNDED_POSITION, place: { time, offset } },
-    };
-  }
-  // Whether this partition's transfers with exactly the cursor's time sort after the cursor. If so, they have not been
-  // listed yet.
-  const isAfterCursor = newestFirst ? partition < last : partition > last;
-  if (newestFirst)
-    return { ...firstPageQuery, toTime: Math.min(criteria.toTime ?? Infinity, isAfterCursor ? time + 1 : time) };
-  return { ...firstPageQuery, fromTime: Math.max(criteria.fromTime ?? 0, isAfterCursor ? time : time + 1) };
-}
-
-/** Returns the time by which the query orders a transfer. */
-export function timeOf({ effectiveTime, timestamp }: PastTransfer, { by }: PastTransfersQuery): number {
-  return by === 'effective' ? (effectiveTime ?? timestamp) : timestamp;
+  const [rank, last] = [Math.floor(after.asOf.index / RANK_FACTOR), after.asOf.index % RANK_FACTOR];
+  return partition === last
+    ? { ...criteria, merged: {}, after: { asOf: UNBOUNDED_POSITION, place: { time, offset } } }
+    : { ...criteria, merged: { cut: { time, rank: partition < last ? rank + 1 : rank } } };
 }
