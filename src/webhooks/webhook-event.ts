@@ -1,13 +1,12 @@
 /** Builds the event that a webhook posts for a log record. */
 import { recordJson } from '../api/http/record-json';
 import { type LogRecordView } from '../group/node-port';
-import { type Command } from '../ledger/commands/commands';
+import { reportedResult } from '../ledger/commands/record-roles';
 import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
 import { RecordType } from '../log/chunk';
 import { type Ledger } from '../partitions/ledger';
-import { ResultCode } from '../ledger/commands/result-codes';
+import { ResultCode, resultName } from '../ledger/commands/result-codes';
 
-const ROUND_KINDS: ReadonlySet<Command['kind']> = new Set(['lock_rows', 'commit_round', 'apply_round']);
 const READ_TIMEOUT_MS = 5_000;
 
 /** The event for one record. It is identical in every delivery attempt. */
@@ -20,7 +19,7 @@ export interface WebhookEvent {
 /**
  * Builds the event for a record. Resolves to undefined for a replayed request, because the request changed nothing and
  * a receiver could mistake its event for a second payment. Also resolves to undefined for a record that a split
- * reserved and did not use.
+ * reserved and did not use, and for those that `reportedResult` leaves out.
  */
 export async function eventOf(
   ledger: Ledger,
@@ -29,16 +28,18 @@ export async function eventOf(
 ): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   if (content?.outcome?.replayed || content?.outcome?.result === ResultCode.RECORD_UNUSED) return undefined;
-  // These records only repeat or prepare the transfers that have records of their own.
-  if (content?.command && ROUND_KINDS.has(content.command.kind)) return undefined;
+  const result = content?.outcome && reportedResult(content.command?.kind ?? '', content.outcome, record.timestamp);
+  if (content?.outcome && result === undefined) return undefined;
   const isPartitioned = ledger.partitionCount > 1;
   const startRecord = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
+  const json: { outcome?: object } = recordJson(record, startRecord);
+  if (result !== undefined) json.outcome = { ...json.outcome, result: resultName(result) };
   return {
     // The time is part of the id, because after a restore, a cluster may store different records at offsets that were
     // used before.
     id: `record-${position}-${record.timestamp}`,
-    body: JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record, startRecord) }),
+    body: JSON.stringify({ ...(isPartitioned && { partition }), ...json }),
   };
 }
 

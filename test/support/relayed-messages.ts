@@ -12,6 +12,6 @@ export function relayedMessages(
   return Array.from({ length: count }, (_, offset) => {
     const { key = '', value } = contentOf(offset);
     const record = { partition: 0, offset, timestamp: WRITTEN_AT, key: Buffer.from(key), value: Buffer.from(value) };
-    return messageOf(record as ConsumedRecord, 'orders');
+    return messageOf(record as ConsumedRecord, 'orders')!;
   });
 }

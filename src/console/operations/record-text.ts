@@ -53,7 +53,7 @@ const COMMAND_TITLES: Readonly<Record<string, string>> = {
   finish_crossings: 'Cross-partition completion',
 };
 const BYTES_FIELD_PATTERN = /^(metadata|bytes)$|_base64$|hash$|root$|salt$|signature$|digest$/;
-const TIME_FIELD_PATTERN = /_time$|^before$|_at$/;
+const TIME_FIELD_PATTERN = /(^|_)time$|^before$|_at$/;
 
 export function recordTitle({ command = 'value', fields = {} }: LogRecord): string {
   const flags = FLAG_LABELS.filter((_, bit) => (Number(fields['flags'] ?? 0) >> bit) & 1);
@@ -95,6 +95,9 @@ export function describeRecord({
     group_index: 0,
     group_size: 0,
     oldest: 0,
+    uses: 0,
+    // The coordinator numbers its transfers from here on, so this is no offset.
+    ...(Number(fields?.['start']) >= 2 ** 45 && { start: 0 }),
     ...(isAmountKnown && { amount_minor: 0 }),
   };
   return Object.entries<unknown>({

@@ -2,8 +2,9 @@
  * Finds the accounts whose reconciliation a write changes through its labels. To reconcile an account, a caller must be
  * allowed to read it, so the permission to pay into it is not enough for such a write.
  */
+import { Use } from '../../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
-import { type TransferId } from '../../ledger/commands/identifiers';
+import { accessOf } from '../../ledger/commands/definitions';
 import { type LabelChange } from '../../ledger/labels/labels';
 import { type LedgerReader } from '../../ledger/reader';
 import { NO_PARTS } from '../../ledger/transfer-parts';
@@ -42,17 +43,9 @@ function labelsOf(command: Command): LabelChange | undefined {
 }
 
 function accountsOf(command: Command, reader: LedgerReader): AccountRef[] | undefined {
-  const stored = (id: TransferId): AccountRef[] | undefined => {
-    const view = reader.transferById(id, NO_PARTS);
-    return view && [{ handle: view.debitHandle }, { handle: view.creditHandle }];
-  };
-  if (command.kind === 'transfer') return [command.debit, command.credit];
-  if (command.kind === 'label_transfer') return stored(command.id);
-  if (command.kind === 'refer')
-    return command.debit && command.credit ? [command.debit, command.credit] : stored(command.to);
-  if (command.kind !== 'split' || !command.request) return [];
-  const { order } = command.request;
-  return order.action === 'send'
-    ? [...order.sources, ...order.destinations].map(({ account }) => ({ name: account }))
-    : order.targets.flatMap(({ debit, credit }) => [{ name: debit }, { name: credit }]);
+  const { accounts, references } = accessOf([command]);
+  const parties = accounts.filter(({ use }) => use !== Use.EXCLUSIVE).map(({ account }) => account);
+  if (!references[0] || parties.length >= 2 * references.length) return parties;
+  const view = reader.transferById(references[0].id, NO_PARTS);
+  return view && [{ handle: view.debitHandle }, { handle: view.creditHandle }];
 }

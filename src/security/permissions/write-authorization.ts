@@ -6,6 +6,8 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../ledger/commands/commands';
+import { Use } from '../../ledger/commands/access-set';
+import { accessOf } from '../../ledger/commands/definitions';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
 import { joinWords, word, wordsOf } from '../../ledger/commands/words';
@@ -82,34 +84,22 @@ export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerRe
  * @param skipsTransfers true if the caller may make any transfer
  */
 export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader, skipsTransfers: boolean): void {
-  const touch = (ref: AccountRef | undefined): unknown =>
-    ref && ('name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle));
+  const touch = (ref: AccountRef): unknown => ('name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle));
   const touchStoredTransfer = (id: TransferId): void => {
     const view = reader.transferById(id, NO_PARTS);
     if (view) for (const handle of [view.debitHandle, view.creditHandle]) touch({ handle });
   };
   for (const { account } of lookedUp) touch(account);
   for (const command of commands) {
-    if (command.kind === 'update_account') touch(command.account);
-    else if (command.kind === 'split') for (const name of accountNamesOfSplit(command)) touch({ name });
-    else if (command.kind === 'label_transfer' && !skipsTransfers) touchStoredTransfer(command.id);
-    if (command.kind !== 'transfer' && command.kind !== 'refer') continue;
-    for (const { account } of command.conditions ?? []) touch({ name: account });
-    if (skipsTransfers) continue;
-    touch(command.debit);
-    touch(command.credit);
-    if (command.kind === 'refer' && !(command.debit && command.credit)) touchStoredTransfer(command.to);
+    // A new account is authorized by its name alone.
+    if (command.kind === 'open_account') continue;
+    const { accounts, references } = accessOf([command]);
+    const checksParties = !skipsTransfers || command.kind === 'split';
+    const parties = accounts.filter(({ use }) => use !== Use.EXCLUSIVE);
+    for (const { account, use } of accounts) if (checksParties || use === Use.EXCLUSIVE) touch(account);
+    // A request that names both accounts of a stored transfer is authorized without that transfer.
+    if (checksParties && parties.length < 2 * references.length) for (const { id } of references) touchStoredTransfer(id);
   }
-}
-
-function accountNamesOfSplit({ request }: SplitCommand): readonly string[] {
-  if (request === undefined) return [];
-  const { order, conditions } = request;
-  const parties =
-    order.action === 'send'
-      ? [...order.sources, ...order.destinations].map(({ account }) => account)
-      : order.targets.flatMap(({ debit, credit }) => [debit, credit]);
-  return [...parties, ...conditions.map(({ account }) => account)];
 }
 
 async function authorizeWithCatchUp<T>(

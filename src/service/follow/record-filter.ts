@@ -1,9 +1,11 @@
 /** Filters records on the server, so that unwanted ones never leave the node. */
+import { Use } from '../../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../../ledger/commands/command-codec';
+import { accessOf, COMMAND_KINDS, isSystemCommand } from '../../ledger/commands/definitions';
 import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
 import { decodeLogRecord, type LogRecord } from '../../ledger/commands/record-value';
-import { resultCodeByName, resultName } from '../../ledger/commands/result-codes';
+import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
 import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
@@ -23,21 +25,19 @@ export interface FilterRequest {
 }
 
 const COMMAND_NAMES = new Set([
-  'create_ledger',
-  'open_account',
-  'transfer',
-  'update_account',
-  'expire_hold',
+  ...COMMAND_KINDS.filter((kind) => kind !== 'refer' && !isSystemCommand(kind)),
+  'undecodable',
+  // No consumer sees these commands, but stored filters may name them.
   'set_dedup_age',
   'use_placement_keys',
-  'set_chart',
-  'close_period',
-  'seal_period',
-  'undecodable',
-  'label_transfer',
-  'split',
 ]);
 const RECORD_TYPES: ReadonlySet<number> = new Set([RecordType.Value, RecordType.Ledger]);
+const UNREFUSED_RESULTS: ReadonlySet<ResultCode | undefined> = new Set([
+  ResultCode.OK,
+  ResultCode.TRANSFER_UNDER_WAY,
+  ResultCode.PARTITION_UNAVAILABLE,
+  ResultCode.RECORD_UNUSED,
+]);
 
 /** A validated record filter for one reader. */
 export class RecordFilter {
@@ -97,7 +97,7 @@ export class RecordFilter {
     }
     if (outcome && (this.handles.has(outcome.debitHandle) || this.handles.has(outcome.creditHandle))) return true;
     // A refused record may name accounts that don't exist, so look at the command and not at handles.
-    return partiesOf(command).some((party) =>
+    return partiesOf(command, outcome?.result).some((party) =>
       'name' in party ? this.names.has(party.name) : this.handles.has(party.handle),
     );
   }
@@ -108,18 +108,15 @@ function commandName(command: Command | undefined): string {
   return command.kind === 'refer' ? 'transfer' : command.kind;
 }
 
-function partiesOf(command: Command | undefined): readonly AccountRef[] {
-  switch (command?.kind) {
-    case 'transfer':
-    case 'refer':
-      return [command.debit, command.credit].filter((party) => party !== undefined);
-    case 'open_account':
-      return [{ name: command.name }];
-    case 'update_account':
-      return [command.account];
-    default:
-      return [];
-  }
+/** Returns the accounts that a record concerns. A filter may feed a tenant, so the coordinator's records have none. */
+function partiesOf(command: Command | undefined, result: ResultCode | undefined): readonly AccountRef[] {
+  // A payee who gets a share of a send must not learn its total.
+  if (command === undefined || command.kind === 'split') return [];
+  // Unless a cross-partition transfer is refused, each of its accounts gets a record in its own partition.
+  if ('transfer' in command && UNREFUSED_RESULTS.has(result)) return [];
+  const { accounts, ids } = accessOf([command]);
+  // A transfer uses an account exclusively only to check a condition.
+  return accounts.filter(({ use }) => ids.length === 0 || use !== Use.EXCLUSIVE).map(({ account }) => account);
 }
 
 function checkCount(request: FilterRequest, limits: Limits): void {

@@ -52,7 +52,7 @@ export async function relay(options: RelayOptions): Promise<void> {
  */
 async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions): Promise<boolean> {
   const { broker, stream, signal, onSent, onRetry } = options;
-  const messages = records.map((record) => messageOf(record, stream));
+  const messages = records.flatMap((record) => messageOf(record, stream) ?? []);
   const backoff = new Backoff(systemRandom, MIN_BACKOFF_MS, MAX_BACKOFF_MS, 0);
   while (!signal.aborted) {
     try {

@@ -1,4 +1,6 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
+import { reportedResult } from '../../../ledger/commands/record-roles';
+import { resultCodeByName, resultName } from '../../../ledger/commands/result-codes';
 import { LEDGER_RECORD_TYPE } from '../../record-json';
 import { json } from '../output';
 
@@ -17,15 +19,18 @@ export interface RelayedMessage {
  * Converts a record to a message. The message id includes the timestamp, because a stream that is deleted and recreated
  * reuses offsets for different records.
  * @param stream the stream name, or empty for the default stream
+ * @returns undefined if the record is not relayed
  */
-export function messageOf(record: ConsumedRecord, stream: string): RelayedMessage {
-  const { partition, offset, timestamp, type, value, key } = record;
+export function messageOf(record: ConsumedRecord, stream: string): RelayedMessage | undefined {
+  const { partition, offset, timestamp, type, key } = record;
   const id = `${stream}/${partition}/${offset}@${timestamp}`;
   const isLedgerRecord = type === LEDGER_RECORD_TYPE;
+  const value = isLedgerRecord ? ledgerValue(record) : record.value;
+  if (!value) return undefined;
   return {
     id,
     key: key ?? Buffer.alloc(0),
-    value: isLedgerRecord ? Buffer.from(json(decodeLedgerRecord(value))) : value,
+    value,
     partition,
     headers: {
       'ledger-id': id,
@@ -35,4 +40,15 @@ export function messageOf(record: ConsumedRecord, stream: string): RelayedMessag
       ...(isLedgerRecord && { 'content-type': 'application/json' }),
     },
   };
+}
+
+function ledgerValue({ value, timestamp: batchTime }: ConsumedRecord): Buffer | undefined {
+  const record = decodeLedgerRecord(value);
+  const { command, outcome } = record;
+  const logged = resultCodeByName(outcome?.result ?? '');
+  if (!outcome || logged === undefined) return Buffer.from(json(record));
+  const [replayed, timestamp] = [outcome['replayed'] === true, Number(outcome['timestamp'])];
+  const result = reportedResult(command, { result: logged, replayed, timestamp }, batchTime);
+  if (result === undefined) return undefined;
+  return Buffer.from(json({ ...record, outcome: { ...outcome, result: resultName(result) } }));
 }
