@@ -4,6 +4,7 @@ import { type BatchHeader } from '../log/batch';
 import { consistentCut, dependentEntry, type PartitionEnd, type PartitionLog } from '../partitions/consistent-cut';
 import { ArchiveError } from './archive-error';
 import { type ArchivedLog, type Extent } from './archived-log';
+import { commandsOf, entriesAfter } from './archived-records';
 import { type LogObjectName } from './log-object';
 
 /** The exclusive end of a restore: a log time in microseconds, or a record of a ledger partition. */
@@ -25,7 +26,7 @@ export async function timeLimit(
   until: RestoreLimit | undefined,
 ): Promise<number> {
   if (!until) return Infinity;
-  const limit = 'time' in until ? until.time : await timeOfOffset(partitions, until.partition, until.offset);
+  const limit = 'time' in until ? until.time : (await entryWith(partitions, until.partition, until.offset)).time;
   for (const { log, head } of partitions) {
     if (head.completeUntil >= limit) continue;
     throw new ArchiveError(
@@ -36,7 +37,17 @@ export async function timeLimit(
   return limit;
 }
 
-async function timeOfOffset(partitions: readonly ArchivedGroup[], partition: number, offset: number): Promise<number> {
+/** Returns the timestamp of the request at an offset. That of a cross-partition request precedes its entry. */
+export async function requestTime(partitions: readonly ArchivedGroup[], partition: number, offset: number): Promise<number> {
+  const { index, time } = await entryWith(partitions, partition, offset);
+  for await (const entry of entriesAfter((partitions[partition] as ArchivedGroup).log, index - 1, index)) {
+    const outcome = (await commandsOf(entry)).find((record) => record.offset === offset)?.outcome;
+    if (outcome && !outcome.replayed) return Math.min(outcome.timestamp, time);
+  }
+  return time;
+}
+
+async function entryWith(partitions: readonly ArchivedGroup[], partition: number, offset: number): Promise<BatchHeader> {
   const group = partitions[partition];
   if (!group) throw new ArchiveError(`The ledger has no partition ${partition}.`);
   const { first, last } = group.head;
@@ -46,8 +57,7 @@ async function timeOfOffset(partitions: readonly ArchivedGroup[], partition: num
     );
   }
   const endsAfterOffset = ({ nextOffset }: { readonly nextOffset: number }): boolean => nextOffset > offset;
-  const header = await firstEntry(group, endsAfterOffset, ({ baseOffset, count }) => baseOffset + count > offset);
-  return header.time;
+  return firstEntry(group, endsAfterOffset, ({ baseOffset, count }) => baseOffset + count > offset);
 }
 
 /** Returns where the group's log ends if only the entries before the time `limit` are kept. */
@@ -85,16 +95,17 @@ async function firstEntry(
   }
 }
 
-/**
- * Cuts the logs at the time `limit`, and shortens them further until no kept entry depends on an entry that is left out
- * of another partition's log.
- */
+export async function endsBeforeTime(partitions: readonly ArchivedGroup[], limit: number): Promise<PartitionEnd[]> {
+  const ends: PartitionEnd[] = [];
+  for (const partition of partitions) ends.push(await findEndBeforeTime(partition, limit));
+  return ends;
+}
+
+/** Shortens the logs until no kept entry depends on an entry that is left out of another partition's log. */
 export async function consistentEnds(
   partitions: readonly ArchivedGroup[],
-  limit: number,
+  latestEnds: readonly PartitionEnd[],
 ): Promise<readonly PartitionEnd[]> {
-  const latestEnds: PartitionEnd[] = [];
-  for (const partition of partitions) latestEnds.push(await findEndBeforeTime(partition, limit));
   if (partitions.length === 1) return latestEnds;
   for (let ends: readonly PartitionEnd[] = latestEnds; ;) {
     const logs: PartitionLog[] = [];

@@ -14,13 +14,13 @@ import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
 import {
   type ArchivedGroup,
-  consistentEnds,
+  requestTime,
   findEndBeforeTime,
   timeLimit,
   timeText,
   type RestoreLimit,
 } from './restore-point';
-import { earliestUndecidedStart } from './undecided-transfers';
+import { restoreEnds } from './undecided-transfers';
 
 /** The snapshot and the range of the log that are restored for one group. */
 export interface GroupPlan extends ArchivedGroup {
@@ -82,8 +82,8 @@ export async function planRestore(
   const partitions = [first];
   while (partitions.length < first.head.partitions) partitions.push(await openGroup(partitions.length));
   const requestedLimit = await timeLimit(partitions, until);
-  const limit = await earliestUndecidedStart(partitions, requestedLimit);
-  const ends = await consistentEnds(partitions, limit);
+  const time = until && 'offset' in until ? await requestTime(partitions, until.partition, until.offset) : requestedLimit;
+  const { limit, ends } = await restoreEnds(partitions, time);
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
   const streamGroups = new Set(streamGroupsOf(first.head, limit));

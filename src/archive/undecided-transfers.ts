@@ -1,92 +1,122 @@
 /**
- * A cross-partition transfer gets its timestamp and its offset from its decision, but a restored cluster completes every
- * transfer that has started. To leave such a transfer out, a restore therefore has to end before the transfer's start.
+ * Chooses the ends of a restore so that it has exactly the requests with a timestamp before the restore point. A
+ * restored cluster completes every transfer that has started and every round that is committed, so a request is
+ * restored whole or not at all. But the record that settles this does not always have the request's timestamp:
+ *
+ * - A round is committed shortly after its timestamp, or before it if the clocks differ.
+ * - Up to rules version 4, a cross-partition transfer starts before its timestamp, which is that of its decision.
  */
-import { decodeCommand } from '../ledger/commands/command-codec';
 import { type ProposalRef } from '../ledger/commands/commands';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { committedRound } from '../ledger/commands/committed-round';
+import { roleOf } from '../ledger/commands/record-roles';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { decidedRecord } from '../ledger/splits/leg-records';
-import { BatchKind, payloadOf } from '../log/batch';
-import { chunksIfValid, RecordType } from '../log/chunk';
-import { boundaryAfter } from '../log/continuity';
+import { BatchKind } from '../log/batch';
 import { type PartitionEnd } from '../partitions/consistent-cut';
-import { type ArchivedEntry, withOutcomes } from './log-object';
-import { type ArchivedGroup, consistentEnds, findEndBeforeTime } from './restore-point';
+import { type ArchivedRecord, commandsOf, entriesAfter } from './archived-records';
+import { type ArchivedGroup, consistentEnds, endsBeforeTime, findEndBeforeTime } from './restore-point';
 
 /**
- * Transfers that started longer before the restore point are completed. Otherwise, a single transfer that waits for an
- * unavailable partition would make the restore lose everything that was written during the outage.
+ * Only records this close to the restore point can move it. Otherwise, a single transfer that waits for an unavailable
+ * partition would make the restore lose everything that was written during the outage.
  */
-const MAX_LOOKBACK_MICROS = 30_000_000;
+const MAX_DISTANCE_MICROS = 30_000_000;
 
-/** The transfers that started in one partition shortly before the restore point, by their start offsets. */
-interface RecentStarts {
-  readonly undecided: Map<number, { readonly time: number; readonly proposal: ProposalRef | undefined }>;
-  /** The times of all proposals of multi-payer transactions, whether they are decided or not. */
-  readonly proposalTimes: Map<number, number>;
+export interface RestoreEnds {
+  /** The restore point. It is earlier than the requested one if the logs cannot be cut there. */
+  readonly limit: number;
+  readonly ends: readonly PartitionEnd[];
 }
 
-/**
- * Returns the log time of the earliest start whose transfer is undecided at `limit`, or `limit` if there is none.
- * Transfers that are in flight at the returned time were decided before `limit`, so they may be completed. Rejects with
- * ArchiveError.
- */
-export async function earliestUndecidedStart(
+/** What happened in one partition shortly before the restore point. The keys are offsets. */
+class RecentSteps {
+  /** The records that would restore a request whose timestamp is too late. */
+  readonly undecided = new Map<number, { readonly time: number; readonly proposal?: ProposalRef | undefined }>();
+  /** The times of all proposals of multi-payer transactions, whether they are decided or not. */
+  readonly proposalTimes = new Map<number, number>();
+  hasLocks = false;
+
+  constructor(private readonly limit: number) {}
+
+  add({ offset, command, outcome }: ArchivedRecord, time: number): void {
+    if (command.kind === 'decide_crossing') this.undecided.delete(command.start);
+    if (outcome.replayed) return;
+    if (command.kind === 'lock_rows') this.hasLocks = command.keys.length > 0;
+    if ((committedRound(command, outcome)?.time ?? 0) >= this.limit) this.undecided.set(offset, { time });
+    // No decision follows a start that was refused, and a plain transfer has the time of its start.
+    if (command.kind !== 'start_crossing' || command.isPlain || outcome.result !== ResultCode.TRANSFER_UNDER_WAY) return;
+    const { multiPayer } = command;
+    this.undecided.set(offset, { time, proposal: multiPayer?.proposal });
+    if (multiPayer && !multiPayer.proposal) this.proposalTimes.set(offset, time);
+  }
+}
+
+/** Returns where a restore up to the time `limit` cuts the ledger's logs. Rejects with ArchiveError. */
+export async function restoreEnds(
   partitions: readonly ArchivedGroup[],
   limit: number,
-  lookbackMicros = MAX_LOOKBACK_MICROS,
-): Promise<number> {
-  if (partitions.length === 1 || limit === Infinity) return limit;
-  const ends = await consistentEnds(partitions, limit);
-  const allStarts: RecentStarts[] = [];
+  distance = MAX_DISTANCE_MICROS,
+): Promise<RestoreEnds> {
+  const cutAt = async (time: number): Promise<RestoreEnds> => ({
+    limit: time,
+    ends: await consistentEnds(partitions, await endsBeforeTime(partitions, time)),
+  });
+  const requested = await cutAt(limit);
+  if (partitions.length === 1 || limit === Infinity) return requested;
+  const recent: RecentSteps[] = [];
   for (const [partition, group] of partitions.entries()) {
-    const starts: RecentStarts = { undecided: new Map(), proposalTimes: new Map() };
-    for await (const entry of entriesSince(group, limit - lookbackMicros, ends[partition] as PartitionEnd))
-      await trackSteps(entry, starts);
-    allStarts.push(starts);
+    const [steps, { lastIndex }] = [new RecentSteps(limit), await findEndBeforeTime(group, limit - distance)];
+    for await (const entry of entriesAfter(group.log, lastIndex, (requested.ends[partition] as PartitionEnd).lastIndex))
+      for (const record of await commandsOf(entry)) steps.add(record, entry.header.time);
+    recent.push(steps);
   }
+  const earliest = earliestUndecided(recent, limit);
+  if (earliest < limit) return cutAt(earliest);
+  // Without locks no round is in flight, and the later part of the archive, which may be damaged, is not read.
+  const round = recent.some(({ hasLocks }) => hasLocks) && (await lateRound(partitions[0] as ArchivedGroup, requested, distance));
+  if (!round) return requested;
+  const extended: PartitionEnd[] = [];
+  for (const group of partitions) extended.push(await extendedEnd(group, limit, round.committedAt));
+  const ends = await consistentEnds(partitions, extended);
+  return (ends[0] as PartitionEnd).nextOffset > round.offset ? { limit, ends } : cutAt(round.time);
+}
+
+/** Transfers that are in flight at the returned time were decided before `limit`, so they may be completed. */
+function earliestUndecided(recent: readonly RecentSteps[], limit: number): number {
   let earliest = limit;
-  for (const { time, proposal } of allStarts.flatMap(({ undecided }) => [...undecided.values()])) {
+  for (const { time, proposal } of recent.flatMap(({ undecided }) => [...undecided.values()])) {
     // The coordinator of a multi-payer transaction would start the transfer again from its proposal.
-    const startedAt = proposal ? allStarts[proposal.partition]?.proposalTimes.get(proposal.start) : time;
+    const startedAt = proposal ? recent[proposal.partition]?.proposalTimes.get(proposal.start) : time;
     earliest = Math.min(earliest, startedAt ?? limit);
   }
   return earliest;
 }
 
-async function* entriesSince(
-  group: ArchivedGroup,
-  time: number,
-  { lastIndex }: PartitionEnd,
-): AsyncGenerator<ArchivedEntry, void, undefined> {
-  const { log } = group;
-  const firstIndex = (await findEndBeforeTime(group, time)).lastIndex + 1;
-  if (firstIndex > lastIndex) return;
-  const name = await log.objectWith(firstIndex, lastIndex);
-  const first = (await log.load(name)).entries[firstIndex - name.firstIndex] as ArchivedEntry;
-  yield first;
-  yield* log.entries(boundaryAfter(first.header), lastIndex);
+/** Returns the first round that is committed after the cut, if its timestamp is before the restore point. */
+async function lateRound(
+  { log, head }: ArchivedGroup,
+  { limit, ends }: RestoreEnds,
+  distance: number,
+): Promise<{ readonly time: number; readonly offset: number; readonly committedAt: number } | undefined> {
+  for await (const entry of entriesAfter(log, (ends[0] as PartitionEnd).lastIndex, head.last.index)) {
+    if (entry.header.time > limit + distance) break;
+    for (const { offset, command, outcome } of await commandsOf(entry)) {
+      const time = committedRound(command, outcome)?.time;
+      if (time !== undefined) return time < limit ? { time, offset, committedAt: entry.header.time } : undefined;
+    }
+  }
+  return undefined;
 }
 
-async function trackSteps(entry: ArchivedEntry, { undecided, proposalTimes }: RecentStarts): Promise<void> {
-  const { kind, time, baseOffset } = entry.header;
-  if (kind !== BatchKind.Records) return;
-  const { outcomes } = await withOutcomes(entry);
-  let first = 0;
-  for (const chunk of chunksIfValid(payloadOf(entry.batch))) {
-    for (let i = 0; i < chunk.count && chunk.type === RecordType.Ledger && chunk.width === 0; i++) {
-      const rowAt = (first + i) * OUTCOME_ROW_BYTES;
-      const command = decodeCommand(decidedRecord(chunk, i, outcomes, rowAt));
-      if (command?.kind === 'decide_crossing') undecided.delete(command.start);
-      if (command?.kind !== 'start_crossing') continue;
-      // No decision follows a start that was refused or that repeated an earlier one.
-      const { result, replayed } = decodeOutcomeRow(outcomes, rowAt);
-      if (result !== ResultCode.TRANSFER_UNDER_WAY || replayed) continue;
-      const { multiPayer } = command;
-      undecided.set(baseOffset + first + i, { time, proposal: multiPayer?.proposal });
-      if (multiPayer && !multiPayer.proposal) proposalTimes.set(baseOffset + first + i, time);
-    }
-    first += chunk.count;
+/** Extends a log past `limit`, at most to the time `until`, by entries that only continue earlier requests. */
+async function extendedEnd(group: ArchivedGroup, limit: number, until: number): Promise<PartitionEnd> {
+  const isEarlier = ({ command, outcome }: ArchivedRecord): boolean =>
+    outcome.replayed ||
+    (roleOf(command.kind) === 'round' ? (committedRound(command, outcome)?.time ?? 0) : outcome.timestamp) < limit;
+  let end = await findEndBeforeTime(group, limit);
+  for await (const entry of entriesAfter(group.log, end.lastIndex, group.head.last.index)) {
+    const { kind, index, baseOffset, count, time } = entry.header;
+    if (time > until || kind !== BatchKind.Records || (await commandsOf(entry)).filter(isEarlier).length < count) break;
+    end = { lastIndex: index, nextOffset: baseOffset + count };
   }
+  return end;
 }

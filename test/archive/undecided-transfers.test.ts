@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { chooseCluster, requireHead } from '../../src/archive/restore-source';
-import { earliestUndecidedStart } from '../../src/archive/undecided-transfers';
+import { restoreEnds } from '../../src/archive/undecided-transfers';
 import { withArchive } from '../../src/cli/offline/archive-options';
 import { restoreFromArchive } from '../../src/cli/offline/archive-restore';
 import { Printer } from '../../src/cli/offline/printer';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
-import { Rules } from '../../src/ledger/rules-versions';
+import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
 
@@ -30,18 +30,20 @@ const REQUESTS = {
     (await client.send({ id: 'send', amount: '3', from: [{ account: 'a' }], to: [{ account: 'd' }] })).transfers,
 } satisfies Record<string, (client: LedgerClient) => Promise<readonly object[]>>;
 
-const archive = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
+const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 const past = new Map<string, { before: unknown; after: unknown; timestamp: number; offset: number }>();
+let archive = '';
 
 async function balances(client: LedgerClient) {
   const found = await Promise.all(ACCOUNTS.map((name) => client.balance(name)));
   return found.map(({ posted, available }) => [posted, available]);
 }
 
-beforeAll(async () => {
+async function writeHistory(version: number): Promise<void> {
+  archive = mkdtempSync(join(folder, 'rules-'));
   expect(ACCOUNTS.map((name) => partitionOfKey(name, 4))).toEqual([0, 3, 2, 1]);
   const nodes = new NodesInProcess({ partitions: '4', 'archive-url': archive });
-  await nodes.start('old', new Rules());
+  await nodes.start('old', new Rules(RULES_VERSIONS.slice(0, version)));
   const client = await nodes.client('old');
   try {
     await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: '-100' })));
@@ -59,8 +61,8 @@ beforeAll(async () => {
     await client.close();
     await nodes.close();
   }
-}, TIMEOUT_MS);
-afterAll(() => rmSync(archive, { recursive: true, force: true }));
+}
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 async function withRestored(until: number, work: (client: LedgerClient, summary: string) => Promise<void>) {
   const nodes = new NodesInProcess();
@@ -76,13 +78,16 @@ async function withRestored(until: number, work: (client: LedgerClient, summary:
   }
 }
 
-test.each([...Object.keys(REQUESTS).map((name) => [name, 'timestamp'] as const), ['transfer', 'offset'] as const])(
+function testRestores(version: number, names: readonly string[]): void {
+  beforeAll(() => writeHistory(version), TIMEOUT_MS);
+
+  test.each([...names.map((name) => [name, 'timestamp'] as const), ['transfer', 'offset'] as const, ['send', 'offset'] as const])(
   'a %s is left out at its %s, and can be sent again',
   async (name, field) => {
     const { before, after, [field]: until } = past.get(name)!;
     await withRestored(until, async (client, summary) => {
       expect(await balances(client)).toEqual(before);
-      expect(summary).toContain('The restore point was moved back to 20');
+      expect(summary.includes('The restore point was moved back to 20')).toBe(version === 4 || field === 'offset');
       expect((await REQUESTS[name as keyof typeof REQUESTS](client))[0]).toMatchObject({ replayed: false });
       expect(await balances(client)).toEqual(after);
     });
@@ -90,10 +95,10 @@ test.each([...Object.keys(REQUESTS).map((name) => [name, 'timestamp'] as const),
   TIMEOUT_MS,
 );
 
-test(
-  'a transaction that was decided just before the restore point is completed',
-  async () => {
-    const { after, timestamp } = past.get('transaction')!;
+test.each(['transaction', 'transfer'])(
+  'a %s with a timestamp just before the restore point is completed',
+  async (name) => {
+    const { after, timestamp } = past.get(name)!;
     await withRestored(timestamp + 1, async (client, summary) => {
       expect(await balances(client)).toEqual(after);
       expect(summary).not.toContain('moved back');
@@ -101,6 +106,12 @@ test(
   },
   TIMEOUT_MS,
 );
+}
+
+describe('under the newest rules', () => testRestores(RULES_VERSIONS.length, Object.keys(REQUESTS)));
+
+describe('under rules version 4', () => {
+  testRestores(4, ['post', 'multi-payer transaction']);
 
 test.each(['transfer', 'multi-payer transaction'])(
   'a %s that started before the lookback limit does not move the restore point',
@@ -109,10 +120,11 @@ test.each(['transfer', 'multi-payer transaction'])(
       const clusterId = await chooseCluster(opened, undefined);
       const partitions = await Promise.all([0, 1, 2, 3].map((n) => requireHead(new ArchivedLog(opened, clusterId, n))));
       const { timestamp } = past.get(name)!;
-      const startedAt = await earliestUndecidedStart(partitions, timestamp);
+      const { limit: startedAt } = await restoreEnds(partitions, timestamp);
       const age = timestamp - startedAt;
       expect(age).toBeGreaterThan(0);
-      expect(await earliestUndecidedStart(partitions, timestamp, age)).toBe(startedAt);
-      expect(await earliestUndecidedStart(partitions, timestamp, age - 1)).toBeGreaterThan(startedAt);
+      expect((await restoreEnds(partitions, timestamp, age)).limit).toBe(startedAt);
+      expect((await restoreEnds(partitions, timestamp, age - 1)).limit).toBeGreaterThan(startedAt);
     }),
 );
+});
