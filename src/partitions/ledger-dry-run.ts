@@ -23,6 +23,10 @@ export interface DryRunOptions {
   readonly time?: number;
   /** Set if the partitions keep changing between the attempts of a remote dry run. Throws while answers are missing. */
   readonly endIfIncomplete?: (() => void) | undefined;
+  /** The caller of each command. */
+  readonly subjects?: readonly string[];
+  /** Logs a round for good, and returns the outcomes of each partition. By default, the deliveries are only applied. */
+  readonly commit?: (deliveries: Deliveries) => ReadonlyMap<number, Buffer>;
 }
 
 /** A remote dry run must send the same records in every attempt, so it numbers its transfers from here on. */
@@ -99,13 +103,13 @@ class RoundRunner {
       hasUnclaimedIds: true,
       reader: (partition) => this.at(partition).reader,
     });
-    const requests = units.map(({ commands }) => resolver.resolve({ commands, subject: '' }));
+    const requests = units.map(({ commands, first }) => resolver.resolve({ commands, subject: options.subjects?.[first] ?? '' }));
     this.scratch.adoptSetup(this.at(0).reader);
     options.endIfIncomplete?.();
     if (!requests.every(isComplete)) throw changedError();
     const firstStart = (partition: number): number => (this.firstStarts[partition] ?? 0) + (units[0]?.first ?? 0);
     const round = decideRound(this.scratch, requests, this.time, { placement, firstStart });
-    const outcomes = new Map(
+    const outcomes = options.commit?.(round.deliveries) ?? new Map(
       round.deliveries.partitions.map((partition) => [
         partition,
         Buffer.from(this.at(partition).apply(round.deliveries.encode(partition, 0, options.time ?? 0))),

@@ -1,7 +1,4 @@
 import fc from 'fast-check';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { type AccountRef } from '../../src/ledger/commands/commands';
 import { formatId } from '../../src/ledger/commands/identifiers';
@@ -11,54 +8,17 @@ import { encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { BatchKind } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { compareAccounts } from '../../src/offline/repartition/balance-report';
-import { LedgerReplay } from '../../src/offline/repartition/ledger-replay';
-import { NewLedger } from '../../src/offline/repartition/new-ledger';
-import { OldPartition } from '../../src/offline/repartition/old-partition';
-import { NewPartition } from '../../src/offline/repartition/new-partition';
-import { scratchMachine } from '../../src/offline/scratch-machine';
-import { type PartitionedReader } from '../../src/partitions/ledger-reader';
-import { isRoute, LedgerRoutes } from '../../src/partitions/legacy/ledger-routes';
-import { NodeFiles } from '../../src/platform/node-files';
-import { type BackupHeader } from '../../src/raft/backup';
+import { type NewLedger } from '../../src/offline/repartition/new-ledger';
+import { type OldPartition } from '../../src/offline/repartition/old-partition';
 import { createLedger, linked, post, transfer, uuid } from '../ledger/ledger-under-test';
 import { histories } from '../ledger/random-histories';
 import { recordOverlappingRequests } from '../partitions/overlapping-requests';
 import { BatchChain } from '../support/batch-chain';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
+import { closeLedgers, logOf, repartitioned } from './repartitioned-logs';
 
 const RUNS = testSize(40, 100);
-const files = new NodeFiles();
-const folder = mkdtempSync(join(tmpdir(), 'ledger-repartition-'));
-const opened: { close(): Promise<void> }[] = [];
-afterAll(() => rmSync(folder, { recursive: true }));
-
-/** Repartitions the logs, checks that the accounts are the same, and returns the new ledger. */
-async function repartitioned(
-  logs: readonly (readonly Buffer[])[],
-  count: number,
-): Promise<{ old: OldPartition[]; ledger: NewLedger }> {
-  const place = mkdtempSync(join(folder, 'run-'));
-  const old = logs.map(
-    (log, i) => new OldPartition(i, scratchMachine(files, join(place, 'none', 'snapshots'), i), log.values()),
-  );
-  const partitions: NewPartition[] = [];
-  for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, place));
-  opened.push(...partitions, ...old.map(({ machine }) => machine));
-  const ledger = new NewLedger(partitions);
-  const replay = new LedgerReplay(old, ledger);
-  await replay.run();
-  compareAccounts(replay.oldReader, ledger.reader);
-  return { old, ledger };
-}
-
-async function logOf(partition: NewPartition): Promise<Buffer[]> {
-  const log: Buffer[] = [];
-  const source = await partition.toBackupSource({} as BackupHeader, 0);
-  for await (const { batches } of source.entries()) log.push(...batches);
-  return log;
-}
 
 /** Repartitions the history of one partition into each of the counts in turn. */
 async function divide(history: readonly Command[][], counts: readonly number[]): Promise<void> {
@@ -72,20 +32,17 @@ async function divide(history: readonly Command[][], counts: readonly number[]):
       const { old, ledger } = await repartitioned(logs, count);
       original ??= old[0]!;
       logs = await Promise.all(ledger.partitions.map(logOf));
-      expectNothingNew(history.flat(), original.machine, ledger.partitions, ledger.reader);
+      expectNothingNew(history.flat(), original.machine, ledger);
     }
   } finally {
-    for (const open of opened.splice(0)) await open.close();
+    await closeLedgers();
   }
 }
 
 /** Checks that retrying a transfer returns its original result or a refusal, and never executes it twice. */
 function expectNothingNew(
   commands: readonly Command[],
-  old: ReturnType<typeof scratchMachine>,
-  partitions: readonly NewPartition[],
-  now: PartitionedReader,
-): void {
+old: OldPartition['machine'], ledger: NewLedger): void {
   for (const command of commands) {
     if (command.kind !== 'transfer') continue;
     const [debit, credit] = [command.debit, command.credit].map((ref) => named(ref, old.reader));
@@ -95,14 +52,11 @@ function expectNothingNew(
     const before = old.runDryRun(0, (apply) =>
       decodeOutcomeRow(apply(encodeValues(RecordType.Ledger, [encodeCommand(again)]))),
     );
-    const [route] = new LedgerRoutes(partitions.length, now).routesOf([again]);
-    if (!before.replayed || !route || !isRoute(route)) continue;
-    const partition = partitions[route.partition] as NewPartition;
-    let answer = before;
-    partition.add(RecordType.Ledger, encodeCommand(route.command), '', (row) => (answer = row));
-    partition.write(BatchKind.Records, 0);
+    if (!before.replayed) continue;
+    const [answer] = ledger.tryOut([again], ledger.time);
+    if (!answer || !('result' in answer)) continue;
     const isDone = before.result === ResultCode.OK;
-    const isRefused = answer.result !== ResultCode.OK && answer.result !== ResultCode.TRANSFER_UNDER_WAY;
+    const isRefused = answer.result !== ResultCode.OK;
     if (isRefused || (isDone && answer.replayed && answer.amount === before.amount)) continue;
     const told = [before, answer].map(({ result }) => resultName(result)).join(', then ');
     throw new Error(`${isDone ? 'done' : 'refused'} before, but not now: ${formatId(command.id)} was ${told}`);
@@ -135,7 +89,7 @@ test.each([1, 3])(
       () => undefined,
       (error: Error) => `${error.stack}\n${told}`,
     );
-    for (const open of opened.splice(0)) await open.close();
+    await closeLedgers();
     expect(failure).toBeUndefined();
   },
 );

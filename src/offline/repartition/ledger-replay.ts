@@ -1,8 +1,13 @@
 import { type Command } from '../../ledger/commands/command-codec';
-import { type CommitPositionsCommand } from '../../ledger/commands/commands';
+import { type CommitPositionsCommand, type CrossTransferCommand } from '../../ledger/commands/commands';
+import { recordsOfRound, type RoundRecord } from '../../ledger/commands/committed-round';
+import { accessOf } from '../../ledger/commands/definitions';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type RoundCommand } from '../../ledger/commands/round-commands';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { kindOf, movesMoney } from '../../ledger/tables/cross-transfer-table';
+import { BatchKind } from '../../log/batch';
 import { RecordType } from '../../log/chunk';
 import { globalHandle } from '../../placement/account-placement';
 import { PartitionedReader } from '../../partitions/ledger-reader';
@@ -10,8 +15,10 @@ import { StartupError } from '../../platform/startup-error';
 import { AccountingReplay } from './accounting-replay';
 import { add, type NewLedger } from './new-ledger';
 import { isCrossTransferStep, OldCrossTransfers } from './old-cross-transfers';
-import { type OldPartition, type OldRecord } from './old-partition';
-import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
+import { type OldPartition, type OldRecord, type OldRound } from './old-partition';
+import { assertNotReserved, type DecidedTransfer, type OldOutcome, TransferPlacer } from './transfer-placer';
+
+type LedgerCommand = Exclude<Command, CrossTransferCommand | { kind: 'transfer' | 'refer' | 'split' | 'expire_hold' }>;
 
 const DEFAULT_SETTINGS = {
   min: { kind: 'default' },
@@ -23,7 +30,8 @@ const DEFAULT_SETTINGS = {
 /**
  * Replays the logs of the old partitions and writes equivalent records to the logs of the new ones, with the same times
  * and ids. Commands that had no effect are omitted. The old logs are merged by time. However, the clocks of the old
- * leaders may have differed, so a record also waits for the records that it depends on.
+ * leaders may have differed, so a record also waits for the records that it depends on. A round of the
+ * coordinator is replayed from its `commit_round` record, which has all of its requests in order.
  */
 export class LedgerReplay {
   readonly oldReader: PartitionedReader;
@@ -35,6 +43,8 @@ export class LedgerReplay {
    * that has produced records.
    */
   private readonly offsetMappings: { readonly from: number; readonly to: number }[] = [];
+  /** For each old partition, the number of its last delivery that has been replayed. */
+  private readonly replayedDeliveries = new Map<number, number>();
   private readonly ledgerCodes = new Set<string>();
   /** Transfers collected so far for a transaction that is not yet complete. */
   private currentTransactionMembers: DecidedTransfer[] = [];
@@ -56,9 +66,13 @@ export class LedgerReplay {
    */
   async run(): Promise<void> {
     for (const partition of this.old) await partition.refill();
-    for (let next = this.nextPartition(); next; next = this.nextPartition()) {
-      this.replayReadyRecords(next);
-      await next.refill();
+    for (;;) {
+      const next = this.nextPartition();
+      const round = this.takeRound(next?.header?.time ?? Infinity);
+      if (round) this.replayRound(round);
+      else if (next) this.replayReadyRecords(next);
+      else break;
+      await next?.refill();
       for (const partition of this.ledger.partitions) await partition.spool();
     }
     this.accounting.finish();
@@ -69,8 +83,13 @@ export class LedgerReplay {
         1,
       );
     }
-    if (this.crossTransfers.undecidedCount === 0) return;
-    const description = `${this.crossTransfers.undecidedCount} cross-partition transfers were in flight when the backup was made`;
+    const lacksDelivery = this.old.some(
+      ({ number, machine, rounds }) =>
+        rounds.length > 0 || machine.reader.rounds.status().applied < (this.replayedDeliveries.get(number) ?? 0),
+    );
+    const { undecidedCount } = this.crossTransfers;
+    if (undecidedCount === 0 && !lacksDelivery) return;
+    const description = `${undecidedCount || 'some'} cross-partition transfers were in flight when the backup was made`;
     throw new StartupError(
       `${description}. Stop all writes, wait until "ledger saga list" is empty, and make a new backup`,
       1,
@@ -82,9 +101,58 @@ export class LedgerReplay {
     return this.old.filter((partition) => this.readyRecord(partition)).sort((a, b) => timeOf(a) - timeOf(b))[0];
   }
 
+  /** Takes the next round, if it is due before a batch with this time and all that it depends on has been replayed. */
+  private takeRound(before: number): OldRound | undefined {
+    const { rounds } = this.old[0] as OldPartition;
+    const [round] = rounds;
+    const isReady = round?.seen.every(
+      ({ partition, nextOffset }) => nextOffset <= (this.old[partition]?.nextOffset ?? 0),
+    );
+    return round && isReady && round.time <= before ? rounds.shift() : undefined;
+  }
+
+  private replayRound(round: OldRound): void {
+    this.ledger.beginBatch(BatchKind.Records, round.time);
+    for (const record of recordsOfRound(round)) {
+      this.replayRoundRecord(record, round.time);
+      if (this.currentTransactionMembers.length === 0) this.ledger.flushIfFull();
+    }
+    this.ledger.flush();
+    for (const { partition, number } of round.deliveries) this.replayedDeliveries.set(partition, number);
+  }
+
+  /** The payee's side of a transfer is skipped, and so are a chart and a close, which partition 0 decides later. */
+  private replayRoundRecord({ command: record, effect, subject }: RoundRecord, time: number): void {
+    const command = record.kind === 'start_crossing' ? record.transfer : record;
+    const moves = (command.kind === 'transfer' || command.kind === 'refer') && movesMoney(kindOf(command));
+    const outcome: OldOutcome = {
+      result: effect.result,
+      replayed: false,
+      amount: effect.moved,
+      amountMoved: moves ? effect.moved : 0n,
+      debitHandle: 0,
+      creditHandle: 0,
+      ledgerNumber: effect.ledger,
+    };
+    if (command.kind === 'transfer' || command.kind === 'refer') {
+      const splitNote = effect.splitNote.length > 0 ? effect.splitNote : undefined;
+      this.addTransfer({
+        command: { ...command, inheritedLabels: undefined },
+        outcome,
+        subject,
+        time,
+        splitNote,
+        isFromRound: true,
+      });
+    } else if (command.kind === 'split') this.transfers.placeWithoutLegs(command, outcome, subject);
+    else if (!isCrossTransferStep(command)) this.replayAccountCommand(command, subject, outcome);
+  }
+
   private readyRecord({ number, next }: OldPartition): OldRecord | undefined {
     const command = next?.command;
-    if (!next || !command) return next;
+    if (!next || !command || next.effect) return next;
+    if (command.kind === 'apply_round')
+      return command.number <= (this.replayedDeliveries.get(number) ?? 0) ? next : undefined;
     if (isCrossTransferStep(command))
       return this.crossTransfers.isReady(number, command, next.outcome) ? next : undefined;
     const isEarlyCopy = command.kind === 'create_ledger' && number > 0 && !this.ledgerCodes.has(command.code);
@@ -111,9 +179,13 @@ export class LedgerReplay {
   }
 
   private replayCommand(partition: number, command: Command, record: OldRecord): void {
-    const { subject } = record;
+    const { effect, subject } = record;
     const outcome = withGlobalHandles(partition, record.outcome);
-    if (isCrossTransferStep(command)) {
+    if (effect && !accessOf([command]).isGlobal) {
+      // The round has been replayed. Only an earlier run of this command writes the note of a split on its own.
+      if (command.kind === 'split' && command.request && effect.result === ResultCode.RECORD_UNUSED)
+        this.ledger.keepSplitNote(command.request.id, effect.splitNote);
+    } else if (isCrossTransferStep(command)) {
       const { opened, transfer } = this.crossTransfers.take(partition, command, record);
       if (opened !== undefined) this.autoOpenAccount(opened);
       if (transfer) this.addTransfer(transfer);
@@ -122,9 +194,10 @@ export class LedgerReplay {
     } else if (command.kind === 'split') {
       this.transfers.placeWithoutLegs(command, outcome, subject);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
+      if (command.kind === 'expire_hold') return this.replayExpiry(partition, outcome);
       // Commands that concern the whole ledger are replayed from partition 0 only, because the other partitions just
       // have copies.
-      if (!this.replayPartitionCommand(partition, command, subject, outcome) && partition === 0)
+      if (!this.replayAccountCommand(command, subject, outcome) && partition === 0)
         this.replayLedgerCommand(command, subject);
     }
   }
@@ -137,27 +210,28 @@ export class LedgerReplay {
 
   private autoOpenAccount(name: string): void {
     const ledger = this.oldReader.account(name)?.ledger.code ?? '';
+    this.ledger.flushQueue();
     add(this.ledger.partitionOf(name), { kind: 'open_account', name, ledger, ...DEFAULT_SETTINGS }, '');
   }
 
-  /**
-   * Replays a command that concerns an account or a transfer of the old partition. Returns false for any other command.
-   */
-  private replayPartitionCommand(partition: number, command: Command, subject: string, outcome: OutcomeRow): boolean {
+  private replayExpiry(partition: number, outcome: OutcomeRow): void {
+    const hold = this.old[partition]?.machine.reader.hold(outcome.hold);
+    if (hold) this.ledger.expire(this.nameOf(outcome.debitHandle), hold.transferId);
+  }
+
+  /** Replays a command that concerns an account or the labels of a transfer. Returns false for any other command. */
+  private replayAccountCommand(command: Command, subject: string, outcome: OldOutcome): boolean {
     const { ledger } = this;
+    ledger.flushQueue();
     switch (command.kind) {
       case 'open_account':
         assertNotReserved(command.name);
         add(ledger.partitionOf(command.name), command, subject);
         return true;
       case 'update_account': {
-        const name = this.nameOf(outcome.creditHandle || outcome.debitHandle);
+        const name =
+          'name' in command.account ? command.account.name : this.nameOf(outcome.creditHandle || outcome.debitHandle);
         add(ledger.partitionOf(name), { ...command, account: { name } }, subject);
-        return true;
-      }
-      case 'expire_hold': {
-        const hold = this.old[partition]?.machine.reader.hold(outcome.hold);
-        if (hold) ledger.expire(this.nameOf(outcome.debitHandle), hold.transferId);
         return true;
       }
       case 'label_transfer':
@@ -168,7 +242,7 @@ export class LedgerReplay {
     }
   }
 
-  private replayLedgerCommand(command: Command, subject: string): void {
+  private replayLedgerCommand(command: LedgerCommand, subject: string): void {
     const { partitions } = this.ledger;
     const first = this.ledger.at(0);
     switch (command.kind) {
@@ -210,8 +284,17 @@ export class LedgerReplay {
         // ledger each have a single partition.
         if (partitions.length === 1 && this.old.length === 1) add(first, command, subject);
         break;
-      default:
+      case 'create_access_key':
+      case 'revoke_access_key':
+      case 'set_access_policy':
+      case 'create_stream':
+      case 'delete_stream':
+      case 'delete_consumer':
         add(first, command, subject);
+        break;
+      default:
+        // The new ledger has its own rounds, and the other commands are replayed where their accounts are.
+        command.kind satisfies RoundCommand['kind'] | 'open_account' | 'update_account' | 'label_transfer';
     }
   }
 

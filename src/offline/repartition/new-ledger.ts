@@ -1,27 +1,34 @@
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type Command, type LabelTransferCommand } from '../../ledger/commands/commands';
-import { formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
+import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
 import { BatchKind } from '../../log/batch';
-import { encodeValues, RecordType } from '../../log/chunk';
-import { dryRunCommands } from '../../partitions/ledger-dry-run';
-import { settlementOf } from '../../partitions/legacy/cross-transfer-steps';
+import { RecordType } from '../../log/chunk';
 import { type Outcome } from '../../partitions/ledger';
 import { PartitionedReader } from '../../partitions/ledger-reader';
+import { chunkOf } from '../../partitions/requests';
 import { type NewPartition } from './new-partition';
+import { type NewRequest, NewRounds } from './new-rounds';
+import { splitNoteRecords } from './split-note-records';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MAX_BUFFERED_BYTES = 512 << 10;
 
+const MAX_QUEUED_REQUESTS = 1_000;
+
 /**
- * The partitions of the new ledger. Most records are buffered and written in large entries. If a command's records
- * depend on the current state, the command is executed at once instead, with one entry for each step.
+ * The partitions of the new ledger. Records are buffered and written in large entries. Requests that need a round are
+ * queued behind them.
  */
 export class NewLedger {
   readonly reader: PartitionedReader;
+  private readonly rounds: NewRounds;
+  private queue: NewRequest[] = [];
+  /** These wait until their transactions are written, because only then is their partition known. */
+  private splitNotes: { readonly id: TransferId; readonly note: Buffer }[] = [];
   private kind: number = BatchKind.Records;
   /** The timestamp of the current batch of the old log. */
   time = 0;
@@ -31,6 +38,7 @@ export class NewLedger {
       partitionCount: partitions.length,
       reader: (number) => this.at(number).reader,
     });
+    this.rounds = new NewRounds(partitions, this.reader);
   }
 
   at(number: number): NewPartition {
@@ -59,7 +67,25 @@ export class NewLedger {
   }
 
   flush(): void {
+    const { queue, splitNotes } = this;
+    this.queue = [];
+    this.splitNotes = [];
+    this.writeBuffers();
+    if (queue[0]) this.rounds.run(queue, queue[0].time);
+    for (const { id, note } of splitNotes) {
+      const owner = this.partitions.find(({ reader }) => typeof reader.rounds.transaction(id).stored === 'object');
+      for (const record of splitNoteRecords(id, note)) owner?.add(RecordType.Ledger, encodeCommand(record));
+    }
+    this.writeBuffers();
+  }
+
+  private writeBuffers(): void {
     for (const partition of this.partitions) partition.write(this.kind, this.time);
+  }
+
+  /** Call this before a record is buffered, so that it does not overtake a queued request. */
+  flushQueue(): void {
+    if (this.queue.length > 0) this.flush();
   }
 
   /**
@@ -67,24 +93,36 @@ export class NewLedger {
    * records must be in one entry.
    */
   flushIfFull(): void {
-    if (this.partitions.some(({ bufferedBytes }) => bufferedBytes > MAX_BUFFERED_BYTES)) this.flush();
+    if (
+      this.queue.length >= MAX_QUEUED_REQUESTS ||
+      this.partitions.some(({ bufferedBytes }) => bufferedBytes > MAX_BUFFERED_BYTES)
+    )
+      this.flush();
   }
 
-  /** Routes a transfer or a transaction and executes all of its steps, as a node would. */
-  execute(commands: readonly Command[], subject: string): readonly Outcome[] {
-    this.flush();
-    const partitions = this.partitions.map((partition) => ({
-      reader: partition.reader,
-      apply: (chunk: Buffer): Buffer => partition.writeChunk(chunk, subject, this.time),
-    }));
-    return dryRunCommands(commands, partitions, this.reader, { time: this.time });
+  /** Whether a record that is buffered now keeps its place in the order, and gets exactly this time. */
+  canBuffer(partition: NewPartition, time: number): boolean {
+    return this.queue.length === 0 && time > this.rounds.latestTime && partition.nextTime(this.time) === time;
   }
 
-  /** Returns the outcomes that commands would have in one partition, without writing them. */
-  dryRunIn(partition: NewPartition, commands: readonly Command[]): OutcomeRow[] {
+  /** @param home the partition that is to decide the request alone. Without it, several partitions use a round. */
+  submit(request: NewRequest, home = this.partitions.length === 1 ? this.at(0) : undefined): void {
+    const { commands, subject, time, check } = request;
+    if (home || this.queue[0]?.time !== time) this.flushQueue();
+    if (!home) return void this.queue.push(request);
+    for (const [i, command] of commands.entries())
+      home.add(RecordType.Ledger, encodeCommand(command), subject, (outcome) => check(outcome, i));
+  }
+
+  /** Returns the outcomes that a request would have, without writing it. */
+  tryOut(commands: readonly Command[], time: number): readonly Outcome[] {
     this.flush();
-    const rows = partition.dryRun(chunkOf(...commands), this.time);
-    return commands.map((_, i) => decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES));
+    return this.rounds.tryOut(commands, this.partitions.length === 1 ? this.time : time);
+  }
+
+  /** Lets the transaction with this id answer retries of the split that it came from, if the transaction is stored. */
+  keepSplitNote(id: TransferId, note: Buffer): void {
+    this.splitNotes.push({ id, note });
   }
 
   /**
@@ -100,10 +138,14 @@ export class NewLedger {
       const start = partition.nextOffset;
       this.writeNow(partition, { kind: 'expire_hold' }, Math.max(this.time, partition.reader.nextExpiry() ?? 0));
       const crossTransfer = partition.reader.crossTransfer(start);
-      const release =
-        crossTransfer && settlementOf(crossTransfer, { from: partition.number, start, oldest: start }, true);
-      if (!release) continue;
-      this.writeNow(this.at(crossTransfer.to), release, this.time);
+      if (!crossTransfer) continue;
+      const { to, holdStart: hold, time } = crossTransfer;
+      const origin = { from: partition.number, start, oldest: start };
+      this.writeNow(
+        this.at(to),
+        { kind: 'resolve_crossing', ...origin, hold, amount: 0n, transfer: undefined, subject: '', time },
+        time,
+      );
       this.writeNow(partition, { kind: 'finish_crossings', starts: [start] }, this.time);
     }
   }
@@ -114,27 +156,16 @@ export class NewLedger {
     const [number] = this.reader.partitionsWith(id);
     const transfer = number === undefined ? undefined : this.reader.transferIn(number, id);
     if (number === undefined || !transfer) throw new Error(`The new partitions do not have transfer ${formatId(id)}.`);
-    this.writeNow(this.at(number), { kind: 'label_transfer', id, change, offset: transfer.offset }, this.time, subject);
-    if (!transfer.crossTransfer) return;
-    const { partition, start } = transfer.crossTransfer;
-    const incomingView = this.at(partition).reader.incomingTransfer(number, start, transfer.id, NO_PARTS);
-    if (!incomingView) return;
-    const origin = { partition: number, start };
-    this.writeNow(
-      this.at(partition),
-      { kind: 'label_transfer', id, change, offset: incomingView.offset, origin },
-      this.time,
-      subject,
+    const commands = [{ kind: 'label_transfer', id, change, offset: transfer.offset } as const];
+    this.submit(
+      { commands, subject, time: this.time, check: assertSucceeded },
+      transfer.crossTransfer ? undefined : this.at(number),
     );
   }
 
-  private writeNow(partition: NewPartition, command: Command, time: number, subject = ''): void {
-    assertSucceeded(decodeOutcomeRow(partition.writeChunk(chunkOf(command), subject, time)));
+  private writeNow(partition: NewPartition, command: Command, time: number): void {
+    assertSucceeded(decodeOutcomeRow(partition.writeChunk(chunkOf([command]), time)));
   }
-}
-
-function chunkOf(...commands: readonly Command[]): Buffer {
-  return encodeValues(RecordType.Ledger, commands.map(encodeCommand));
 }
 
 /** Buffers a command that must succeed. */
@@ -142,9 +173,8 @@ export function add(partition: NewPartition, command: Command, subject: string):
   partition.add(RecordType.Ledger, encodeCommand(command), subject, assertSucceeded);
 }
 
-function assertSucceeded({ result }: OutcomeRow): void {
-  if (result === ResultCode.OK) return;
-  throw new Error(
-    `A command that succeeded in the old ledger is refused in the new partitions: ${resultName(result)}.`,
-  );
+function assertSucceeded(outcome: Outcome): void {
+  if ('result' in outcome && outcome.result === ResultCode.OK) return;
+  const name = 'result' in outcome ? resultName(outcome.result) : outcome.name;
+  throw new Error(`A command that succeeded in the old ledger is refused in the new partitions: ${name}.`);
 }

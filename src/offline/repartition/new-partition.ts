@@ -77,14 +77,19 @@ export class NewPartition {
   }
 
   /** Writes a chunk of ledger records as one entry, and returns their outcomes. No other records may be buffered. */
-  writeChunk(chunk: Buffer, subject: string, time: number): Buffer {
+  writeChunk(chunk: Buffer, time: number): Buffer {
     const count = iterateChunks(chunk).reduce((sum, part) => sum + part.count, 0);
-    return this.append(BatchKind.Records, count, time, [subject === '' ? chunk : withSubject(chunk, subject)]);
+    return this.append(BatchKind.Records, count, time, [chunk]);
   }
 
-  /** Returns the outcomes that `writeChunk` would return. */
-  dryRun(chunk: Buffer, time: number): Buffer {
-    return this.machine.runDryRun(time, (apply) => Buffer.from(apply(chunk)));
+  /** Runs `work`, and then undoes whatever it has applied. */
+  dryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T): T {
+    return this.machine.runDryRun(time, work);
+  }
+
+  /** Returns the time that the next entry gets if it asks for `time`. */
+  nextTime(time: number): number {
+    return Math.max(time, this.end.time + 1);
   }
 
   /** Moves written entries from memory to the temporary file. Call this regularly. */
@@ -127,7 +132,7 @@ export class NewPartition {
         term: TERM,
         baseOffset: end.nextOffset,
         count: takesOffsets ? count : 0,
-        time: Math.max(time, end.time + 1),
+        time: this.nextTime(time),
         commitIndex: end.index,
         group: this.number,
         previousHash: end.hash,

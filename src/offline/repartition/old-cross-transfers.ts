@@ -11,6 +11,7 @@ import {
   type StartCrossTransferCommand,
 } from '../../ledger/commands/commands';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { roleOf } from '../../ledger/commands/record-roles';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
@@ -24,6 +25,8 @@ interface UndecidedTransfer {
   readonly send?: OldRecord['send'];
   readonly transfer: CrossTransferRequest;
   readonly subject: string;
+  /** Set under rules version 5, where a transfer has the time of its start. */
+  readonly time?: number | undefined;
   /** False while the transfer waits for the payee's partition to accept it. */
   isAccepted: boolean;
   isReplayed: boolean;
@@ -39,7 +42,7 @@ export interface StepEffects {
 }
 
 export function isCrossTransferStep(command: Command): command is CrossTransferCommand {
-  return command.kind.endsWith('_crossing') || command.kind === 'finish_crossings';
+  return roleOf(command.kind) === 'step';
 }
 
 export class OldCrossTransfers {
@@ -91,12 +94,12 @@ export class OldCrossTransfers {
     if (outcome.replayed) return {};
     if (command.kind === 'start_crossing') return this.takeStart(partition, command, record);
     if (command.kind === 'reserve_crossing' && outcome.result === ResultCode.OK) {
-      const opened = outcome.openedCredit ? nameOf(command.transfer, 'credit') : undefined;
+      const opened = outcome.openedCredit && command.time === undefined ? nameOf(command.transfer, 'credit') : undefined;
       const started = this.undecided.get(keyOf(command.from, command.start));
       if (!started) return { opened };
       started.isAccepted = true;
-      // A hold is replayed only when its decision is reached, because the hold's timeout starts with the decision.
-      started.isReplayed = command.settles === true && !isPending(started.transfer);
+      // Under older rules, a hold's timeout starts with its decision, so the hold is replayed only then.
+      started.isReplayed = command.time !== undefined || (command.settles === true && !isPending(started.transfer));
       return { opened, transfer: started.isReplayed ? this.toDecidedTransfer(started, outcome) : undefined };
     }
     if (command.kind !== 'decide_crossing') return {};
@@ -135,7 +138,8 @@ export class OldCrossTransfers {
     // If a step puts nothing on hold, the step changes an existing hold. The payee has already accepted that hold. A
     // step that increases a local hold has checked the payee itself.
     const isAccepted = outcome.effect !== 'held' || command.isLocal === true;
-    const undecided = { transfer, subject, send, isAccepted, isReplayed: false, started: proposal && outcome };
+    const time = command.isPlain ? outcome.timestamp : undefined;
+    const undecided = { transfer, subject, time, send, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
     if (proposal && this.proposals.has(keyOf(proposal.partition, proposal.start)))
       this.proposals.set(keyOf(proposal.partition, proposal.start), undecided);
@@ -152,7 +156,7 @@ export class OldCrossTransfers {
   }
 
   private toDecidedTransfer(
-    { transfer, subject, send }: Pick<UndecidedTransfer, 'transfer' | 'subject' | 'send'>,
+    { transfer, subject, send, time }: Pick<UndecidedTransfer, 'transfer' | 'subject' | 'send' | 'time'>,
     outcome: OutcomeRow,
   ): DecidedTransfer {
     const handleOf = (side: 'debit' | 'credit'): number => this.reader.account(nameOf(transfer, side))?.handle ?? 0;
@@ -166,6 +170,7 @@ export class OldCrossTransfers {
       command: { ...transfer, group, inheritedLabels: undefined },
       subject,
       send,
+      time,
       outcome: { ...outcome, ...handles },
     };
   }

@@ -1,8 +1,11 @@
 import { type LedgerMachine } from '../../group/ledger-machine';
 import { type Command, decodeCommand } from '../../ledger/commands/command-codec';
+import { type CommittedRound, committedRound } from '../../ledger/commands/committed-round';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type Effect } from '../../ledger/commands/round-commands';
+import { readSeenOffsets, type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { type SplitCommand } from '../../ledger/commands/split-command';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { type BatchHeader, BatchKind, payloadOf, readHeader } from '../../log/batch';
@@ -18,7 +21,19 @@ export interface OldRecord {
   readonly outcome: OutcomeRow;
   /** If the record is the first leg of a send: all records of that send. */
   readonly send: readonly SplitCommand[] | undefined;
+  /** Set if the record is part of a delivery. */
+  readonly effect: Effect | undefined;
 }
+
+export interface OldRound extends CommittedRound {
+  /** The records that the round was decided after. */
+  readonly seen: readonly SeenOffset[];
+}
+
+/** A round is committed after its time, so partition 0 is read ahead to replay the round at that time. */
+const READ_AHEAD_MICROS = 30_000_000;
+const READ_AHEAD_BYTES = 8 << 20;
+const READ_AHEAD_BATCHES = 4_096;
 
 /**
  * One partition of the ledger in the backup. It applies its log batch by batch, and hands out the records one by one.
@@ -28,6 +43,10 @@ export class OldPartition {
   header: BatchHeader | undefined;
   private records: readonly OldRecord[] = [];
   private takenRecordCount = 0;
+  private readonly ahead: { readonly header: BatchHeader; readonly records: OldRecord[]; readonly bytes: number }[] = [];
+  private bytesAhead = 0;
+  /** The rounds that have been read and not replayed, in order. Only partition 0 has any. */
+  readonly rounds: OldRound[] = [];
 
   constructor(
     readonly number: number,
@@ -53,21 +72,49 @@ export class OldPartition {
 
   /** Moves on to the next batch that has records, if the current batch has no records left. */
   async refill(): Promise<void> {
+    const { ahead } = this;
     while (this.next === undefined) {
-      const step = await this.batches.next();
-      this.header = step.done === true ? undefined : readHeader(step.value);
-      if (step.done === true || !this.header) return;
-      await this.machine.prepare(step.value, this.header);
-      const outcomes = this.machine.apply(step.value, this.header);
-      const hasRecords = this.header.kind === BatchKind.Records || this.header.kind === BatchKind.System;
-      this.records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
+      while (this.needsBatch() && (await this.readBatch()));
+      const batch = ahead.shift();
+      this.header = batch?.header;
+      if (!batch) return;
+      this.bytesAhead -= batch.bytes;
+      this.records = batch.records;
       this.takenRecordCount = 0;
     }
+  }
+
+  private needsBatch(): boolean {
+    const { ahead } = this;
+    const [first, last] = [ahead[0], ahead.at(-1)];
+    if (!first || !last) return true;
+    if (this.number !== 0 || this.machine.reader.rounds.decisions().epoch === 0) return false;
+    const isFull = this.bytesAhead >= READ_AHEAD_BYTES || ahead.length >= READ_AHEAD_BATCHES;
+    return !isFull && last.header.time - first.header.time < READ_AHEAD_MICROS;
+  }
+
+  /** Applies the next batch. Resolves to false at the end of the log. */
+  private async readBatch(): Promise<boolean> {
+    const step = await this.batches.next();
+    if (step.done === true) return false;
+    const header = readHeader(step.value);
+    await this.machine.prepare(step.value, header);
+    const outcomes = this.machine.apply(step.value, header);
+    const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
+    const records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
+    for (const { command, outcome, bytes } of records) {
+      const round = committedRound(command, outcome);
+      if (round) this.rounds.push({ ...round, seen: readSeenOffsets(bytes) });
+    }
+    this.ahead.push({ header, records, bytes: step.value.length });
+    this.bytesAhead += step.value.length;
+    return true;
   }
 }
 
 function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
   const records: OldRecord[] = [];
+  let effects: Effect[] = [];
   for (const chunk of chunks) {
     const { type, subject, width } = chunk;
     for (let i = 0; i < chunk.count; i++) {
@@ -76,7 +123,8 @@ function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
       const outcome = decodeOutcomeRow(outcomes, at);
       const isCommand = type === RecordType.Ledger && outcome.result !== ResultCode.MALFORMED_RECORD;
       const command = !isCommand ? undefined : width === PACKED_ROW_BYTES ? transferAt(bytes, 0) : decodeCommand(bytes);
-      records.push({ type, bytes, subject, command, outcome, send: outcome.leg && readSendCommands(chunk, i) });
+      records.push({ type, bytes, subject, command, outcome, send: outcome.leg && readSendCommands(chunk, i), effect: effects.pop() });
+      if (command?.kind === 'apply_round') effects = command.effects.toReversed();
     }
   }
   return records;

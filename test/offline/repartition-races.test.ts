@@ -1,0 +1,132 @@
+/** Repartitions the logs of overlapping requests of every kind, with lost messages, crashes and different clocks. */
+import { decodeCommands } from '../../src/ledger/commands/command-codec';
+import { accessOf } from '../../src/ledger/commands/definitions';
+import { type TransferId } from '../../src/ledger/commands/identifiers';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import { type LedgerReader } from '../../src/ledger/reader';
+import { encodeRulesVersion, RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
+import { iterateChunks } from '../../src/log/chunk';
+import { OUTCOME_ROW_BYTES } from '../../src/log/outcome-size';
+import { PartitionedReader } from '../../src/partitions/ledger-reader';
+import { type Partition } from '../partitions/races/partition';
+import { newPartitions, play } from '../partitions/races/race';
+import { PHASE, planRace, RACES_PER_BLOCK } from '../partitions/races/race-plan';
+import { type Attempt, type Fault, World } from '../partitions/races/world';
+import { BatchChain } from '../support/batch-chain';
+import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
+import { closeLedgers, logOf, repartitioned } from './repartitioned-logs';
+
+const SEED = testSeed('LEDGER_SEED') % 100_000;
+const NEWEST = RULES_VERSIONS.length;
+const RACES_UNDER_OLD_RULES = 4;
+
+afterEach(closeLedgers);
+
+/** Runs a block of races. Under older rules, the requests run one at a time. */
+async function record(block: number, faults: readonly Fault[], rulesVersion = NEWEST, races = RACES_PER_BLOCK) {
+  const partitions = newPartitions({ rulesVersion });
+  const attempts: Attempt[] = [];
+  let upgrades: number[] = [];
+  for (let race = 0; race < races; race++) {
+    if (race === RACES_UNDER_OLD_RULES && rulesVersion < NEWEST) {
+      upgrades = partitions.map(({ log }) => log.length);
+      for (const { leader } of partitions) leader.state.switchRules(NEWEST);
+    }
+    const seed = block * RACES_PER_BLOCK + race;
+    const plan = planRace(seed);
+    const world = new World(partitions, plan.startTime - PHASE, seed);
+    if (race < RACES_UNDER_OLD_RULES && rulesVersion < NEWEST)
+      await play(world, { ...plan, racers: plan.racers.slice(0, 1) }, []);
+    else attempts.push(...(await play(world, plan, faults)).attempts);
+  }
+  const logs = partitions.map(({ log }, number) => {
+    const chain = new BatchChain(undefined, number);
+    const version = (rules: number): Buffer =>
+      chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(rules), time: chain.end.time + 1 });
+    return log.flatMap(({ batch: { kind, time }, payload, outcomes }, i) => [
+      ...(i === 0 ? [version(rulesVersion)] : i === upgrades[number] ? [version(NEWEST)] : []),
+      chain.next({
+        payload,
+        time,
+        ...(kind === 'system' ? { kind: BatchKind.System } : { count: outcomes.length / OUTCOME_ROW_BYTES }),
+      }),
+    ]);
+  });
+  return { partitions, logs, attempts };
+}
+
+function commandsIn(payload: Buffer) {
+  return iterateChunks(payload).flatMap(({ body, width }) => (width === 0 ? decodeCommands(body) : []));
+}
+
+function successfulTransfers(reader: LedgerReader, ids: readonly TransferId[]) {
+  return ids.flatMap((id) => reader.transferById(id) ?? []).filter(({ result }) => result === ResultCode.OK);
+}
+
+function expectSameTransfers(old: readonly Partition[], now: LedgerReader, maxShift: number): void {
+  const ids = accessOf(old.flatMap(({ log }) => log.flatMap(({ payload }) => commandsIn(payload)))).ids;
+  const reader = new PartitionedReader({ partitionCount: old.length, reader: (n) => old[n]!.leader.state.reader });
+  const [before, after] = [successfulTransfers(reader, ids), successfulTransfers(now, ids)];
+  const facts = ({ id, labels, moved, hold }: (typeof before)[number]) => [id, labels, moved, hold?.status];
+  expect(after.map(facts)).toEqual(before.map(facts));
+  expect(after.filter(({ timestamp }, i) => Math.abs(timestamp - before[i]!.timestamp) > maxShift)).toEqual([]);
+}
+
+/** Runs a cluster on the new logs, and repeats the sends that have moved money. */
+async function expectRetriedSends(
+  logs: readonly Buffer[][],
+  attempts: readonly Attempt[],
+  time: number,
+): Promise<void> {
+  const partitions = newPartitions({ partitions: logs.length });
+  logs.forEach((log, number) => {
+    for (const entry of log.slice(1)) {
+      const { kind, time, baseOffset } = readHeader(entry);
+      const [batch, payload] = [
+        { time, baseOffset, kind: kind === BatchKind.System ? 'system' : 'records' } as const,
+        payloadOf(entry),
+      ];
+      partitions[number]!.log.push({ batch, payload, outcomes: partitions[number]!.leader.apply(batch, payload) });
+    }
+  });
+  const world = new World(partitions, time + PHASE);
+  const sends = attempts.filter(
+    ({ call, answer }) => call.method === 'Send' && answer?.result?.result === 'ok' && answer.transfers.length > 0,
+  );
+  const answers = await world.run(world.answers(sends.map(({ call }) => call)));
+  expect(answers).toMatchObject(sends.map(() => ({ result: { result: 'ok', replayed: true } })));
+}
+
+describe.each(Array.from({ length: testSize(1, 30) }, (_, i) => SEED + i))('LEDGER_SEED=%i', (block) => {
+  test.each([
+    ['with equal clocks', ['lose', 'restart'], NEWEST, [3, 1]],
+    ['with different clocks', ['lose', 'skew'], NEWEST, [2]],
+    ['that begins under rules version 4', [], 4, [1, 3]],
+  ] as const)(
+    'a history %s keeps its balances, transfers, labels and retries',
+    async (name, faults, rules, counts) => {
+      const { partitions, logs: original, attempts } = await record(block, faults, rules);
+      let logs = original;
+      for (const count of counts) {
+        const { ledger } = await repartitioned(logs, count);
+        // A single partition cannot give a transfer an earlier time than the one before it.
+        expectSameTransfers(partitions, ledger.reader, name === 'with equal clocks' && count > 1 ? 20 : PHASE / 10);
+        logs = await Promise.all(ledger.partitions.map(logOf));
+        await expectRetriedSends(logs, attempts, ledger.time);
+      }
+    },
+    240_000,
+  );
+});
+
+test('a backup that ends between the commit of a round and its delivery is refused', async () => {
+  const { logs } = await record(0, [], NEWEST, 5);
+  const commit = logs[0]!.find(
+    (entry, i) =>
+      i > 0 && commandsIn(payloadOf(entry)).some((one) => one.kind === 'commit_round' && one.deliveries.length > 0),
+  )!;
+  const cut = logs.map((log) => log.filter((entry) => readHeader(entry).time <= readHeader(commit).time));
+  await expect(repartitioned(cut, 2)).rejects.toThrow('were in flight when the backup was made');
+}, 240_000);
