@@ -370,6 +370,9 @@ type LogRecord struct {
 	//	*LogRecord_CheckCrossing
 	//	*LogRecord_Split
 	//	*LogRecord_LabelTransfer
+	//	*LogRecord_LockRows
+	//	*LogRecord_CommitRound
+	//	*LogRecord_ApplyRound
 	//	*LogRecord_UsePlacementKeys
 	//	*LogRecord_SetReplication
 	Command isLogRecord_Command `protobuf_oneof:"command"`
@@ -706,6 +709,33 @@ func (x *LogRecord) GetLabelTransfer() *LabelTransfer {
 	return nil
 }
 
+func (x *LogRecord) GetLockRows() *LockRows {
+	if x != nil {
+		if x, ok := x.Command.(*LogRecord_LockRows); ok {
+			return x.LockRows
+		}
+	}
+	return nil
+}
+
+func (x *LogRecord) GetCommitRound() *CommitRound {
+	if x != nil {
+		if x, ok := x.Command.(*LogRecord_CommitRound); ok {
+			return x.CommitRound
+		}
+	}
+	return nil
+}
+
+func (x *LogRecord) GetApplyRound() *ApplyRound {
+	if x != nil {
+		if x, ok := x.Command.(*LogRecord_ApplyRound); ok {
+			return x.ApplyRound
+		}
+	}
+	return nil
+}
+
 func (x *LogRecord) GetUsePlacementKeys() *UsePlacementKeys {
 	if x != nil {
 		if x, ok := x.Command.(*LogRecord_UsePlacementKeys); ok {
@@ -871,6 +901,18 @@ type LogRecord_LabelTransfer struct {
 	LabelTransfer *LabelTransfer `protobuf:"bytes,41,opt,name=label_transfer,json=labelTransfer,proto3,oneof"`
 }
 
+type LogRecord_LockRows struct {
+	LockRows *LockRows `protobuf:"bytes,50,opt,name=lock_rows,json=lockRows,proto3,oneof"`
+}
+
+type LogRecord_CommitRound struct {
+	CommitRound *CommitRound `protobuf:"bytes,51,opt,name=commit_round,json=commitRound,proto3,oneof"`
+}
+
+type LogRecord_ApplyRound struct {
+	ApplyRound *ApplyRound `protobuf:"bytes,52,opt,name=apply_round,json=applyRound,proto3,oneof"`
+}
+
 type LogRecord_UsePlacementKeys struct {
 	UsePlacementKeys *UsePlacementKeys `protobuf:"bytes,70,opt,name=use_placement_keys,json=usePlacementKeys,proto3,oneof"`
 }
@@ -942,6 +984,12 @@ func (*LogRecord_CheckCrossing) isLogRecord_Command() {}
 func (*LogRecord_Split) isLogRecord_Command() {}
 
 func (*LogRecord_LabelTransfer) isLogRecord_Command() {}
+
+func (*LogRecord_LockRows) isLogRecord_Command() {}
+
+func (*LogRecord_CommitRound) isLogRecord_Command() {}
+
+func (*LogRecord_ApplyRound) isLogRecord_Command() {}
 
 func (*LogRecord_UsePlacementKeys) isLogRecord_Command() {}
 
@@ -2309,7 +2357,12 @@ type StartCrossing struct {
 	PayeeAllowanceMinor []byte `protobuf:"bytes,109,opt,name=payee_allowance_minor,json=payeeAllowanceMinor,proto3" json:"payee_allowance_minor,omitempty"`
 	// A node has computed the amount from an earlier read. If that much is no longer available, the result is
 	// PARTITION_UNAVAILABLE, and the ids stay free.
-	IsComputed    bool `protobuf:"varint,111,opt,name=is_computed,json=isComputed,proto3" json:"is_computed,omitempty"`
+	IsComputed bool `protobuf:"varint,111,opt,name=is_computed,json=isComputed,proto3" json:"is_computed,omitempty"`
+	// Set if the record starts a plain transfer under rules version 5.
+	Plain bool `protobuf:"varint,9,opt,name=plain,proto3" json:"plain,omitempty"`
+	// Set if the coordinator has decided the transfer. The outcome is then final, no decide_crossing follows, and this
+	// number identifies the transfer in place of the record's offset.
+	Start         uint64 `protobuf:"varint,10,opt,name=start,proto3" json:"start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2475,6 +2528,20 @@ func (x *StartCrossing) GetIsComputed() bool {
 		return x.IsComputed
 	}
 	return false
+}
+
+func (x *StartCrossing) GetPlain() bool {
+	if x != nil {
+		return x.Plain
+	}
+	return false
+}
+
+func (x *StartCrossing) GetStart() uint64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
 }
 
 // Checks a deferred condition in the partition of the condition's account, and changes nothing. The result is OK,
@@ -2748,8 +2815,10 @@ type ReserveCrossing struct {
 	Settles bool `protobuf:"varint,10,opt,name=settles,proto3" json:"settles,omitempty"`
 	// What earlier transfers of the transaction take from the payee, as a 16-byte little-endian integer.
 	AllowanceMinor []byte `protobuf:"bytes,101,opt,name=allowance_minor,json=allowanceMinor,proto3" json:"allowance_minor,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The time of a plain transfer's start in microseconds, which is its time in both partitions.
+	Time          uint64 `protobuf:"varint,11,opt,name=time,proto3" json:"time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReserveCrossing) Reset() {
@@ -2857,6 +2926,13 @@ func (x *ReserveCrossing) GetAllowanceMinor() []byte {
 		return x.AllowanceMinor
 	}
 	return nil
+}
+
+func (x *ReserveCrossing) GetTime() uint64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
 }
 
 // Written in the payer's partition. Posts or releases the amount on hold there. If a pending transfer is accepted, its
@@ -3060,7 +3136,9 @@ type ResolveCrossing struct {
 	// The post or void that ends the hold. Not set if the hold expired.
 	Transfer *TransferCommand `protobuf:"bytes,6,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// The caller that requested the post or void.
-	Subject       string `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"`
+	Subject string `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The time of an expiry in the payer's partition, in microseconds.
+	Time          uint64 `protobuf:"varint,8,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3142,6 +3220,13 @@ func (x *ResolveCrossing) GetSubject() string {
 		return x.Subject
 	}
 	return ""
+}
+
+func (x *ResolveCrossing) GetTime() uint64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
 }
 
 // Written in the payer's partition. Marks the listed transfers as settled on both sides.
@@ -4779,11 +4864,470 @@ func (x *SealPeriod) GetTotals() []string {
 	return nil
 }
 
+// Replaces all locks of the partition, unless the current locks are newer.
+type LockRows struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Epoch    uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Sequence uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// "account:NAME", "id:ID", "hold:NUMBER" or "all".
+	Keys []string `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
+	// One byte of flags for each key: 1 for a debit, 2 for a credit, and 4 for exclusive use.
+	Uses          []byte `protobuf:"bytes,4,opt,name=uses,proto3" json:"uses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LockRows) Reset() {
+	*x = LockRows{}
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LockRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LockRows) ProtoMessage() {}
+
+func (x *LockRows) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
+func (*LockRows) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *LockRows) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *LockRows) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *LockRows) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *LockRows) GetUses() []byte {
+	if x != nil {
+		return x.Uses
+	}
+	return nil
+}
+
+// The commit point of a round, in partition 0. Without deliveries, it begins a new epoch.
+type CommitRound struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Deliveries    []*RoundDelivery       `protobuf:"bytes,2,rep,name=deliveries,proto3" json:"deliveries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitRound) Reset() {
+	*x = CommitRound{}
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitRound) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitRound) ProtoMessage() {}
+
+func (x *CommitRound) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
+func (*CommitRound) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *CommitRound) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *CommitRound) GetDeliveries() []*RoundDelivery {
+	if x != nil {
+		return x.Deliveries
+	}
+	return nil
+}
+
+type RoundDelivery struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Partition       uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Number          uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	MayOpenAccounts bool                   `protobuf:"varint,3,opt,name=may_open_accounts,json=mayOpenAccounts,proto3" json:"may_open_accounts,omitempty"`
+	// The records that the partition has to apply, as chunks of its log.
+	Chunks        []byte `protobuf:"bytes,4,opt,name=chunks,proto3" json:"chunks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoundDelivery) Reset() {
+	*x = RoundDelivery{}
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoundDelivery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoundDelivery) ProtoMessage() {}
+
+func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
+func (*RoundDelivery) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *RoundDelivery) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *RoundDelivery) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RoundDelivery) GetMayOpenAccounts() bool {
+	if x != nil {
+		return x.MayOpenAccounts
+	}
+	return false
+}
+
+func (x *RoundDelivery) GetChunks() []byte {
+	if x != nil {
+		return x.Chunks
+	}
+	return nil
+}
+
+// Gives the results of the records that follow it, with one effect for each.
+type ApplyRound struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// Microseconds since the Unix epoch.
+	Time     uint64         `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
+	Effects  []*RoundEffect `protobuf:"bytes,3,rep,name=effects,proto3" json:"effects,omitempty"`
+	MovedIds []*MovedId     `protobuf:"bytes,4,rep,name=moved_ids,json=movedIds,proto3" json:"moved_ids,omitempty"`
+	// The place of each record in the order of the whole round, counted from 1 over all partitions.
+	Positions     []uint32 `protobuf:"fixed32,5,rep,packed,name=positions,proto3" json:"positions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApplyRound) Reset() {
+	*x = ApplyRound{}
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApplyRound) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApplyRound) ProtoMessage() {}
+
+func (x *ApplyRound) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
+func (*ApplyRound) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *ApplyRound) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *ApplyRound) GetTime() uint64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *ApplyRound) GetEffects() []*RoundEffect {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
+func (x *ApplyRound) GetMovedIds() []*MovedId {
+	if x != nil {
+		return x.MovedIds
+	}
+	return nil
+}
+
+func (x *ApplyRound) GetPositions() []uint32 {
+	if x != nil {
+		return x.Positions
+	}
+	return nil
+}
+
+type RoundEffect struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Result       ResultCode             `protobuf:"varint,1,opt,name=result,proto3,enum=ledger.v1.ResultCode" json:"result,omitempty"`
+	Stored       bool                   `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
+	HasDebit     bool                   `protobuf:"varint,3,opt,name=has_debit,json=hasDebit,proto3" json:"has_debit,omitempty"`
+	HasCredit    bool                   `protobuf:"varint,4,opt,name=has_credit,json=hasCredit,proto3" json:"has_credit,omitempty"`
+	LedgerNumber uint32                 `protobuf:"varint,5,opt,name=ledger_number,json=ledgerNumber,proto3" json:"ledger_number,omitempty"`
+	// The requested and the actual amount in minor units. An empty text stands for zero.
+	RequestedUnits string `protobuf:"bytes,6,opt,name=requested_units,json=requestedUnits,proto3" json:"requested_units,omitempty"`
+	MovedUnits     string `protobuf:"bytes,7,opt,name=moved_units,json=movedUnits,proto3" json:"moved_units,omitempty"`
+	Detail         uint32 `protobuf:"varint,8,opt,name=detail,proto3" json:"detail,omitempty"`
+	// The change of the pending totals.
+	PendingUnits    string `protobuf:"bytes,9,opt,name=pending_units,json=pendingUnits,proto3" json:"pending_units,omitempty"`
+	TransactionNote []byte `protobuf:"bytes,10,opt,name=transaction_note,json=transactionNote,proto3" json:"transaction_note,omitempty"`
+	SplitNote       []byte `protobuf:"bytes,11,opt,name=split_note,json=splitNote,proto3" json:"split_note,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *RoundEffect) Reset() {
+	*x = RoundEffect{}
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoundEffect) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoundEffect) ProtoMessage() {}
+
+func (x *RoundEffect) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
+func (*RoundEffect) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *RoundEffect) GetResult() ResultCode {
+	if x != nil {
+		return x.Result
+	}
+	return ResultCode_OK
+}
+
+func (x *RoundEffect) GetStored() bool {
+	if x != nil {
+		return x.Stored
+	}
+	return false
+}
+
+func (x *RoundEffect) GetHasDebit() bool {
+	if x != nil {
+		return x.HasDebit
+	}
+	return false
+}
+
+func (x *RoundEffect) GetHasCredit() bool {
+	if x != nil {
+		return x.HasCredit
+	}
+	return false
+}
+
+func (x *RoundEffect) GetLedgerNumber() uint32 {
+	if x != nil {
+		return x.LedgerNumber
+	}
+	return 0
+}
+
+func (x *RoundEffect) GetRequestedUnits() string {
+	if x != nil {
+		return x.RequestedUnits
+	}
+	return ""
+}
+
+func (x *RoundEffect) GetMovedUnits() string {
+	if x != nil {
+		return x.MovedUnits
+	}
+	return ""
+}
+
+func (x *RoundEffect) GetDetail() uint32 {
+	if x != nil {
+		return x.Detail
+	}
+	return 0
+}
+
+func (x *RoundEffect) GetPendingUnits() string {
+	if x != nil {
+		return x.PendingUnits
+	}
+	return ""
+}
+
+func (x *RoundEffect) GetTransactionNote() []byte {
+	if x != nil {
+		return x.TransactionNote
+	}
+	return nil
+}
+
+func (x *RoundEffect) GetSplitNote() []byte {
+	if x != nil {
+		return x.SplitNote
+	}
+	return nil
+}
+
+// An id of this partition that the round has used in another one.
+type MovedId struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Transaction   bool                   `protobuf:"varint,2,opt,name=transaction,proto3" json:"transaction,omitempty"`
+	To            uint32                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MovedId) Reset() {
+	*x = MovedId{}
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MovedId) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MovedId) ProtoMessage() {}
+
+func (x *MovedId) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
+func (*MovedId) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *MovedId) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *MovedId) GetTransaction() bool {
+	if x != nil {
+		return x.Transaction
+	}
+	return false
+}
+
+func (x *MovedId) GetTo() uint32 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
 var File_ledger_v1_record_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16ledger/v1/record.proto\x12\tledger.v1\"\x94\x12\n" +
+	"\x16ledger/v1/record.proto\x12\tledger.v1\"\xbf\x13\n" +
 	"\tLogRecord\x12>\n" +
 	"\rcreate_ledger\x18\x01 \x01(\v2\x17.ledger.v1.CreateLedgerH\x00R\fcreateLedger\x12;\n" +
 	"\fopen_account\x18\x02 \x01(\v2\x16.ledger.v1.OpenAccountH\x00R\vopenAccount\x128\n" +
@@ -4820,7 +5364,11 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\bclaim_id\x18$ \x01(\v2\x12.ledger.v1.ClaimIdH\x00R\aclaimId\x12A\n" +
 	"\x0echeck_crossing\x18% \x01(\v2\x18.ledger.v1.CheckCrossingH\x00R\rcheckCrossing\x12(\n" +
 	"\x05split\x18( \x01(\v2\x10.ledger.v1.SplitH\x00R\x05split\x12A\n" +
-	"\x0elabel_transfer\x18) \x01(\v2\x18.ledger.v1.LabelTransferH\x00R\rlabelTransfer\x12K\n" +
+	"\x0elabel_transfer\x18) \x01(\v2\x18.ledger.v1.LabelTransferH\x00R\rlabelTransfer\x122\n" +
+	"\tlock_rows\x182 \x01(\v2\x13.ledger.v1.LockRowsH\x00R\blockRows\x12;\n" +
+	"\fcommit_round\x183 \x01(\v2\x16.ledger.v1.CommitRoundH\x00R\vcommitRound\x128\n" +
+	"\vapply_round\x184 \x01(\v2\x15.ledger.v1.ApplyRoundH\x00R\n" +
+	"applyRound\x12K\n" +
 	"\x12use_placement_keys\x18F \x01(\v2\x1b.ledger.v1.UsePlacementKeysH\x00R\x10usePlacementKeys\x12D\n" +
 	"\x0fset_replication\x18n \x01(\v2\x19.ledger.v1.SetReplicationH\x00R\x0esetReplication\x12,\n" +
 	"\aoutcome\x18\x0f \x01(\v2\x12.ledger.v1.OutcomeR\aoutcome\x12)\n" +
@@ -4925,7 +5473,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\x12\x1d\n" +
 	"\n" +
-	"overlap_ms\x18\x03 \x01(\x04R\toverlapMs\"\xcb\x05\n" +
+	"overlap_ms\x18\x03 \x01(\x04R\toverlapMs\"\xf7\x05\n" +
 	"\rStartCrossing\x126\n" +
 	"\btransfer\x18\x01 \x01(\v2\x1a.ledger.v1.TransferCommandR\btransfer\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\rR\x04from\x12\x0e\n" +
@@ -4947,7 +5495,10 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\fpayee_ledger\x18l \x01(\rR\vpayeeLedger\x122\n" +
 	"\x15payee_allowance_minor\x18m \x01(\fR\x13payeeAllowanceMinor\x12\x1f\n" +
 	"\vis_computed\x18o \x01(\bR\n" +
-	"isComputedJ\x04\bn\x10o\"\xc3\x01\n" +
+	"isComputed\x12\x14\n" +
+	"\x05plain\x18\t \x01(\bR\x05plain\x12\x14\n" +
+	"\x05start\x18\n" +
+	" \x01(\x04R\x05startJ\x04\bn\x10o\"\xc3\x01\n" +
 	"\rCheckCrossing\x123\n" +
 	"\tcondition\x18\x01 \x01(\v2\x15.ledger.v1.ConditionsR\tcondition\x12!\n" +
 	"\fchange_minor\x18\x02 \x01(\fR\vchangeMinor\x12 \n" +
@@ -4968,7 +5519,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x16\n" +
 	"\x06oldest\x18\x03 \x01(\x04R\x06oldest\x12\x18\n" +
-	"\asubject\x18\x04 \x01(\tR\asubject\"\xcf\x02\n" +
+	"\asubject\x18\x04 \x01(\tR\asubject\"\xe3\x02\n" +
 	"\x0fReserveCrossing\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\rR\x04from\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x16\n" +
@@ -4981,7 +5532,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\asubject\x18\t \x01(\tR\asubject\x12\x18\n" +
 	"\asettles\x18\n" +
 	" \x01(\bR\asettles\x12'\n" +
-	"\x0fallowance_minor\x18e \x01(\fR\x0eallowanceMinorJ\x04\bd\x10e\"\x8e\x02\n" +
+	"\x0fallowance_minor\x18e \x01(\fR\x0eallowanceMinor\x12\x12\n" +
+	"\x04time\x18\v \x01(\x04R\x04timeJ\x04\bd\x10e\"\x8e\x02\n" +
 	"\x0eDecideCrossing\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x04R\x05start\x12-\n" +
 	"\x06result\x18\x02 \x01(\x0e2\x15.ledger.v1.ResultCodeR\x06result\x12\x1a\n" +
@@ -4998,7 +5550,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x05posts\x18\x04 \x01(\bR\x05posts\x12\x1f\n" +
 	"\vcounts_once\x18\x05 \x01(\bR\n" +
 	"countsOnce\x12\x12\n" +
-	"\x04hold\x18( \x01(\x04R\x04hold\"\xdc\x01\n" +
+	"\x04hold\x18( \x01(\x04R\x04hold\"\xf0\x01\n" +
 	"\x0fResolveCrossing\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\rR\x04from\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x16\n" +
@@ -5006,7 +5558,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x04hold\x18\x04 \x01(\x04R\x04hold\x12!\n" +
 	"\famount_minor\x18\x05 \x01(\fR\vamountMinor\x126\n" +
 	"\btransfer\x18\x06 \x01(\v2\x1a.ledger.v1.TransferCommandR\btransfer\x12\x18\n" +
-	"\asubject\x18\a \x01(\tR\asubject\")\n" +
+	"\asubject\x18\a \x01(\tR\asubject\x12\x12\n" +
+	"\x04time\x18\b \x01(\x04R\x04time\")\n" +
 	"\x0fFinishCrossings\x12\x16\n" +
 	"\x06starts\x18\x01 \x03(\x06R\x06starts\"\xdd\x06\n" +
 	"\x0fTransferCommand\x12\x0e\n" +
@@ -5159,7 +5712,49 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\x12\x12\n" +
 	"\x04root\x18\x03 \x01(\fR\x04root\x12\x1a\n" +
 	"\baccounts\x18\x04 \x01(\x04R\baccounts\x12\x16\n" +
-	"\x06totals\x18\x05 \x03(\tR\x06totals*\xc2\x0e\n" +
+	"\x06totals\x18\x05 \x03(\tR\x06totals\"d\n" +
+	"\bLockRows\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
+	"\x04keys\x18\x03 \x03(\tR\x04keys\x12\x12\n" +
+	"\x04uses\x18\x04 \x01(\fR\x04uses\"]\n" +
+	"\vCommitRound\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x128\n" +
+	"\n" +
+	"deliveries\x18\x02 \x03(\v2\x18.ledger.v1.RoundDeliveryR\n" +
+	"deliveries\"\x89\x01\n" +
+	"\rRoundDelivery\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12*\n" +
+	"\x11may_open_accounts\x18\x03 \x01(\bR\x0fmayOpenAccounts\x12\x16\n" +
+	"\x06chunks\x18\x04 \x01(\fR\x06chunks\"\xb9\x01\n" +
+	"\n" +
+	"ApplyRound\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04time\x18\x02 \x01(\x04R\x04time\x120\n" +
+	"\aeffects\x18\x03 \x03(\v2\x16.ledger.v1.RoundEffectR\aeffects\x12/\n" +
+	"\tmoved_ids\x18\x04 \x03(\v2\x12.ledger.v1.MovedIdR\bmovedIds\x12\x1c\n" +
+	"\tpositions\x18\x05 \x03(\aR\tpositions\"\x86\x03\n" +
+	"\vRoundEffect\x12-\n" +
+	"\x06result\x18\x01 \x01(\x0e2\x15.ledger.v1.ResultCodeR\x06result\x12\x16\n" +
+	"\x06stored\x18\x02 \x01(\bR\x06stored\x12\x1b\n" +
+	"\thas_debit\x18\x03 \x01(\bR\bhasDebit\x12\x1d\n" +
+	"\n" +
+	"has_credit\x18\x04 \x01(\bR\thasCredit\x12#\n" +
+	"\rledger_number\x18\x05 \x01(\rR\fledgerNumber\x12'\n" +
+	"\x0frequested_units\x18\x06 \x01(\tR\x0erequestedUnits\x12\x1f\n" +
+	"\vmoved_units\x18\a \x01(\tR\n" +
+	"movedUnits\x12\x16\n" +
+	"\x06detail\x18\b \x01(\rR\x06detail\x12#\n" +
+	"\rpending_units\x18\t \x01(\tR\fpendingUnits\x12)\n" +
+	"\x10transaction_note\x18\n" +
+	" \x01(\fR\x0ftransactionNote\x12\x1d\n" +
+	"\n" +
+	"split_note\x18\v \x01(\fR\tsplitNote\"K\n" +
+	"\aMovedId\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
+	"\vtransaction\x18\x02 \x01(\bR\vtransaction\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\rR\x02to*\xc2\x0e\n" +
 	"\n" +
 	"ResultCode\x12\x06\n" +
 	"\x02OK\x10\x00\x12\x1b\n" +
@@ -5251,7 +5846,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),             // 0: ledger.v1.ResultCode
 	(AccountType)(0),            // 1: ledger.v1.AccountType
@@ -5303,6 +5898,12 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*ChartEntry)(nil),          // 47: ledger.v1.ChartEntry
 	(*ClosePeriod)(nil),         // 48: ledger.v1.ClosePeriod
 	(*SealPeriod)(nil),          // 49: ledger.v1.SealPeriod
+	(*LockRows)(nil),            // 50: ledger.v1.LockRows
+	(*CommitRound)(nil),         // 51: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),       // 52: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),          // 53: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),         // 54: ledger.v1.RoundEffect
+	(*MovedId)(nil),             // 55: ledger.v1.MovedId
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
@@ -5336,42 +5937,49 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	25, // 28: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
 	40, // 29: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
 	37, // 30: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	8,  // 31: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
-	9,  // 32: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	45, // 33: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
-	3,  // 34: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
-	35, // 35: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	36, // 36: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	18, // 37: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	33, // 38: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	27, // 39: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,  // 40: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	38, // 41: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	33, // 42: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,  // 43: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	33, // 44: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	35, // 45: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	38, // 46: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	34, // 47: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	34, // 48: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	34, // 49: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	34, // 50: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	36, // 51: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	39, // 52: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	41, // 53: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	42, // 54: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	43, // 55: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	44, // 56: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	35, // 57: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	38, // 58: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	0,  // 59: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	47, // 60: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	1,  // 61: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	62, // [62:62] is the sub-list for method output_type
-	62, // [62:62] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	50, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	51, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	53, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	8,  // 34: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
+	9,  // 35: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
+	45, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	3,  // 37: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
+	35, // 38: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
+	36, // 39: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	18, // 40: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	33, // 41: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	27, // 42: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,  // 43: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	38, // 44: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	33, // 45: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,  // 46: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	33, // 47: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	35, // 48: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	38, // 49: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	34, // 50: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	34, // 51: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	34, // 52: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	34, // 53: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	36, // 54: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	39, // 55: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	41, // 56: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	42, // 57: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	43, // 58: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	44, // 59: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	35, // 60: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	38, // 61: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	0,  // 62: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	47, // 63: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	1,  // 64: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	52, // 65: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	54, // 66: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	55, // 67: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 68: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	69, // [69:69] is the sub-list for method output_type
+	69, // [69:69] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -5412,6 +6020,9 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_CheckCrossing)(nil),
 		(*LogRecord_Split)(nil),
 		(*LogRecord_LabelTransfer)(nil),
+		(*LogRecord_LockRows)(nil),
+		(*LogRecord_CommitRound)(nil),
+		(*LogRecord_ApplyRound)(nil),
 		(*LogRecord_UsePlacementKeys)(nil),
 		(*LogRecord_SetReplication)(nil),
 	}
@@ -5421,7 +6032,7 @@ func file_ledger_v1_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   48,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -150,7 +150,7 @@ INCOME: AccountType
 EXPENSE: AccountType
 
 class LogRecord(_message.Message):
-    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "use_placement_keys", "set_replication", "outcome", "seen")
+    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "outcome", "seen")
     CREATE_LEDGER_FIELD_NUMBER: _ClassVar[int]
     OPEN_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
@@ -183,6 +183,9 @@ class LogRecord(_message.Message):
     CHECK_CROSSING_FIELD_NUMBER: _ClassVar[int]
     SPLIT_FIELD_NUMBER: _ClassVar[int]
     LABEL_TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    LOCK_ROWS_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_ROUND_FIELD_NUMBER: _ClassVar[int]
+    APPLY_ROUND_FIELD_NUMBER: _ClassVar[int]
     USE_PLACEMENT_KEYS_FIELD_NUMBER: _ClassVar[int]
     SET_REPLICATION_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
@@ -219,11 +222,14 @@ class LogRecord(_message.Message):
     check_crossing: CheckCrossing
     split: Split
     label_transfer: LabelTransfer
+    lock_rows: LockRows
+    commit_round: CommitRound
+    apply_round: ApplyRound
     use_placement_keys: UsePlacementKeys
     set_replication: SetReplication
     outcome: Outcome
     seen: _containers.RepeatedCompositeFieldContainer[SeenOffset]
-    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
+    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
 
 class SeenOffset(_message.Message):
     __slots__ = ("partition", "next_offset")
@@ -437,7 +443,7 @@ class RotateWebhookSecret(_message.Message):
     def __init__(self, name: _Optional[str] = ..., secret: _Optional[bytes] = ..., overlap_ms: _Optional[int] = ...) -> None: ...
 
 class StartCrossing(_message.Message):
-    __slots__ = ("transfer", "to", "reversed", "group_digest", "proposal", "transaction_digest", "payee_refusal", "is_tentative", "allowance_minor", "follows", "is_cancelled", "is_ordered", "is_local", "is_retry", "available_minor", "payee_ledger", "payee_allowance_minor", "is_computed")
+    __slots__ = ("transfer", "to", "reversed", "group_digest", "proposal", "transaction_digest", "payee_refusal", "is_tentative", "allowance_minor", "follows", "is_cancelled", "is_ordered", "is_local", "is_retry", "available_minor", "payee_ledger", "payee_allowance_minor", "is_computed", "plain", "start")
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
     TO_FIELD_NUMBER: _ClassVar[int]
@@ -457,6 +463,8 @@ class StartCrossing(_message.Message):
     PAYEE_LEDGER_FIELD_NUMBER: _ClassVar[int]
     PAYEE_ALLOWANCE_MINOR_FIELD_NUMBER: _ClassVar[int]
     IS_COMPUTED_FIELD_NUMBER: _ClassVar[int]
+    PLAIN_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
     transfer: TransferCommand
     to: int
     reversed: int
@@ -475,7 +483,9 @@ class StartCrossing(_message.Message):
     payee_ledger: int
     payee_allowance_minor: bytes
     is_computed: bool
-    def __init__(self, transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., to: _Optional[int] = ..., reversed: _Optional[int] = ..., group_digest: _Optional[bytes] = ..., proposal: _Optional[_Union[Proposal, _Mapping]] = ..., transaction_digest: _Optional[bytes] = ..., payee_refusal: _Optional[_Union[ResultCode, str]] = ..., is_tentative: bool = ..., allowance_minor: _Optional[bytes] = ..., follows: _Optional[int] = ..., is_cancelled: bool = ..., is_ordered: bool = ..., is_local: bool = ..., is_retry: bool = ..., available_minor: _Optional[bytes] = ..., payee_ledger: _Optional[int] = ..., payee_allowance_minor: _Optional[bytes] = ..., is_computed: bool = ..., **kwargs) -> None: ...
+    plain: bool
+    start: int
+    def __init__(self, transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., to: _Optional[int] = ..., reversed: _Optional[int] = ..., group_digest: _Optional[bytes] = ..., proposal: _Optional[_Union[Proposal, _Mapping]] = ..., transaction_digest: _Optional[bytes] = ..., payee_refusal: _Optional[_Union[ResultCode, str]] = ..., is_tentative: bool = ..., allowance_minor: _Optional[bytes] = ..., follows: _Optional[int] = ..., is_cancelled: bool = ..., is_ordered: bool = ..., is_local: bool = ..., is_retry: bool = ..., available_minor: _Optional[bytes] = ..., payee_ledger: _Optional[int] = ..., payee_allowance_minor: _Optional[bytes] = ..., is_computed: bool = ..., plain: bool = ..., start: _Optional[int] = ..., **kwargs) -> None: ...
 
 class CheckCrossing(_message.Message):
     __slots__ = ("condition", "change_minor", "transaction", "start", "to")
@@ -520,7 +530,7 @@ class Proposal(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., start: _Optional[int] = ..., oldest: _Optional[int] = ..., subject: _Optional[str] = ...) -> None: ...
 
 class ReserveCrossing(_message.Message):
-    __slots__ = ("start", "oldest", "to", "transfer", "ledger", "scale", "amount_minor", "subject", "settles", "allowance_minor")
+    __slots__ = ("start", "oldest", "to", "transfer", "ledger", "scale", "amount_minor", "subject", "settles", "allowance_minor", "time")
     FROM_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
     OLDEST_FIELD_NUMBER: _ClassVar[int]
@@ -532,6 +542,7 @@ class ReserveCrossing(_message.Message):
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     SETTLES_FIELD_NUMBER: _ClassVar[int]
     ALLOWANCE_MINOR_FIELD_NUMBER: _ClassVar[int]
+    TIME_FIELD_NUMBER: _ClassVar[int]
     start: int
     oldest: int
     to: int
@@ -542,7 +553,8 @@ class ReserveCrossing(_message.Message):
     subject: str
     settles: bool
     allowance_minor: bytes
-    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., to: _Optional[int] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., amount_minor: _Optional[bytes] = ..., subject: _Optional[str] = ..., settles: bool = ..., allowance_minor: _Optional[bytes] = ..., **kwargs) -> None: ...
+    time: int
+    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., to: _Optional[int] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., amount_minor: _Optional[bytes] = ..., subject: _Optional[str] = ..., settles: bool = ..., allowance_minor: _Optional[bytes] = ..., time: _Optional[int] = ..., **kwargs) -> None: ...
 
 class DecideCrossing(_message.Message):
     __slots__ = ("start", "result", "finishes", "counts_once", "keeps_id_free", "names_transaction", "failed_condition")
@@ -578,7 +590,7 @@ class SettleCrossing(_message.Message):
     def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., posts: bool = ..., counts_once: bool = ..., hold: _Optional[int] = ..., **kwargs) -> None: ...
 
 class ResolveCrossing(_message.Message):
-    __slots__ = ("start", "oldest", "hold", "amount_minor", "transfer", "subject")
+    __slots__ = ("start", "oldest", "hold", "amount_minor", "transfer", "subject", "time")
     FROM_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
     OLDEST_FIELD_NUMBER: _ClassVar[int]
@@ -586,13 +598,15 @@ class ResolveCrossing(_message.Message):
     AMOUNT_MINOR_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
+    TIME_FIELD_NUMBER: _ClassVar[int]
     start: int
     oldest: int
     hold: int
     amount_minor: bytes
     transfer: TransferCommand
     subject: str
-    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., hold: _Optional[int] = ..., amount_minor: _Optional[bytes] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., subject: _Optional[str] = ..., **kwargs) -> None: ...
+    time: int
+    def __init__(self, start: _Optional[int] = ..., oldest: _Optional[int] = ..., hold: _Optional[int] = ..., amount_minor: _Optional[bytes] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., subject: _Optional[str] = ..., time: _Optional[int] = ..., **kwargs) -> None: ...
 
 class FinishCrossings(_message.Message):
     __slots__ = ("starts",)
@@ -892,3 +906,85 @@ class SealPeriod(_message.Message):
     accounts: int
     totals: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., root: _Optional[bytes] = ..., accounts: _Optional[int] = ..., totals: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class LockRows(_message.Message):
+    __slots__ = ("epoch", "sequence", "keys", "uses")
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
+    KEYS_FIELD_NUMBER: _ClassVar[int]
+    USES_FIELD_NUMBER: _ClassVar[int]
+    epoch: int
+    sequence: int
+    keys: _containers.RepeatedScalarFieldContainer[str]
+    uses: bytes
+    def __init__(self, epoch: _Optional[int] = ..., sequence: _Optional[int] = ..., keys: _Optional[_Iterable[str]] = ..., uses: _Optional[bytes] = ...) -> None: ...
+
+class CommitRound(_message.Message):
+    __slots__ = ("epoch", "deliveries")
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    DELIVERIES_FIELD_NUMBER: _ClassVar[int]
+    epoch: int
+    deliveries: _containers.RepeatedCompositeFieldContainer[RoundDelivery]
+    def __init__(self, epoch: _Optional[int] = ..., deliveries: _Optional[_Iterable[_Union[RoundDelivery, _Mapping]]] = ...) -> None: ...
+
+class RoundDelivery(_message.Message):
+    __slots__ = ("partition", "number", "may_open_accounts", "chunks")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    MAY_OPEN_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    CHUNKS_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    number: int
+    may_open_accounts: bool
+    chunks: bytes
+    def __init__(self, partition: _Optional[int] = ..., number: _Optional[int] = ..., may_open_accounts: bool = ..., chunks: _Optional[bytes] = ...) -> None: ...
+
+class ApplyRound(_message.Message):
+    __slots__ = ("number", "time", "effects", "moved_ids", "positions")
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    TIME_FIELD_NUMBER: _ClassVar[int]
+    EFFECTS_FIELD_NUMBER: _ClassVar[int]
+    MOVED_IDS_FIELD_NUMBER: _ClassVar[int]
+    POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    number: int
+    time: int
+    effects: _containers.RepeatedCompositeFieldContainer[RoundEffect]
+    moved_ids: _containers.RepeatedCompositeFieldContainer[MovedId]
+    positions: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, number: _Optional[int] = ..., time: _Optional[int] = ..., effects: _Optional[_Iterable[_Union[RoundEffect, _Mapping]]] = ..., moved_ids: _Optional[_Iterable[_Union[MovedId, _Mapping]]] = ..., positions: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class RoundEffect(_message.Message):
+    __slots__ = ("result", "stored", "has_debit", "has_credit", "ledger_number", "requested_units", "moved_units", "detail", "pending_units", "transaction_note", "split_note")
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    STORED_FIELD_NUMBER: _ClassVar[int]
+    HAS_DEBIT_FIELD_NUMBER: _ClassVar[int]
+    HAS_CREDIT_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    REQUESTED_UNITS_FIELD_NUMBER: _ClassVar[int]
+    MOVED_UNITS_FIELD_NUMBER: _ClassVar[int]
+    DETAIL_FIELD_NUMBER: _ClassVar[int]
+    PENDING_UNITS_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_NOTE_FIELD_NUMBER: _ClassVar[int]
+    SPLIT_NOTE_FIELD_NUMBER: _ClassVar[int]
+    result: ResultCode
+    stored: bool
+    has_debit: bool
+    has_credit: bool
+    ledger_number: int
+    requested_units: str
+    moved_units: str
+    detail: int
+    pending_units: str
+    transaction_note: bytes
+    split_note: bytes
+    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., stored: bool = ..., has_debit: bool = ..., has_credit: bool = ..., ledger_number: _Optional[int] = ..., requested_units: _Optional[str] = ..., moved_units: _Optional[str] = ..., detail: _Optional[int] = ..., pending_units: _Optional[str] = ..., transaction_note: _Optional[bytes] = ..., split_note: _Optional[bytes] = ...) -> None: ...
+
+class MovedId(_message.Message):
+    __slots__ = ("id", "transaction", "to")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    transaction: bool
+    to: int
+    def __init__(self, id: _Optional[str] = ..., transaction: bool = ..., to: _Optional[int] = ...) -> None: ...
