@@ -41,6 +41,7 @@ export class CommittedView extends PartitionedReader {
   mustWait = false;
   private readonly names = new Map<number, string>();
   private readonly statuses = new Map<number, RoundStatus>();
+  private readonly earlyExpiries = new Map<number, boolean>();
   private changedHolds: ReadonlyMap<number, readonly Correction[]> | undefined;
 
   override transferById(id: TransferId, parts?: PartsPage): TransferView | undefined {
@@ -135,6 +136,9 @@ export class CommittedView extends PartitionedReader {
       ? this.undelivered(partition, () => true)?.balances.get(name)
       : undefined;
     if (change === undefined) return balance;
+    const hasHolds =
+      balance.creditsPending + balance.debitsPending > 0n || change.creditsPending + change.debitsPending > 0n;
+    this.mustWait ||= hasHolds && this.hasEarlyExpiry(partition);
     const posted = change.creditsPosted - change.debitsPosted;
     return {
       handle,
@@ -146,6 +150,23 @@ export class CommittedView extends PartitionedReader {
       creditsPending: balance.creditsPending + change.creditsPending,
       available: available === undefined ? undefined : available + posted - change.debitsPending,
     };
+  }
+
+  /** Whether a hold has expired at its payer before the round that created or changed it has reached this partition. */
+  private hasEarlyExpiry(partition: number): boolean {
+    const payee = this.inFlightIn(partition);
+    let isFound = this.earlyExpiries.get(partition);
+    isFound ??= this.partitions().some((from) =>
+      [...this.inFlightIn(from).open()].some(
+        ({ kind, to, start, holdStart, amount }) =>
+          kind === 'expiry' &&
+          to === partition &&
+          payee.incomingHold(from, holdStart)?.amount !== amount &&
+          !payee.hasSettled(from, start),
+      ),
+    );
+    this.earlyExpiries.set(partition, isFound);
+    return isFound;
   }
 
   private noteIfInFlight(id: TransferId, isTransaction: boolean): undefined {
