@@ -37,6 +37,7 @@ export class Coordinator {
 
   start(): void {
     if (this.isStopped) return;
+    void this.prepareClaims();
     this.cancelPoll = this.options.partitions.time.after(
       POLL_INTERVAL_MS,
       () => void this.recover().then(() => this.start()),
@@ -99,6 +100,22 @@ export class Coordinator {
     this.epoch = undefined;
     this.cleanPolls = 0;
     for (const call of this.queue.calls) this.close(call);
+  }
+
+  /**
+   * An epoch may need every partition once; see `Epoch.begin`. Each node does that ahead of time, because it may become
+   * the coordinator while a partition is down. Never rejects.
+   */
+  private async prepareClaims(): Promise<void> {
+    const { events, partitions } = this.options;
+    try {
+      if (partitions.hasCoordinator && !partitions.hasOnlyClaimedIds) await this.claims.prepare(() => POLL_INTERVAL_MS);
+    } catch (error) {
+      events[error instanceof NodeError ? 'debug' : 'error'](
+        { err: error },
+        'the coordinator has not caught up; trying again',
+      );
+    }
   }
 
   /** Completes the rounds of an earlier epoch and releases its locks. Never rejects. */
