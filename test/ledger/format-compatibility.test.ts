@@ -5,6 +5,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { recordDigest } from '../../src/ledger/metadata/idempotency-key-table';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeProducedRecord, NO_KEY } from '../../src/log/produced-record';
+import { recordRounds } from './kept-formats/record-rounds';
 
 /**
  * A fixture written by an earlier version. Once its rules version is released, a fixture is never regenerated, because
@@ -46,6 +47,18 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
       ['audit', undefined, 86_400_000],
       ['plain', undefined, undefined],
     ]);
+  },
+  'rounds-coordinator': ({ reader }) => {
+    const find = (text: string) => reader.transferById({ kind: 'text', text });
+    expect(find('plain')).toMatchObject({ creditAccount: 'c', labels: { order: 'zoë' } });
+    expect([find('poor')?.result, find('short')?.hold?.status]).toEqual([ResultCode.INSUFFICIENT_FUNDS, 'expired']);
+    expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ posted: 9_400n, debitsPending: 700n });
+    expect(reader.crossTransfers()).toMatchObject([{ amount: 100n, decision: undefined }]);
+    expect(reader.rounds.lastChanges(2)?.ids).toContain('late');
+  },
+  'rounds-participant': ({ reader }) => {
+    expect(['c', 'g'].map((name) => reader.rounds.isLocked(name))).toEqual([true, false]);
+    expect(reader.balance(reader.account('c')!.handle)).toMatchObject({ posted: 10_600n, creditsPending: 700n });
   },
   'money-flows': ({ reader }) => {
     const id = (text: string) => ({ kind: 'text', text }) as const;
@@ -217,8 +230,11 @@ const holdEnds = ({ reader }: LedgerState): unknown[] =>
 const readKept = (name: string): FormatFixture =>
   JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as FormatFixture;
 
+if (process.env['RECORD_FORMATS']) beforeAll(recordRounds);
+
 describe.each(Object.entries(STATES))('stored %s', (name, expectState) => {
-  const kept = readKept(name);
+  let kept: FormatFixture;
+  beforeAll(() => void (kept = readKept(name)));
 
   test('batches have the same outcomes as when they were recorded', () => {
     const state = new LedgerState(new Tables(7));

@@ -73,7 +73,7 @@ async function pay(from: number, n: number): Promise<ResultCode> {
     async () => {
       const leader = [...drivers.keys()].find((name) => leads(name, from));
       if (leader === undefined) return undefined;
-      const begun = await write(leader, from, { kind: 'start_crossing', transfer: payment, from, to });
+      const begun = await write(leader, from, { kind: 'start_crossing', transfer: payment, from, to, isPlain: true });
       const answer = await drivers.get(leader)?.[from]?.complete(begun, TIMEOUT_MS);
       const [row] = decodeRows(answer?.outcomes ?? Buffer.alloc(0));
       return row === undefined || row.result >= ResultCode.TRANSFER_UNDER_WAY ? undefined : row;
@@ -91,10 +91,14 @@ function posted(partition: number, account: string): bigint {
 beforeAll(async () => {
   for (const name of NAMES) await nodes.start(name, new Rules());
   await nodes.untilVoters('a', NAMES.length);
-  await nodes.untilAll('the newest rules', ({ rulesVersion }) => rulesVersion >= 3);
+  await nodes.untilAll('the newest rules', ({ rulesVersion }) => rulesVersion === new Rules().newest);
   const members = NAMES.map((name) => portOf(nodes.node(name)).cluster.info.nodeId);
   await changeCatalog(portOf(nodes.node('a')), { kind: 'place_group', group: 1, members });
   await eventually('partition 1', () => write('a', 1, createLedger('USD')));
+  await eventually(
+    'the newest rules in partition 1',
+    () => groupOf('a', 1).reader.rulesVersion() === new Rules().newest,
+  );
   for (const partition of PARTITIONS) {
     const accounts = [openAccount(`payer ${partition}`, { min: 'none' }), openAccount(`payee ${partition}`)];
     const { outcomes } = await eventually(`accounts of partition ${partition}`, () =>

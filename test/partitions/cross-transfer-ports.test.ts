@@ -22,7 +22,7 @@ let driver: CrossTransferDriver;
 let responseTimeoutMs: number;
 
 beforeEach(async () => {
-  ports = [new SingleNodePort(), new SingleNodePort(), new SingleNodePort()];
+  ports = [0, 1, 2].map(() => new SingleNodePort(4));
   for (const port of ports) port.createUsd();
   await submit(0, openAccount('bank', { min: 'none' }), openAccount('alice'), openAccount('carol'));
   await submit(0, transfer({ id: 'fund', from: 'bank', to: 'alice', amount: '10' }));

@@ -20,7 +20,7 @@ import { adjust, createLedger, linked, openAccount, pending, post, transfer } fr
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
-import { InMemoryPartitions } from './in-memory-partitions';
+import { InMemoryPartitions, PROTOCOL_VERSIONS } from './in-memory-partitions';
 
 const SEED = testSeed('LEDGER_SEED');
 /** Set LEDGER_HISTORIES for a longer manual run. */
@@ -38,8 +38,8 @@ class Flows extends InMemoryPartitions {
     transfers: new TransferWrites(this.ledger, DEFAULT_LIMITS, new RefusalQuota()),
   };
 
-  static async with(partitions: number): Promise<Flows> {
-    const flows = new Flows(partitions);
+  static async with(partitions: number, rules?: number): Promise<Flows> {
+    const flows = new Flows(partitions, rules);
     opened.push(flows);
     // Posts are refunded in the order of their timestamps, so the partitions need a common clock.
     let time = flows.groups[0]!['time'];
@@ -177,36 +177,41 @@ class Requests {
   }
 }
 
-test(`random requests (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-across)`, async () => {
-  const [one, four] = [await Flows.with(1), await Flows.with(4)];
-  const requests = new Requests();
-  const results = new Set<string>();
-  for (let i = 0; i < CALLS; i++) {
-    const { text, run, made, checksInTwoSteps } = requests.next(await one.balances());
-    const [expected, answers] = [await run(one), await run(four)];
-    const isRefused = (all: string[]): boolean => !all[0]!.startsWith('ok');
-    const failures = [expected, answers].filter((all) => all.join().includes('condition_failed')).length;
-    // If a condition fails and there is another cause for the refusal too, either may be reported. The other cause can
-    // be a second condition, which the payer's partition checks first for a standalone transfer.
-    const hasTwoCauses = failures === 1 || (failures === 2 && checksInTwoSteps);
-    if (!(hasTwoCauses && isRefused(expected) && isRefused(answers))) {
-      expect([text, answers]).toEqual([text, expected]);
-      if (i % 3 === 0) expect([text, await run(four)]).toEqual([text, await run(one)]);
-      // A request that has used up its id gets the same response again, whatever the conditions of the retry are.
-      const repeated = i % 3 === 0 ? await run(one) : [];
-      if (repeated.some((answer) => answer.includes(' true '))) {
-        const other = requests.conditions(await one.balances());
-        expect([text, other, await run(four, other)]).toEqual([text, other, await run(one, other)]);
+test.each(PROTOCOL_VERSIONS)(
+  `random requests under rules version %i (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-across)`,
+  async (rules) => {
+    const [one, four] = [await Flows.with(1, rules), await Flows.with(4, rules)];
+    const requests = new Requests();
+    const results = new Set<string>();
+    for (let i = 0; i < CALLS; i++) {
+      const { text, run, made, checksInTwoSteps } = requests.next(await one.balances());
+      const [expected, answers] = [await run(one), await run(four)];
+      const isRefused = (all: string[]): boolean => !all[0]!.startsWith('ok');
+      const failures = [expected, answers].filter((all) => all.join().includes('condition_failed')).length;
+      // If a condition fails and there is another cause for the refusal too, version 4 may report either. That cause can
+      // be a second condition, which the payer's partition checks first for a standalone transfer.
+      const hasTwoCauses = rules === 4 && (failures === 1 || (failures === 2 && checksInTwoSteps));
+      if (!(hasTwoCauses && isRefused(expected) && isRefused(answers))) {
+        expect([text, answers]).toEqual([text, expected]);
+        if (i % 3 === 0) expect([text, await run(four)]).toEqual([text, await run(one)]);
+        // A request that has used up its id gets the same response again, whatever the conditions of the retry are.
+        const repeated = i % 3 === 0 ? await run(one) : [];
+        if (repeated.some((answer) => answer.includes(' true '))) {
+          const other = requests.conditions(await one.balances());
+          expect([text, other, await run(four, other)]).toEqual([text, other, await run(one, other)]);
+        }
       }
+      expect([text, await four.balances()]).toEqual([text, await one.balances()]);
+      if (!isRefused(expected)) made();
+      results.add(answers[0]!.split(' ')[0]!);
+      if (i % 10 === 9)
+        for (const flows of [one, four])
+          await flows.submit(pay(`more ${i}`, 'bank', NAMES[((i % 50) / 10) | 0]!, '20'));
     }
-    expect([text, await four.balances()]).toEqual([text, await one.balances()]);
-    if (!isRefused(expected)) made();
-    results.add(answers[0]!.split(' ')[0]!);
-    if (i % 10 === 9)
-      for (const flows of [one, four]) await flows.submit(pay(`more ${i}`, 'bank', NAMES[((i % 50) / 10) | 0]!, '20'));
-  }
-  expect([...results]).toEqual(expect.arrayContaining(['ok', 'condition_failed', 'insufficient_funds']));
-}, 120_000);
+    expect([...results]).toEqual(expect.arrayContaining(['ok', 'condition_failed', 'insufficient_funds']));
+  },
+  120_000,
+);
 
 test('a refund of holds that were posted together has its legs in the order of the holds', async () => {
   const refunds = [];
@@ -222,11 +227,21 @@ test('a refund of holds that were posted together has its legs in the order of t
   expect(refunds[1]).toEqual(refunds[0]);
 });
 
-describe('a send from accounts in two partitions', () => {
+test.each(PROTOCOL_VERSIONS)(
+  'rules version %i lets only one of several concurrent payments see the same version of their payee',
+  async (rules) => {
+    const flows = await Flows.with(4, rules);
+    const unchanged = { account: 'c', test: 'version', value: String((await flows.balances())['c']!.version) } as const;
+    const results = await Promise.all([...'abd'].map((from) => flows.results(pay(from, from, 'c', '1', unchanged))));
+    expect(results.flat().sort()).toEqual(['condition_failed', 'condition_failed', 'ok']);
+  },
+);
+
+describe('under rules version 4, a send from accounts in two partitions', () => {
   const order = { amount: '15', from: [{ account: 'a' }, { account: 'b' }], to: [{ account: 'c' }] } as SendFields;
 
   test('is divided again if a source pays something else after it was read', async () => {
-    const flows = await Flows.with(4);
+    const flows = await Flows.with(4, 4);
     const proposal = flows.holdBack(0, 'start_crossing');
     const sent = flows.send({ ...order, id: 'order' });
     await proposal.arrived;
@@ -240,7 +255,7 @@ describe('a send from accounts in two partitions', () => {
   });
 
   test('is paid once if it is retried while the balances change', async () => {
-    const flows = await Flows.with(4);
+    const flows = await Flows.with(4, 4);
     const proposal = flows.holdBack(0, 'start_crossing');
     const first = flows.send({ ...order, id: 'order', amount: '8' });
     await proposal.arrived;
@@ -255,7 +270,7 @@ describe('a send from accounts in two partitions', () => {
   });
 
   test('cannot be both refused and paid', async () => {
-    const flows = await Flows.with(4);
+    const flows = await Flows.with(4, 4);
     for (const id of ['first', 'second', 'third', 'fourth']) {
       const refusal = flows.holdBack(0, 'split');
       const amount = formatMinor((await flows.balances())['b']!.posted + 1_100n, 2);
@@ -270,9 +285,9 @@ describe('a send from accounts in two partitions', () => {
   });
 });
 
-describe('a condition on an account in another partition', () => {
+describe('under rules version 4, a condition on an account in another partition', () => {
   test('lets only one of two transfers pass if each breaks the condition of the other', async () => {
-    const flows = await Flows.with(4);
+    const flows = await Flows.with(4, 4);
     const keepsAll = (account: string) => ({ account, test: 'posted_gte', value: '10' }) as const;
     const [toA, toB] = [flows.holdBack(0, 'check_crossing'), flows.holdBack(3, 'check_crossing')];
     const both = Promise.all([
@@ -285,15 +300,8 @@ describe('a condition on an account in another partition', () => {
     expect((await both).flat().sort()).toEqual(['condition_failed', 'ok']);
   });
 
-  test('lets only one of several concurrent payments see the same version of their payee', async () => {
-    const flows = await Flows.with(4);
-    const unchanged = { account: 'c', test: 'version', value: String((await flows.balances())['c']!.version) } as const;
-    const results = await Promise.all([...'abd'].map((from) => flows.results(pay(from, from, 'c', '1', unchanged))));
-    expect(results.flat().sort()).toEqual(['condition_failed', 'condition_failed', 'ok']);
-  });
-
   test.each(['e', 'c'])('is checked again by a new leader, from a snapshot too, when %s is paid', async (payee) => {
-    const flows = await Flows.with(4);
+    const flows = await Flows.with(4, 4);
     const conditions = [{ account: 'b', test: 'posted_gte', value: '10', number: 1 }] as const;
     await flows.submit(pending({ id: 'hold', from: 'a', to: payee, amount: '2' }));
     const [before, payment] = [await flows.balances(), pay('payment', 'a', payee, '1')];
@@ -323,7 +331,7 @@ describe('a condition on an account in another partition', () => {
   });
 
   test('does not wait for transfers in flight that cannot change its result', async () => {
-    const flows = await Flows.with(4);
+    const flows = await Flows.with(4, 4);
     const reservation = flows.holdBack(1, 'reserve_crossing');
     const other = flows.results(pay('other', 'b', 'd', '3'));
     await reservation.arrived;

@@ -1,8 +1,10 @@
+import { setImmediate } from 'node:timers/promises';
 import { type GroupPort } from '../../src/group/node-port';
 import { decodeCommand } from '../../src/ledger/commands/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
+import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { iterateChunks } from '../../src/log/chunk';
 import { Coordinator } from '../../src/partitions/coordinator/coordinator';
 import { systemCrossTransferClock as time } from '../../src/partitions/cross/cross-transfer-clock';
@@ -10,7 +12,7 @@ import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-d
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { type Outcome } from '../../src/partitions/ledger';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
-import { PartitionSet } from '../../src/partitions/partition-set';
+import { PartitionSet, type PartitionSource } from '../../src/partitions/partition-set';
 import { SingleNodePort } from '../support/single-node-port';
 
 const DEADLINE_MS = 20_000;
@@ -29,17 +31,23 @@ export class InMemoryPartitions {
   readonly ledger: PartitionedLedger;
   /** What the drivers have logged as errors. A driver retries after an error, so the results alone would hide it. */
   readonly errors: unknown[] = [];
-  private readonly coordinator: Coordinator;
+  /** The last one gets the requests. */
+  private readonly coordinators: Coordinator[] = [];
+  private readonly source: PartitionSource;
   private readonly drivers: CrossTransferDriver[];
 
-  constructor(partitionCount: number, rulesVersion?: number) {
-    const groups = Array.from({ length: partitionCount }, () => new SingleNodePort(rulesVersion));
+  constructor(
+    partitionCount: number,
+    rulesVersion?: number,
+    newGroup = (_partition: number) => new SingleNodePort(rulesVersion),
+  ) {
+    const groups = Array.from({ length: partitionCount }, (_, partition) => newGroup(partition));
     this.groups = groups;
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
       const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!, time);
       const submit: typeof write = (request, deadlineMs) =>
-        (request.kind === 'request' ? this.coordinator.decide : write)(request, deadlineMs);
+        (request.kind === 'request' ? this.coordinators.at(-1)!.decide : write)(request, deadlineMs);
       return new Proxy(group, {
         get: (target, name): unknown => {
           const value: unknown = name === 'submit' ? submit : Reflect.get(target, name);
@@ -48,22 +56,15 @@ export class InMemoryPartitions {
       });
     });
     const { ledger: single } = groups[0]!.backend;
-    const source = {
+    this.source = {
       partitionCount,
       clusterId: groups[0]!.info.clusterId,
       port: (number: number) => ports[number]!,
       reader: (number: number) => groups[number]!.reader,
     };
-    const events = { ...QUIET, error: (fields: unknown) => this.errors.push(fields) };
-    this.coordinator = new Coordinator({
-      partitions: new PartitionSet(source, time),
-      port: source.port,
-      isLeader: () => true,
-      events,
-    });
-    this.coordinator.start();
+    this.replaceCoordinator();
     this.ledger = new PartitionedLedger({
-      source,
+      source: this.source,
       history: single.history,
       readRows: single.readRows,
       beginDryRun: single.beginDryRun,
@@ -85,7 +86,7 @@ export class InMemoryPartitions {
     return (await this.ledger.read({ level: 'LINEARIZABLE' }, DEADLINE_MS, look)).value;
   }
 
-  /** Delays the next chunk of the partition that begins with a command of this kind. */
+  /** Delays the next chunk of the partition that begins with a command of this kind, other than the start of an epoch. */
   holdBack(partition: number, kind: Command['kind']): HeldRecord {
     const group = this.groups[partition]!;
     let release = (): void => undefined;
@@ -93,7 +94,9 @@ export class InMemoryPartitions {
     const arrived = new Promise<void>((resolve) => {
       group.beforeCommit = ({ chunk }) => {
         const [first] = iterateChunks(chunk);
-        if ((first!.width === 0 ? decodeCommand(first!.record(0))?.kind : 'transfer') !== kind) return undefined;
+        const command = first!.width === 0 ? decodeCommand(first!.record(0)) : ({ kind: 'transfer' } as const);
+        if (command?.kind !== kind || (command.kind === 'commit_round' && command.deliveries.length === 0))
+          return undefined;
         group.beforeCommit = () => undefined;
         resolve();
         return released;
@@ -109,6 +112,19 @@ export class InMemoryPartitions {
     driver.start();
   }
 
+  /** Like `takeOver`, for the coordinator. */
+  replaceCoordinator(): void {
+    const isLeader = (): boolean => this.coordinators.at(-1) === coordinator || coordinator['epoch'] !== undefined;
+    const coordinator: Coordinator = new Coordinator({
+      partitions: new PartitionSet(this.source, time),
+      port: (number) => this.source.port(number),
+      isLeader,
+      events: { ...QUIET, error: (fields) => this.errors.push(fields) },
+    });
+    this.coordinators.push(coordinator);
+    coordinator.start();
+  }
+
   private newDriver(partition: number): CrossTransferDriver {
     const { groups } = this;
     return new CrossTransferDriver({
@@ -122,11 +138,18 @@ export class InMemoryPartitions {
   }
 
   stop(): void {
-    this.coordinator.stop();
-    for (const driver of this.drivers) driver.stop();
+    for (const worker of [...this.coordinators, ...this.drivers]) worker.stop();
   }
 }
 
 export function nameOf(outcome: Outcome): string {
   return 'result' in outcome ? `${resultName(outcome.result)}${outcome.replayed ? ' again' : ''}` : outcome.name;
 }
+
+/** The partitions need no I/O, so a request gets as far as it can within a few turns of the event loop. */
+export async function letRequestsAdvance(): Promise<void> {
+  for (let turn = 0; turn < 100; turn++) await setImmediate();
+}
+
+/** The rules versions whose protocols differ. A cluster keeps using version 4 until all its nodes are upgraded. */
+export const PROTOCOL_VERSIONS = [4, RULES_VERSIONS.length];

@@ -151,7 +151,7 @@ test('a chart refuses a missing payee in another partition before the funds are 
     defaultMaxBalance: undefined,
   } as const;
   const chart: Command = { kind: 'set_chart', ledger: 'USD', strict: true, entries: [entry], revision: 0 };
-  const partitions = [new LedgerUnderTest(), new LedgerUnderTest()] as const;
+  const partitions = [new LedgerUnderTest(undefined, 4), new LedgerUnderTest(undefined, 4)] as const;
   for (const partition of partitions) partition.do(createLedger('USD', { autoOpen: true }));
   partitions[0].do(openAccount(a));
   for (const partition of partitions) partition.do(chart);

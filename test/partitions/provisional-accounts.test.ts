@@ -1,5 +1,4 @@
-/** A cross-partition transfer opens an account only if it is accepted. Each test delays a step to force a race. */
-import { setImmediate } from 'node:timers/promises';
+/** Rules version 4 opens accounts provisionally, until a transfer is accepted. Each test delays a step to force a race. */
 import { type Command } from '../../src/ledger/commands/commands';
 import { fullAccess } from '../../src/security/access';
 import { authorizeWrites } from '../../src/security/permissions/write-authorization';
@@ -14,7 +13,7 @@ import {
   transfer,
   update,
 } from '../ledger/ledger-under-test';
-import { type HeldRecord, InMemoryPartitions, nameOf } from './in-memory-partitions';
+import { type HeldRecord, InMemoryPartitions, letRequestsAdvance, nameOf } from './in-memory-partitions';
 
 /** Of four partitions, a and e are in 0, d, h and l in 1, c and g in 2, b and f in 3. Only b, c, e and h exist. */
 const SETUP = [
@@ -25,7 +24,7 @@ const SETUP = [
 let partitions: InMemoryPartitions;
 
 beforeEach(async () => {
-  partitions = new InMemoryPartitions(4);
+  partitions = new InMemoryPartitions(4, 4);
   for (const command of SETUP) await partitions.submit(command);
 });
 
@@ -108,8 +107,7 @@ describe.each([true, false])(
     ])('%s', async (_, command) => {
       const { held, result } = await startPayment();
       const next = partitions.results(command);
-      // The in-memory partitions need no I/O, so the command gets as far as it can within a few turns of the event loop.
-      for (let turn = 0; turn < 100; turn++) await setImmediate();
+      await letRequestsAdvance();
       const closing = isAccepted ? [] : [update('b', { closed: true })];
       if (!isAccepted) await partitions.submit(...closing);
       held.release();

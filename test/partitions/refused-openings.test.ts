@@ -61,9 +61,6 @@ test(`random writes (LEDGER_SEED=${SEED} npm test -- test/partitions/refused-ope
     const text = inspect(commands, { depth: 5, breakLength: Infinity, compact: true });
     const expected = rows.map(answerOf);
     expect([text, await partitions.read(opened)]).toEqual([text, opened(single.state.reader)]);
-    // If both a payee and a condition refuse the write, the condition is reported; see docs/money-flows.md.
-    const hasTwoCauses = /exceeds_max|credit_account/.test(expected.join()) && /condition_failed/.test(answers.join());
-    if (hasTwoCauses) return;
     expect([text, answers]).toEqual([text, expected]);
     const id = head?.kind === 'split' ? head.request?.id : head?.kind === 'transfer' ? head.group?.id : undefined;
     const storedResult = (reader: LedgerReader) => id && reader.transactionById(id)?.result;
