@@ -2,6 +2,7 @@
 
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+const { disableUsedStorages } = require('./async-storages.cjs');
 const { shareCompiledModules } = require('./shared-scripts.cjs');
 const { delayOptimization, delayWasmOptimization } = require('./short-lived-programs.cjs');
 
@@ -33,6 +34,11 @@ module.exports = class PlainGlobalEnvironment extends TestEnvironment {
     const { global } = this;
     this.moduleMocker = new this.moduleMocker.constructor(global);
     this.fakeTimersModern = new this.fakeTimersModern.constructor({ config: config.projectConfig, global });
+  }
+
+  async teardown() {
+    disableUsedStorages();
+    await super.teardown();
   }
 };
 
