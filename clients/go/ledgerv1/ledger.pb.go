@@ -3317,7 +3317,7 @@ type Saga struct {
 	// The side of the transfer that this partition handles: `payer` or `payee`.
 	Side string `protobuf:"bytes,1,opt,name=side,proto3" json:"side,omitempty"`
 	// `from` and `start` together identify the transfer in both partitions. `from` is the payer's partition, and `start`
-	// is the offset in that partition of the record that started the transfer.
+	// is the offset in that partition of the record that started the transfer, or a number that the coordinator chose.
 	From  uint32 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
 	Start uint64 `protobuf:"varint,3,opt,name=start,proto3" json:"start,omitempty"`
 	// On the payer's side: `trying` until the transfer is decided, then `posting` or `cancelling` until the payee's side

@@ -91,7 +91,7 @@ type LedgerClient interface {
 	// statement. The data comes from the node's projection. The call fails with UNAVAILABLE if the node has no
 	// projection, or if the projection does not reach the requested consistency in time.
 	ListTransfers(ctx context.Context, in *ListTransfersRequest, opts ...grpc.CallOption) (*ListTransfersResponse, error)
-	// Lists the cross-partition transfers that are in progress, as seen by one partition.
+	// Lists the cross-partition transfers that are in progress outside the coordinator's rounds, as seen by one partition.
 	ListSagas(ctx context.Context, in *ListSagasRequest, opts ...grpc.CallOption) (*ListSagasResponse, error)
 	// Streams the current balances of the given accounts, followed by updates whenever they change. A slow client
 	// receives fewer responses rather than outdated ones, so one response may reflect many changes.
@@ -444,7 +444,7 @@ type LedgerServer interface {
 	// statement. The data comes from the node's projection. The call fails with UNAVAILABLE if the node has no
 	// projection, or if the projection does not reach the requested consistency in time.
 	ListTransfers(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error)
-	// Lists the cross-partition transfers that are in progress, as seen by one partition.
+	// Lists the cross-partition transfers that are in progress outside the coordinator's rounds, as seen by one partition.
 	ListSagas(context.Context, *ListSagasRequest) (*ListSagasResponse, error)
 	// Streams the current balances of the given accounts, followed by updates whenever they change. A slow client
 	// receives fewer responses rather than outdated ones, so one response may reflect many changes.

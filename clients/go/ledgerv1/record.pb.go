@@ -97,7 +97,7 @@ const (
 	ResultCode_IMPORTED_TIME_IN_FUTURE ResultCode = 49
 	// A cross-partition transfer has started. Its decide_crossing record contains the final result.
 	ResultCode_TRANSFER_UNDER_WAY ResultCode = 50
-	// Another partition did not respond in time. No money was moved, and the id can be used again.
+	// The request had to wait for another partition or request. No money was moved, and the id can be used again.
 	ResultCode_PARTITION_UNAVAILABLE        ResultCode = 51
 	ResultCode_EXISTS_WITH_DIFFERENT_LABELS ResultCode = 52
 	// A transfer or an account would have more than 32 labels, or more than 2,048 bytes of keys and values.
@@ -2311,19 +2311,20 @@ func (x *RotateWebhookSecret) GetOverlapMs() uint64 {
 	return 0
 }
 
-// Written in the payer's partition. Checks the payer and puts the amount on hold. For a post or a void, this record
-// only starts the operation, and decide_crossing applies it.
+// Written in the payer's partition. Checks the payer and puts the amount on hold, or applies the payer's whole side if
+// `start` is set. Rules version 5 writes only `transfer`, `from`, `to`, `reversed`, `plain` and `start`.
 //
-// If a transaction has payers in several partitions, the first payer's partition coordinates it. The coordinator first
-// writes one such record per transfer, with group_digest but without `proposal`, which neither moves nor holds money. A
-// second record, with `proposal` set, then follows in the payer's partition.
+// Under older rules, this record only starts a post or a void, and decide_crossing applies it. If a transaction has
+// payers in several partitions, the first payer's partition writes one such record per transfer, with group_digest but
+// without `proposal`, which neither moves nor holds money. A second record, with `proposal` set, then follows in the
+// payer's partition.
 type StartCrossing struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Transfer *TransferCommand       `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// `from` is the payer's partition, and `to` is the payee's.
 	From uint32 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
 	To   uint32 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`
-	// For a reversal: the offset in partition `to` at which the reversed transfer started.
+	// For a reversal: the `start` of the reversed transfer in partition `to`.
 	Reversed uint64 `protobuf:"varint,4,opt,name=reversed,proto3" json:"reversed,omitempty"`
 	// For a transaction with payers in several partitions: the SHA-256 hash of its transfers.
 	GroupDigest []byte    `protobuf:"bytes,5,opt,name=group_digest,json=groupDigest,proto3" json:"group_digest,omitempty"`
@@ -2545,7 +2546,7 @@ func (x *StartCrossing) GetStart() uint64 {
 }
 
 // Checks a deferred condition in the partition of the condition's account, and changes nothing. The result is OK,
-// CONDITION_FAILED, or PARTITION_UNAVAILABLE if it depends on other transfers in flight.
+// CONDITION_FAILED, or PARTITION_UNAVAILABLE if it depends on other transfers in flight. Only rules version 4 uses it.
 type CheckCrossing struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Has exactly one condition.
@@ -2723,7 +2724,8 @@ func (x *ClaimId) GetGeneration() uint32 {
 	return 0
 }
 
-// Identifies the record in the coordinating partition that proposed a transfer of a multi-payer transaction.
+// Identifies the record in the coordinating partition that proposed a transfer of a multi-payer transaction, under
+// rules versions 3 and 4.
 type Proposal struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -3036,7 +3038,7 @@ func (x *DecideCrossing) GetFailedCondition() uint32 {
 }
 
 // Written in the payee's partition. Posts or releases the amount on hold there. If a pending transfer is accepted, its
-// amount stays on hold.
+// amount stays on hold. Only requests that began before rules version 5 have this step.
 type SettleCrossing struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	From   uint32                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -3129,7 +3131,7 @@ type ResolveCrossing struct {
 	From   uint32                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Start  uint64                 `protobuf:"varint,2,opt,name=start,proto3" json:"start,omitempty"`
 	Oldest uint64                 `protobuf:"varint,3,opt,name=oldest,proto3" json:"oldest,omitempty"`
-	// Offset in the payer's partition at which the pending transfer started.
+	// The `start` of the pending transfer.
 	Hold uint64 `protobuf:"varint,4,opt,name=hold,proto3" json:"hold,omitempty"`
 	// Amount to post, in minor units, as a 16-byte little-endian integer. The remainder of the hold is released.
 	AmountMinor []byte `protobuf:"bytes,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
@@ -3836,8 +3838,8 @@ type LoggedCondition struct {
 	Value string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	// Position in the request, counted from 1.
 	Number uint32 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
-	// Set if the condition is deferred: the account's partition plus 1. That partition checks the condition in a
-	// CheckCrossing record, once all amounts are on hold.
+	// Set if the condition is deferred under rules version 4: the account's partition plus 1. That partition checks the
+	// condition in a CheckCrossing record, once all amounts are on hold.
 	Partition     uint32 `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4006,6 +4008,7 @@ type SplitRequest struct {
 	Ledger      string         `protobuf:"bytes,15,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	Labels      *Labels        `protobuf:"bytes,16,opt,name=labels,proto3" json:"labels,omitempty"`
 	Conditions  *Conditions    `protobuf:"bytes,17,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	// This field, may_wait and result_without_legs belong to rules version 4.
 	// If the transfers cross partitions: the payers' partition, followed by that of each destination or target.
 	Partitions []uint32 `protobuf:"fixed32,18,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
@@ -4383,7 +4386,7 @@ type Outcome struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Result ResultCode             `protobuf:"varint,1,opt,name=result,proto3,enum=ledger.v1.ResultCode" json:"result,omitempty"`
 	// True if the command is a retry of one that already succeeded or was refused. `result`, `offset` and `timestamp` are
-	// then those of the original.
+	// then those of the original. It is also true with PARTITION_UNAVAILABLE if the command was postponed.
 	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// Handles of the accounts, or 0 for an account that does not exist. For OpenAccount and UpdateAccount, the account's
 	// handle is in credit_handle.
