@@ -5,6 +5,7 @@
 import { type Client, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { clientDefinition } from '../../src/proto/load';
+import { decodeRpcStatus } from '../../src/proto/rpc-status';
 import { systemClock } from '../../src/platform/environment';
 import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
@@ -116,6 +117,59 @@ const post = (path: string, body: object): ReturnType<typeof get> =>
     headers: { authorization: 'Bearer shop' },
     body: JSON.stringify(body),
   });
+
+describe('calls in one message', () => {
+  /** Returns the result of each call, or the reason why it failed. */
+  async function together(method: AnyMethod, requests: object[]): Promise<string[]> {
+    const stream = openStream(clients.shop!, LEDGER.BatchCalls as AnyMethod);
+    const calls = requests.map((one, id) => ({ id, method: method.path, request: method.requestSerialize(one) }));
+    stream.call.end({ calls });
+    expect(await stream.ending()).toBe('OK');
+    const results = stream.received.flatMap((message) => message.results).sort((a, b) => a.id - b.id);
+    return results.map(({ status, response }) => {
+      if (status.length > 0) return decodeRpcStatus(status)?.errorInfo?.reason;
+      const message = method.responseDeserialize(response);
+      return (message.results?.[0] ?? message).result.result;
+    });
+  }
+
+  test('a send that is not permitted fails alone, and the others are written at once and in order', async () => {
+    const send = (id: string, from: string, conditions: object[] = []) => ({
+      id,
+      amount: '1',
+      from: [{ account: from }],
+      to: [{ account: 'alice' }],
+      labels: [{ key: 'città', value: id }],
+      conditions,
+    });
+    const written = port.submitted.length;
+    const results = await together(LEDGER.Send, [
+      send('a', 'shop:2'),
+      send('b', 'bank'),
+      send('c', 'shop:2', [{ account: 'bank', posted_lte: '0' }]),
+      send('d', 'shop:2', [{ account: 'shop:2', posted_gte: '-1' }]),
+      send('e', 'shop:2', [{ account: 'shop:unknown', posted_gte: '0' }]),
+    ]);
+    expect(results).toEqual(['ok', 'NOT_PERMITTED', 'NOT_PERMITTED', 'condition_failed', 'condition_failed']);
+    expect(port.submitted).toHaveLength(written + 1);
+  });
+
+  test("transfers are checked for each call, and reveal nothing about another caller's id", async () => {
+    const calls = [
+      [pay('a', 'shop:1', 'bank')],
+      [pay('b', 'bank', 'shop:1')],
+      [pay('t2', 'shop:1', 'bank', { balancing: true })],
+      [pay('c', 'shop:1', 'bank', { amount: 'x' })],
+      [],
+    ];
+    expect(
+      await together(
+        LEDGER.CreateTransfers,
+        calls.map((transfers) => ({ transfers })),
+      ),
+    ).toEqual(['ok', 'NOT_PERMITTED', 'exists_with_different_debit_account', 'amount_invalid', 'BATCH_EMPTY']);
+  });
+});
 
 describe('transfers', () => {
   test('need permission for both the payer and the payee', async () => {

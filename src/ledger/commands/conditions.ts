@@ -29,6 +29,9 @@ export interface Condition {
 /** Exclusive upper bound for the number of a ledger partition. */
 export const PARTITION_LIMIT = 0x1_0000;
 
+/** Sharing these is safe, because decoding is synchronous and keeps no reference to them. */
+const scratch = { list: new MessageFields(), condition: new MessageFields() };
+
 const SIGNED_DECIMAL = /^-?\d{1,38}(?:\.\d{1,38})?$/;
 
 export function isConditionValue(text: string): boolean {
@@ -76,20 +79,21 @@ function writeCondition(out: WireWriter, { account, test, value, number, partiti
 }
 
 /** Returns undefined if the bytes are malformed. */
-export function decodeConditions(bytes: Uint8Array): Condition[] | undefined {
-  if (bytes.length === 0) return [];
-  const list = new MessageFields();
-  if (!list.read(bytes, 0, bytes.length, 'b') || list.all(1).length > MAX_CONDITIONS) return undefined;
-  const conditions = list.all(1).map(readCondition);
+export function decodeConditions(bytes: Uint8Array, start = 0, end = bytes.length): Condition[] | undefined {
+  if (start === end) return [];
+  if (!scratch.list.read(bytes, start, end, 'b')) return undefined;
+  const conditions = scratch.list.decodeAll(1, readCondition);
+  if (conditions.length > MAX_CONDITIONS) return undefined;
   return conditions.every((condition) => condition !== undefined) ? conditions : undefined;
 }
 
-function readCondition(bytes: Buffer): Condition | undefined {
-  const message = new MessageFields();
-  if (!message.read(bytes, 0, bytes.length, 'bnbnn') || !message.isText(1, 3)) return undefined;
+function readCondition(bytes: Buffer, start: number, end: number): Condition | undefined {
+  const message = scratch.condition;
+  if (!message.read(bytes, start, end, 'bnbnn') || !message.isText(1, 3)) return undefined;
   const [test, value, number] = [CONDITION_TESTS[message.number(2)], message.text(3), message.number(4)];
   if (test === undefined || !isConditionValue(value) || number < 1 || number > MAX_CONDITIONS) return undefined;
   const partition = message.number(5) - 1;
   if (partition >= PARTITION_LIMIT) return undefined;
-  return { account: message.text(1), test, value, number, ...(partition >= 0 && { partition }) };
+  const account = message.text(1);
+  return partition < 0 ? { account, test, value, number } : { account, test, value, number, partition };
 }

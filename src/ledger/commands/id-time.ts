@@ -42,6 +42,7 @@ export function timeOfIdMs(id: TransferId): number | undefined {
   const fields = scratchId;
   let micros: number | undefined;
   if (id.kind === 'text') {
+    if (id.text.length !== ULID_LENGTH && id.text.length !== KSUID_LENGTH) return undefined;
     const source = Buffer.from(id.text, 'utf8');
     fields.kind = IdKind.TEXT;
     fields.textLength = source.length;

@@ -1,6 +1,9 @@
 import { isUtf8 } from 'node:buffer';
+import { textOf } from '../../platform/utf8-text';
 import { WireReader, WireType } from './wire';
 import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT, toBigInt64 } from './words';
+
+export { textOf };
 
 const EMPTY: Buffer = Buffer.alloc(0);
 
@@ -11,6 +14,8 @@ const reader = new WireReader();
  * field, or the two words of a numeric value.
  */
 const ENTRIES_PER_FIELD = 3;
+const BYTES_LETTER = 'b'.charCodeAt(0);
+const NUMBER_LETTER = 'n'.charCodeAt(0);
 
 /**
  * A generic decoder for the fields of a protobuf message. The decoder only records where the fields are, so the bytes
@@ -32,15 +37,16 @@ export class MessageFields {
    * @returns false if there is an unknown field or a field has the wrong type
    */
   read(bytes: Uint8Array, start: number, end: number, types: string): boolean {
-    this.source = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (bytes !== this.source)
+      this.source = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.used = this.presentFields = 0;
     this.hasUnsafeNumber = false;
     reader.reset(bytes, start, end);
     while (reader.next()) {
       const { field, type } = reader;
-      const expectedType = types[field - 1];
-      if (expectedType === 'b' && type === WireType.BYTES) this.add(field, reader.start, reader.length);
-      else if (expectedType === 'n' && type === WireType.VARINT) this.add(field, reader.low, reader.high);
+      const expectedType = types.charCodeAt(field - 1);
+      if (expectedType === BYTES_LETTER && type === WireType.BYTES) this.add(field, reader.start, reader.length);
+      else if (expectedType === NUMBER_LETTER && type === WireType.VARINT) this.add(field, reader.low, reader.high);
       else return false;
       if (type === WireType.VARINT && reader.high >= SAFE_INTEGER_HIGH_WORD_LIMIT) this.hasUnsafeNumber = true;
     }
@@ -155,9 +161,8 @@ export class MessageFields {
   }
 }
 
-/** Up to these lengths, copying bytes or decoding text in a loop is faster than a call into C++. */
+/** Up to this length, copying bytes in a loop is faster than a call into C++. */
 const MAX_LOOP_COPY_BYTES = 64;
-const SHORT_TEXT_BYTES = 6;
 
 /** Copies a range into a new buffer. */
 export function copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
@@ -181,15 +186,4 @@ export function isStorableRange(bytes: Uint8Array, start: number, end: number): 
     bits |= bytes[at] as number;
   }
   return bits < 0x80 || isUtf8Range(bytes, start, end);
-}
-
-/** Decodes a range as UTF-8. */
-export function textOf(bytes: Uint8Array, start: number, end: number): string {
-  let text = '';
-  let at = start;
-  if (end - start <= SHORT_TEXT_BYTES)
-    for (; at < end && (bytes[at] as number) < 0x80; at++) text += String.fromCharCode(bytes[at] as number);
-  if (at === end) return text;
-  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  return buffer.toString(undefined, start, end);
 }

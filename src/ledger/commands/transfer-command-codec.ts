@@ -1,5 +1,5 @@
 /** Converts between transfer commands and `ledger.v1.TransferCommand`. The rules decode in place: transfer-codec.ts. */
-import { decodeLabels, encodeLabels, hasLabels } from '../labels/labels';
+import { decodeLabels, hasLabels, writeLabelsField } from '../labels/labels';
 import { u128ToBytes } from './amounts';
 import {
   type AccountRef,
@@ -58,7 +58,7 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
     out.uint(Field.GROUP_SIZE, group.size);
   }
   const { labels, inheritedLabels, conditions } = command;
-  if (labels ?? inheritedLabels) out.bytes(Field.LABELS, encodeLabels(labels, inheritedLabels));
+  writeLabelsField(out, Field.LABELS, labels, inheritedLabels);
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
 }
 

@@ -1,5 +1,5 @@
 /** Labels are key-value pairs of strings on transfers and accounts. Their wire format is `ledger.v1.Labels`. */
-import { isUtf8 } from 'node:buffer';
+import { copyOf, isStorableRange, isUtf8Range, textOf } from '../commands/message-fields';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
 
 export type Labels = Readonly<Record<string, string>>;
@@ -22,6 +22,11 @@ const INHERITED_FIELD = 2;
 const INHERITED_TAG = INHERITED_FIELD * 8 + WireType.BYTES;
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
+/** Most labels are so short that this bound saves counting their bytes. */
+const MAX_BYTES_PER_CODE_UNIT = 3;
+
+/** Sharing these is safe, because the functions that use them are synchronous and keep no reference to them. */
+const scratch = { list: new WireReader(), pair: new WireReader(), writer: new WireWriter() };
 
 /**
  * A transfer's labels. `own` has the labels that the request set, and `inherited` has the labels taken from the
@@ -36,21 +41,31 @@ export interface StoredLabels {
  * Whether a label can be stored. Postgres cannot store U+0000, and JavaScript programs would lose a key named
  * `__proto__`.
  */
-function isValidPair([key, value]: readonly [string, string | null]): boolean {
-  const isStorable = (text: string): boolean => !text.includes('\0') && !LONE_SURROGATE.test(text);
-  const hasValidKey = key !== '' && key !== '__proto__' && Buffer.byteLength(key) <= LABEL_KEY_MAX_BYTES;
-  return hasValidKey && isStorable(key) && isStorable(value ?? '');
+function isValidPair(key: string, value: string): boolean {
+  return isValidKey(key) && isStorable(key) && isStorable(value);
+}
+
+function isValidKey(key: string): boolean {
+  if (key === '' || key === '__proto__') return false;
+  return key.length * MAX_BYTES_PER_CODE_UNIT <= LABEL_KEY_MAX_BYTES || Buffer.byteLength(key) <= LABEL_KEY_MAX_BYTES;
+}
+
+function isStorable(text: string): boolean {
+  return !text.includes('\0') && !LONE_SURROGATE.test(text);
 }
 
 export function areWithinLimits(labels: LabelChange): boolean {
-  const pairs = Object.entries(labels);
-  if (pairs.length > MAX_LABELS) return false;
-  const bytes = pairs.reduce((sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value ?? ''), 0);
+  const keys = Object.keys(labels);
+  if (keys.length > MAX_LABELS) return false;
+  let codeUnits = 0;
+  for (const key of keys) codeUnits += key.length + (labels[key]?.length ?? 0);
+  if (codeUnits * MAX_BYTES_PER_CODE_UNIT <= LABELS_MAX_BYTES) return true;
+  const bytes = keys.reduce((sum, key) => sum + Buffer.byteLength(key) + Buffer.byteLength(labels[key] ?? ''), 0);
   return bytes <= LABELS_MAX_BYTES;
 }
 
 export function areValidPairs(labels: LabelChange): boolean {
-  return Object.entries(labels).every(isValidPair);
+  return Object.keys(labels).every((key) => isValidPair(key, labels[key] ?? ''));
 }
 
 export function hasLabels(labels: LabelChange | undefined): labels is LabelChange {
@@ -74,52 +89,80 @@ export function includesLabels(labels: Labels | undefined, requiredLabels: Label
 
 /** Encodes labels as a `ledger.v1.Labels`. The keys are sorted, so that equal labels have equal bytes. */
 export function encodeLabels(own: Labels = NO_LABELS, inherited: Labels = NO_LABELS): Buffer {
-  const out = new WireWriter();
-  for (const key of Object.keys(own).sort()) out.nested(OWN_FIELD, writePair, [key, own[key] ?? '']);
-  for (const key of Object.keys(inherited).sort()) out.nested(INHERITED_FIELD, writePair, [key, inherited[key] ?? '']);
-  return out.finish();
+  const { writer } = scratch;
+  writer.clear();
+  writeLabels(writer, own, inherited);
+  return copyOf(writer.memory, 0, writer.length);
 }
 
-function writePair(out: WireWriter, [key = '', value = '']: readonly string[]): void {
-  out.string(1, key);
-  out.string(2, value);
+/** Like `encodeLabels`, but writes a field of another message. Nothing is written if there are no labels. */
+export function writeLabelsField(out: WireWriter, field: number, own = NO_LABELS, inherited = NO_LABELS): void {
+  if (!hasLabels(own) && !hasLabels(inherited)) return;
+  const start = out.beginNested(field);
+  writeLabels(out, own, inherited);
+  out.endNested(start);
+}
+
+function writeLabels(out: WireWriter, own: Labels, inherited: Labels): void {
+  writePairs(out, OWN_FIELD, own);
+  if (inherited !== NO_LABELS) writePairs(out, INHERITED_FIELD, inherited);
+}
+
+function writePairs(out: WireWriter, field: number, labels: Labels): void {
+  const keys = Object.keys(labels);
+  // Decoded labels are in order already, and `sort` is slow even then.
+  if (keys.some((key, i) => i > 0 && key < (keys[i - 1] as string))) keys.sort();
+  for (const key of keys) {
+    const start = out.beginNested(field);
+    out.string(1, key);
+    out.string(2, labels[key] ?? '');
+    out.endNested(start);
+  }
 }
 
 /** Returns undefined if the bytes are malformed or the labels break a limit. */
-export function decodeLabels(bytes: Uint8Array): StoredLabels | undefined {
-  if (bytes.length === 0) return { own: {}, inherited: {} };
-  if (bytes.length > ENCODED_LABELS_MAX_BYTES) return undefined;
+export function decodeLabels(bytes: Uint8Array, start = 0, end = bytes.length): StoredLabels | undefined {
+  if (end - start > ENCODED_LABELS_MAX_BYTES) return undefined;
   const own: Record<string, string> = {};
   const inherited: Record<string, string> = {};
-  const reader = new WireReader();
-  reader.reset(bytes, 0, bytes.length);
-  for (let previousField = OWN_FIELD; reader.next(); previousField = reader.field) {
+  const reader = scratch.list;
+  reader.reset(bytes, start, end);
+  let count = 0;
+  for (let previousField = OWN_FIELD; reader.next(); previousField = reader.field, count++) {
     if (reader.type !== WireType.BYTES || reader.field < previousField || reader.field > INHERITED_FIELD)
       return undefined;
-    const pair = readPair(bytes, reader.start, reader.start + reader.length);
-    if (pair === undefined || !isValidPair(pair)) return undefined;
-    (reader.field === OWN_FIELD ? own : inherited)[pair[0]] = pair[1];
+    const labels = reader.field === OWN_FIELD ? own : inherited;
+    if (!readPair(bytes, reader.start, reader.start + reader.length, labels)) return undefined;
   }
-  return reader.malformed || !areWithinLimits({ ...inherited, ...own }) ? undefined : { own, inherited };
+  const isSmall = count <= MAX_LABELS && end - start <= LABELS_MAX_BYTES;
+  return !reader.malformed && (isSmall || areWithinLimits({ ...inherited, ...own })) ? { own, inherited } : undefined;
 }
 
-function readPair(bytes: Uint8Array, start: number, end: number): [string, string] | undefined {
-  const pair: [string, string] = ['', ''];
-  const reader = new WireReader();
+/** Adds a pair to `labels`. Returns false if the pair is malformed or cannot be stored. */
+function readPair(bytes: Uint8Array, start: number, end: number, labels: Record<string, string>): boolean {
+  const reader = scratch.pair;
   reader.reset(bytes, start, end);
+  let key = '';
+  let value = '';
+  let hasNul = false;
   while (reader.next()) {
-    if (reader.type !== WireType.BYTES || reader.field > 2) return undefined;
-    const text = Buffer.from(bytes.buffer, bytes.byteOffset + reader.start, reader.length);
-    if (!isUtf8(text)) return undefined;
-    pair[reader.field - 1] = text.toString('utf8');
+    if (reader.type !== WireType.BYTES || reader.field > 2) return false;
+    const textEnd = reader.start + reader.length;
+    hasNul ||= !isStorableRange(bytes, reader.start, textEnd);
+    if (hasNul && !isUtf8Range(bytes, reader.start, textEnd)) return false;
+    if (reader.field === 1) key = textOf(bytes, reader.start, textEnd);
+    else value = textOf(bytes, reader.start, textEnd);
   }
-  return reader.malformed ? undefined : pair;
+  // If a field is repeated, only its last value has to be free of U+0000.
+  if (reader.malformed || !(hasNul ? isValidPair(key, value) : isValidKey(key))) return false;
+  labels[key] = value;
+  return true;
 }
 
 /** Decodes the own and the inherited labels into one object. The bytes must be valid. */
 export function allLabels(bytes: Uint8Array | undefined): Labels {
   const labels = bytes === undefined || bytes.length === 0 ? undefined : decodeLabels(bytes);
-  return labels === undefined ? NO_LABELS : { ...labels.inherited, ...labels.own };
+  return labels === undefined ? NO_LABELS : Object.assign(labels.inherited, labels.own);
 }
 
 /**

@@ -2,11 +2,11 @@
 import { hash } from 'node:crypto';
 import { normaliseAmount } from '../commands/amounts';
 import { decodeConditions, encodeConditions } from '../commands/conditions';
-import { formatId, normaliseId, type TransferId } from '../commands/identifiers';
+import { formatId, normaliseId } from '../commands/identifiers';
 import { copyOf, MessageFields } from '../commands/message-fields';
 import { isResultCode, ResultCode } from '../commands/result-codes';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
-import { decodeLabels, encodeLabels, hasLabels } from '../labels/labels';
+import { decodeLabels, hasLabels, writeLabelsField } from '../labels/labels';
 import {
   type Destination,
   type FollowUp,
@@ -25,7 +25,7 @@ import {
 const ACTIONS = ['send', 'post', 'void', 'reverse'] as const;
 
 /** Field numbers of `ledger.v1.SplitRequest`. */
-export const Field = {
+const Field = {
   ID: 1,
   ACTION: 2,
   AMOUNT: 3,
@@ -65,16 +65,11 @@ const scratch = {
 };
 
 export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {
-  writeSplitPosition(out, id, index, size);
-  if (request !== undefined) out.nested(4, writeRequest, request);
-}
-
-/** Writes the fields that every record of a split has. */
-export function writeSplitPosition(out: WireWriter, id: TransferId, index: number, size: number): void {
   if (id.kind !== 'uuid') throw new RangeError('The id of a leg must be a UUID.');
   out.bytes(1, id.bytes);
   out.uint(2, index);
   out.uint(3, size);
+  if (request !== undefined) out.nested(4, writeRequest, request);
 }
 
 /**
@@ -117,7 +112,7 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
   writeComparedFields(out, request);
   if (order.action !== 'send') for (const target of order.targets) out.nested(Field.TARGETS, writeTarget, target);
   out.string(Field.LEDGER, request.ledger);
-  if (labels !== undefined) out.bytes(Field.LABELS, encodeLabels(labels));
+  writeLabelsField(out, Field.LABELS, labels);
   if (conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
   if (partitions !== undefined)
     out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
@@ -179,8 +174,8 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitReques
   const action = ACTIONS[message.number(Field.ACTION)];
   const order = action && (action === 'send' ? readSend(message) : readFollowUp(message, action));
   const amount = optionalText(message, Field.AMOUNT);
-  const labels = decodeLabels(message.bytes(Field.LABELS))?.own;
-  const conditions = decodeConditions(message.bytes(Field.CONDITIONS));
+  const labels = message.decode(Field.LABELS, decodeLabels)?.own;
+  const conditions = message.decode(Field.CONDITIONS, decodeConditions);
   if (!id || !order || !labels || !conditions || amount === '0' || !isAmount(amount)) return undefined;
   const partitions = readPartitions(message.bytes(Field.PARTITIONS), order);
   if (partitions === 'malformed') return undefined;

@@ -2,14 +2,14 @@
  * Reads the fields of a Protocol Buffers message one at a time, without allocating objects. Follows the Protocol
  * Buffers encoding guide.
  */
+import { textOf } from '../../platform/utf8-text';
+
 const TWO_TO_32 = 0x1_0000_0000;
 /**
  * If the upper 32 bits of a 64-bit integer are below this value, the integer is less than 2^53, so a JavaScript number
  * holds it exactly.
  */
 const SAFE_HIGH_WORD_LIMIT = 0x20_0000;
-/** Strings up to this length are built in JavaScript, which is faster than a call into C++. */
-const SHORT_TEXT_BYTES = 12;
 const lastLargeInteger = { value: 0, text: '0' };
 
 /** Thrown when the bytes are not the expected message, which means that the other side uses a different protocol. */
@@ -111,23 +111,7 @@ export class ProtobufReader {
 
   text(): string {
     const start = this.readLengthDelimited();
-    const { bytes, position: end } = this;
-    if (end - start > SHORT_TEXT_BYTES) return bytes.toString(undefined, start, end);
-    let text = '';
-    let at = start;
-    for (; at + 4 <= end; at += 4) {
-      const a = bytes[at]!;
-      const b = bytes[at + 1]!;
-      const c = bytes[at + 2]!;
-      const d = bytes[at + 3]!;
-      if ((a | b | c | d) >= 0x80) return bytes.toString(undefined, start, end);
-      text += String.fromCharCode(a, b, c, d);
-    }
-    for (; at < end; at++) {
-      if (bytes[at]! >= 0x80) return bytes.toString(undefined, start, end);
-      text += String.fromCharCode(bytes[at]!);
-    }
-    return text;
+    return textOf(this.bytes, start, this.position);
   }
 
   /** Reads a bytes field as a view into the message, without copying. */

@@ -64,17 +64,6 @@ export class ProtobufWriter {
     this.blob(value);
   }
 
-  /** Like `bytesField`, for a short part of `source`. */
-  rangeField(number: number, source: Uint8Array, start: number, length: number): void {
-    if (length === 0) return;
-    this.tag(number * 8 + LENGTH_DELIMITED);
-    this.reserve(MAX_VARINT_BYTES + length);
-    this.writeVarint(length);
-    const { bytes, position } = this;
-    for (let i = 0; i < length; i++) bytes[position + i] = source[start + i]!;
-    this.position = position + length;
-  }
-
   /** Starts a nested message. Pass the returned value to `endMessage`, which fills in the length. */
   beginMessage(number: number): number {
     this.tag(number * 8 + LENGTH_DELIMITED);

@@ -13,7 +13,7 @@ import { PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
 import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
-import { type RefusedError } from '../refused';
+import { RefusedError } from '../refused';
 import { ledgerCoverage } from './ledger-coverage';
 import { matchChangesOf } from './match-changes';
 import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
@@ -62,6 +62,27 @@ export function authorizeWrites(access: Access, writes: Writes, state: LedgerSta
   });
 }
 
+/** Like `authorizeWrites`, for several calls of one caller to a ledger with one partition. Each has its own result. */
+export function authorizeCalls(
+  access: Access,
+  calls: readonly Writes[],
+  state: LedgerState,
+): Promise<readonly (readonly Command[] | RefusedError)[]> {
+  // A refusal is logged when it is created, so a second attempt must not create it again.
+  const refusals = new Map<number, RefusedError>();
+  return authorizeWithCatchUp(access, state, (authorizer) =>
+    calls.map((writes, i) => {
+      try {
+        return refusals.get(i) ?? authorizer.writes(writes);
+      } catch (error) {
+        if (!(error instanceof RefusedError)) throw error;
+        refusals.set(i, error);
+        return error;
+      }
+    }),
+  );
+}
+
 /**
  * Like `authorizeWrites`, for packed rows.
  * @param rows packed transfers whose format has already been validated
@@ -84,7 +105,8 @@ export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerRe
  * @param skipsTransfers true if the caller may make any transfer
  */
 export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader, skipsTransfers: boolean): void {
-  const touch = (ref: AccountRef): unknown => ('name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle));
+  const touch = (ref: AccountRef): unknown =>
+    'name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle);
   const touchStoredTransfer = (id: TransferId): void => {
     const view = reader.transferById(id, NO_PARTS);
     if (view) for (const handle of [view.debitHandle, view.creditHandle]) touch({ handle });
@@ -98,7 +120,8 @@ export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader
     const parties = accounts.filter(({ use }) => use !== Use.EXCLUSIVE);
     for (const { account, use } of accounts) if (checksParties || use === Use.EXCLUSIVE) touch(account);
     // A request that names both accounts of a stored transfer is authorized without that transfer.
-    if (checksParties && parties.length < 2 * references.length) for (const { id } of references) touchStoredTransfer(id);
+    if (checksParties && parties.length < 2 * references.length)
+      for (const { id } of references) touchStoredTransfer(id);
   }
 }
 
@@ -157,12 +180,13 @@ class WriteAuthorizer {
   }
 
   writes({ commands, lookedUp }: Writes): readonly Command[] {
+    if (this.partiesById.size > 0) this.partiesById.clear();
     for (const { operation, account } of lookedUp) this.account(operation, account, '');
     const { grants, options } = this;
     const mayTransferAll = grants.allowsAll('transfer') && (!options.requiresRead || grants.allowsAll('read'));
     const hasReferringCommand = !mayTransferAll && commands.some((command) => command.kind === 'refer');
     const authorized = commands.map((command) => {
-      if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
+      if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command, mayTransferAll);
       if (command.conditions) this.conditions(command.conditions);
       if (mayTransferAll) return command;
       if (command.kind === 'refer') return this.authorizeReferringCommand(command);
@@ -198,12 +222,12 @@ class WriteAuthorizer {
     }
   }
 
-  private other(command: Command): Command {
+  private other(command: Command, mayTransferAll: boolean): Command {
     if (command.kind === 'create_ledger') this.authorize('open', ledgerObject(command.code));
     else if (command.kind === 'update_account') this.account('open', command.account, '');
     else if (command.kind === 'open_account')
       this.authorize('open', accountObject('open', command.ledger, command.name));
-    else if (command.kind === 'split') this.authorizeSplit(command);
+    else if (command.kind === 'split') this.authorizeSplit(command, mayTransferAll);
     else if (command.kind === 'label_transfer') this.authorizeLabelTransfer(command);
     // All other commands are written only by the node itself.
     else throw this.access.refusal('admin', EVERYTHING);
@@ -222,10 +246,11 @@ class WriteAuthorizer {
    * Authorizes a split by checking every account that the state machine can choose. The state machine refuses a target
    * whose accounts differ from the accounts that were authorized.
    */
-  private authorizeSplit({ request }: SplitCommand): void {
+  private authorizeSplit({ request }: SplitCommand, mayTransferAll: boolean): void {
     if (request === undefined) return;
     const { order, ledger, conditions } = request;
     this.conditions(conditions);
+    if (mayTransferAll) return;
     const use = (operation: 'debit' | 'credit', name: string): void => {
       if (!this.account(operation, { name }, ledger)) this.authorizeAutoOpen({ name }, ledger);
     };

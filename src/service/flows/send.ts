@@ -9,6 +9,7 @@ import {
   MAX_SOURCES,
   type Send,
   type Source,
+  type SplitCommand,
   type SplitRequest,
 } from '../../ledger/splits/split';
 import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
@@ -16,7 +17,7 @@ import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';
 import { runSplitUnderAnyRules } from './legacy/cross-partition-split';
-import { type FlowResult, type FlowServices } from './run-flow';
+import { type FlowResult, type FlowServices, splitRecords } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 
 /** The special amount that means "everything that the sources have available". */
@@ -27,6 +28,19 @@ type CheckedFields = ReturnType<typeof sharedFieldsOf>;
 interface CheckedOrder {
   readonly order: Send;
   readonly amount: string | undefined;
+}
+
+/** A valid send that has not been authorized yet. */
+export class CheckedSend {
+  readonly records: readonly SplitCommand[];
+
+  constructor(readonly split: SplitRequest) {
+    this.records = splitRecords(split);
+  }
+
+  get count(): number {
+    return this.records.length;
+  }
 }
 
 export async function send(services: FlowServices, request: SendRequest, context: CallContext): Promise<FlowResult> {
@@ -48,10 +62,10 @@ export async function send(services: FlowServices, request: SendRequest, context
  * ledger.
  * @param reader must contain all accounts
  */
-export function knownSend(request: SendRequest, reader: LedgerReader, access: Access): SplitRequest | undefined {
+export function knownSend(request: SendRequest, reader: LedgerReader, access: Access): CheckedSend | undefined {
   const sharedFields = checkedFieldsOf(request, reader);
   const ledger = ledgerOf(request, reader, access);
-  return ledger && splitOf(sharedFields, orderOf(request, ledger), ledger.code);
+  return ledger && new CheckedSend(splitOf(sharedFields, orderOf(request, ledger), ledger.code));
 }
 
 /** Validates the fields whose validity does not depend on the ledger's settings. */

@@ -37,7 +37,9 @@ export function labelList(labels: Labels | undefined): Label[] {
 function checkedLabels<Value extends string | null>(
   pairs: readonly (readonly [string, Value])[],
 ): Record<string, Value> | ItemError {
-  const labels = Object.fromEntries(pairs.slice(0, MAX_LABELS + 1));
+  // `Object.fromEntries` is several times slower. A key named `__proto__` is dropped here, and so is refused below.
+  const labels: Record<string, Value> = {};
+  if (pairs.length <= MAX_LABELS) for (const [key, value] of pairs) if (key !== '__proto__') labels[key] = value;
   if (pairs.length > MAX_LABELS || !areWithinLimits(labels))
     return new ItemError(resultInfo(ResultCode.LABELS_TOO_LARGE), 'labels');
   return Object.keys(labels).length === pairs.length && areValidPairs(labels)

@@ -9,11 +9,19 @@ import { ItemError } from './item-error';
 import { requireMoneyFlows } from './require-rules';
 import { type Limits } from '../../group/limits';
 import { type Committed } from '../../group/node-port';
-import { authorizeWrites, type LedgerState, type Writes } from '../../security/permissions/write-authorization';
-import { type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
+import {
+  authorizeCalls,
+  authorizeWrites,
+  type LedgerState,
+  type Writes,
+} from '../../security/permissions/write-authorization';
+import { type CommandResults, type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
 import { usesMoneyFlows } from '../../ledger/commands/money-flows';
 import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { withFailedCondition } from './condition-items';
+
+/** The items of one call, after validation. */
+export type Items = readonly (Command | ItemError)[];
 
 export interface SubmittedItems {
   /** One outcome per item, in the same order. */
@@ -31,7 +39,7 @@ export interface SubmittedItems {
 export async function submitItems(
   ledger: Ledger,
   limits: Limits,
-  items: readonly (Command | ItemError)[],
+  items: Items,
   field: string,
   context: CallContext,
   writer: Pick<Ledger, 'submit'> = ledger,
@@ -41,16 +49,49 @@ export async function submitItems(
   const confirmation = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
   if (confirmation) await confirmation;
   const commands = await authorizeWrites(context.access, writes, knownState(ledger, context.budget));
-  if (commands.length === 0) {
-    return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
-  }
+  if (commands.length === 0) return withoutWrite(ledger, items);
   if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
     await catchUp(ledger, context.budget);
     requireMoneyFlows(ledger);
   }
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
   const submitted = writer.submit(commands, writeOptions(context, checkSize));
-  const { outcomes, token, offset, baseOffset, time } = await withTimeout(submitted, context.budget.timeoutMs, 'write');
+  return submittedItems(items, field, await withTimeout(submitted, context.budget.timeoutMs, 'write'));
+}
+
+/**
+ * Like `submitItems`, for several calls of one caller. They share the waits and the timer, but each succeeds or fails
+ * on its own. The number of items in each call must have been checked, and rules version 4 or later must be active.
+ */
+export async function submitCalls(
+  ledger: Ledger,
+  limits: Limits,
+  calls: readonly Items[],
+  field: string,
+  context: CallContext,
+  writer: Pick<Ledger, 'submit'>,
+): Promise<PromiseSettledResult<SubmittedItems>[]> {
+  const { access, budget } = context;
+  const confirmation = access.confirm(budget.workMs);
+  if (confirmation) await confirmation;
+  const authorized = await authorizeCalls(access, calls.map(writesOfItems), knownState(ledger, budget));
+  const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field));
+  const submitted = authorized.map((commands, i) => {
+    const items = calls[i] as Items;
+    if (commands instanceof Error) return Promise.reject(commands);
+    if (commands.length === 0) return Promise.resolve(withoutWrite(ledger, items));
+    return writer.submit(commands, options).then((results) => submittedItems(items, field, results));
+  });
+  return withTimeout(Promise.allSettled(submitted), budget.timeoutMs, 'write');
+}
+
+/** The result of a call whose items are all invalid. */
+function withoutWrite(ledger: Ledger, items: Items): SubmittedItems {
+  return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
+}
+
+function submittedItems(items: Items, field: string, results: CommandResults): SubmittedItems {
+  const { outcomes, token, offset, baseOffset, time } = results;
   return {
     outcomes: mergeOutcomes(items, outcomes, field),
     committed: { baseOffset, time },
@@ -67,7 +108,7 @@ export function writeOptions(
 
 /** Returns the outcome of every item, given the outcomes of the items that passed validation. */
 export function mergeOutcomes(
-  items: readonly (Command | ItemError)[],
+  items: Items,
   outcomes: readonly Outcome[],
   field: string,
 ): readonly (OutcomeRow | ItemError)[] {
@@ -96,7 +137,7 @@ export async function refuseItem(
 }
 
 /** Returns the writes and account lookups that must be authorized for these items. */
-export function writesOfItems(items: readonly (Command | ItemError)[]): Writes {
+export function writesOfItems(items: Items): Writes {
   const commands = items.filter((item): item is Command => !(item instanceof ItemError));
   const isAllValid = commands.length === items.length;
   const lookedUp = isAllValid ? [] : items.flatMap((item) => (item instanceof ItemError ? item.lookedUp : []));

@@ -76,7 +76,7 @@ function withLabelsAndConditions(command: TransferItem, item: Transfer): Transfe
   if (labels instanceof ItemError) return labels;
   const conditions = conditionsOf(item.conditions ?? []);
   if (conditions instanceof ItemError) return conditions;
-  return { ...command, labels, conditions: conditions.length === 0 ? undefined : conditions };
+  return Object.assign(command, { labels, conditions: conditions.length === 0 ? undefined : conditions });
 }
 
 function validCommand(item: Transfer, { id, debit, credit, amount }: TransferParts, kind: number): TransferItem {

@@ -1,18 +1,25 @@
-import { type Command } from '../../ledger/commands/command-codec';
 import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { wordsOf } from '../../ledger/commands/words';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { concealOutcomes, concealRows } from './foreign-results';
-import { type ItemError } from './item-error';
+import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { type Limits } from '../../group/limits';
 import { type Access } from '../../security/access';
 import { RefusedError } from '../../security/refused';
 import { type PlainTransfers } from './plain-transfers';
 import { authorizeRows, authorizeWrites } from '../../security/permissions/write-authorization';
 import { countIdConsumingRefusals, type RefusalQuota } from './refusal-quota';
-import { checkBytes, knownState, type SubmittedItems, submitItems, writeOptions } from './submit-items';
+import {
+  checkBytes,
+  type Items,
+  knownState,
+  submitCalls,
+  type SubmittedItems,
+  submitItems,
+  writeOptions,
+} from './submit-items';
 import { type PackedResult, type RecordResults, type Ledger } from '../../partitions/ledger';
 
 /** The log records of one request. */
@@ -31,9 +38,46 @@ export class TransferWrites {
     private readonly writer: Pick<Ledger, 'submit' | 'submitRecords'> = ledger,
   ) {}
 
-  async submit(items: readonly (Command | ItemError)[], field: string, context: CallContext): Promise<SubmittedItems> {
+  async submit(items: Items, field: string, context: CallContext): Promise<SubmittedItems> {
     this.quota.admit(context.quotaOwner);
     const submitted = await submitItems(this.ledger, this.limits, items, field, context, this.writer);
+    return this.complete(items, submitted, context);
+  }
+
+  /**
+   * Whether `submitTogether` may be used. With several partitions it may not, because a partition that is slow or down
+   * would hold up the calls to other partitions.
+   */
+  get canSubmitTogether(): boolean {
+    return this.ledger.partitionCount === 1 && this.ledger.reader.rulesVersion() >= MONEY_FLOWS_VERSION;
+  }
+
+  /** Like `submit`, for several calls of one caller; see `submitCalls`. */
+  async submitTogether(
+    calls: readonly Items[],
+    field: string,
+    context: CallContext,
+  ): Promise<PromiseSettledResult<SubmittedItems>[]> {
+    // A single call waits for a lookup first. These calls must wait in the same way, or they could overtake it.
+    await this.ledger.lookUp(context.budget.workMs, () => undefined);
+    this.quota.admit(context.quotaOwner);
+    const results = await submitCalls(this.ledger, this.limits, calls, field, context, this.writer);
+    const concealments: Promise<unknown>[] = [];
+    results.forEach((result, i) => {
+      if (result.status === 'rejected') return;
+      const completed = this.complete(calls[i] as Items, result.value, context);
+      if (completed instanceof Promise) concealments.push(completed.then((value) => (result.value = value)));
+    });
+    if (concealments.length > 0) await Promise.all(concealments);
+    return results;
+  }
+
+  /** Counts a call that has been written, and returns its outcomes as the caller may see them. */
+  private complete(
+    items: Items,
+    submitted: SubmittedItems,
+    context: CallContext,
+  ): SubmittedItems | Promise<SubmittedItems> {
     this.recordLatency(context);
     this.quota.charge(context.quotaOwner, countIdConsumingRefusals(submitted.outcomes));
     const pendingConcealment = concealOutcomes(
@@ -43,7 +87,7 @@ export class TransferWrites {
       submitted.position.token,
       context,
     );
-    return pendingConcealment ? { ...submitted, outcomes: await pendingConcealment } : submitted;
+    return pendingConcealment?.then((outcomes) => ({ ...submitted, outcomes })) ?? submitted;
   }
 
   /** Whether the caller may use `submitPlain`, which does not check permissions for individual accounts. */
@@ -77,7 +121,7 @@ export class TransferWrites {
   }
 
   /**
-   * Submits the valid transfers or sends of several requests as one chunk. `maySubmitPlain` must have returned true.
+   * Submits the valid transfers of several requests as one chunk. `maySubmitPlain` must have returned true.
    */
   async submitPlain(requests: readonly EncodedRequest[], context: CallContext): Promise<RecordResults> {
     const { access, budget } = context;

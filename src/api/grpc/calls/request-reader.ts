@@ -7,7 +7,7 @@ import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { type ApiError } from '../../../service/errors';
-import { PlainSend } from '../../../service/flows/plain-send';
+import { CheckedSend } from '../../../service/flows/send';
 import { PlainTransfers } from '../../../service/ledger/plain-transfers';
 import {
   BufferShare,
@@ -274,7 +274,7 @@ export class RequestReader {
 /** Estimates the heap size of a decoded request from the lengths of its lists, and of the lists in their items. */
 export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
-  if (request instanceof PlainTransfers || request instanceof PlainSend)
+  if (request instanceof PlainTransfers || request instanceof CheckedSend)
     return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES;
   let bytes = REQUEST_OVERHEAD_BYTES;
   for (const name in request) {

@@ -56,3 +56,13 @@ export function mapCalls<Item, Result>(
     }
   });
 }
+
+/** Builds the response to each call that has succeeded. */
+export function mapSettledCalls<Value, Response>(
+  results: readonly PromiseSettledResult<Value>[],
+  respond: (value: Value, index: number) => Response,
+): (Response | FailedCall)[] {
+  return results.map((result, i) =>
+    result.status === 'fulfilled' ? respond(result.value, i) : new FailedCall(result.reason),
+  );
+}

@@ -1,13 +1,17 @@
-/** Commits the plain transfers and transactions of concurrent CreateTransfers calls as one chunk. */
-import { type CreateTransfersResponseOut } from '../../../proto/ledger-v1';
+/** Commits the transfers and transactions of concurrent CreateTransfers calls together. */
+import { type CreateTransfersRequest, type CreateTransfersResponseOut } from '../../../proto/ledger-v1';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
+import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { type GrpcApi } from '../grpc-api';
 import { transactionResult, transferResult } from '../ledger-codec';
-import { type GroupHandler, isSmallWrite } from './call-group';
+import { type FailedCall, type GroupHandler, isSmallWrite, mapSettledCalls } from './call-group';
 
-export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfersResponseOut> {
+type Request = PlainTransfers | CreateTransfersRequest;
+type Result = CreateTransfersResponseOut | FailedCall;
+
+export class TransferGroup implements GroupHandler<Request, CreateTransfersResponseOut> {
   private readonly reader = new PlainTransferReader({ transfers: 1, sequence: 0 });
 
   constructor(private readonly api: GrpcApi) {}
@@ -20,11 +24,37 @@ export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfe
       : undefined;
   }
 
-  canJoin(first: object, next: object): boolean {
-    return first instanceof PlainTransfers && next instanceof PlainTransfers;
+  canJoin(first: Request, next: Request): boolean {
+    if (first instanceof PlainTransfers || next instanceof PlainTransfers)
+      return first instanceof PlainTransfers && next instanceof PlainTransfers;
+    return this.api.transfers.canSubmitTogether && this.hasValidCount(first) && this.hasValidCount(next);
   }
 
-  async handle(requests: readonly PlainTransfers[], context: CallContext): Promise<CreateTransfersResponseOut[]> {
+  handle(requests: readonly Request[], context: CallContext): Promise<Result[]> {
+    return requests[0] instanceof PlainTransfers
+      ? this.handleEncoded(requests as readonly PlainTransfers[], context)
+      : this.handleDecoded(requests as readonly CreateTransfersRequest[], context);
+  }
+
+  private hasValidCount({ transfers }: CreateTransfersRequest): boolean {
+    return transfers.length > 0 && transfers.length <= this.api.limits.batchItems;
+  }
+
+  private async handleDecoded(requests: readonly CreateTransfersRequest[], context: CallContext): Promise<Result[]> {
+    const { node, transfers } = this.api;
+    const batches = requests.map((request) => transferBatch(request.transfers, node.ledger.reader));
+    const calls = batches.map(({ commands }) => commands);
+    return mapSettledCalls(
+      await transfers.submitTogether(calls, 'transfers', context),
+      ({ outcomes, position }, i) => ({
+        results: outcomes.map(transferResult),
+        position,
+        groups: batches[i]!.groups.map((group) => transactionResult(group, outcomes)),
+      }),
+    );
+  }
+
+  private async handleEncoded(requests: readonly PlainTransfers[], context: CallContext): Promise<Result[]> {
     const { outcomes, token, baseOffset } = await this.api.transfers.submitPlain(requests, context);
     let end = 0;
     return requests.map(({ count, transaction }) => {
