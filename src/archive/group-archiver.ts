@@ -52,7 +52,8 @@ export class GroupArchiver {
         partitions: partitions.length,
         createdAt,
       }));
-    const source = { firstAvailableIndex, read, streams, snapshots, attachments };
+    const regularSnapshotIndex = (): number => group.regularSnapshotIndex;
+    const source = { firstAvailableIndex, read, streams, snapshots, attachments, regularSnapshotIndex };
     this.uploader = new GroupUploader(log, source, options.uploader);
     this.upToDateAt = options.now();
   }

@@ -18,6 +18,8 @@ export interface UploadSource {
   /** The streams in the applied state. */
   streams(): Head['streams'];
   readonly snapshots: Pick<SnapshotStore, 'newest' | 'newestValid' | 'read'>;
+  /** Once the archive has a snapshot, it needs another only if this index is newer. Defaults to the newest index. */
+  regularSnapshotIndex?(): number;
   readonly attachments: Pick<AttachmentStore, 'checkChecksums' | 'read'>;
 }
 
@@ -57,7 +59,8 @@ export class GroupUploader {
   }
 
   get hasNewSnapshot(): boolean {
-    return (this.source.snapshots.newest?.meta.index ?? 0) > this.snapshotIndex;
+    const regularIndex = this.snapshotIndex > 0 ? this.source.regularSnapshotIndex?.() : undefined;
+    return (regularIndex ?? this.source.snapshots.newest?.meta.index ?? 0) > this.snapshotIndex;
   }
 
   /**

@@ -220,6 +220,11 @@ export class GroupRuntime {
     return this.storage.unread;
   }
 
+  /** See Snapshotter.regularIndex. */
+  get regularSnapshotIndex(): number {
+    return this.storage.snapshotter.regularIndex;
+  }
+
   get snapshots(): SnapshotStore {
     return this.storage.snapshots;
   }
@@ -428,8 +433,8 @@ export class GroupRuntime {
   private replicaListener(): ReplicaListener {
     const { events, nameOf, fatal, onMember } = this.options;
     return {
-      applied: (header, batch) => {
-        this.storage.snapshotter.applied(header, batch.length);
+      applied: (header, batch, workMs) => {
+        this.storage.snapshotter.applied(header, batch.length, workMs);
         this.calls.onApplied();
         this.appliedSignal.notify();
         this.holdExpiry.scheduleNext();

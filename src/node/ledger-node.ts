@@ -9,6 +9,7 @@ import { LedgerState } from '../ledger/state';
 import { systemClock, systemRandom, systemScheduler, type EventLog } from '../platform/environment';
 import { messageOf } from '../platform/error-text';
 import type { Configuration } from '../raft/core';
+import { ReplayBudget } from '../raft/replica/replay-budget';
 import type { Identity } from '../raft/transport';
 import { createFirstLedger, needsFirstLedger } from '../group/first-ledger';
 import { ClusterView } from './membership/cluster-view';
@@ -109,6 +110,7 @@ export class LedgerNode {
   private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
   private readonly tracer: NodeTracer | undefined;
+  private readonly replayBudget = new ReplayBudget();
   private readonly version = programVersion();
   private readonly emptyReader = new LedgerState().reader;
   private rpcAddr = '';
@@ -469,6 +471,7 @@ export class LedgerNode {
       fatal: this.fatal,
       rules: this.rules,
       ids: this.parts.ids,
+      replayBudget: number < data.partitions ? this.replayBudget : undefined,
       signingKey: this.key?.privateKey,
       nameOf: (id) => cluster.nameOf(id),
       onMember: (server) => addresses.addIfUnknown(server),

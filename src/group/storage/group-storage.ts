@@ -17,6 +17,7 @@ import type { IdFileDamageError } from '../../ids/run-format';
 import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../../ids/id-store';
 import { firstRulesOf, LedgerMachine } from '../ledger-machine';
 import type { Scheduler } from '../../platform/environment';
+import type { ReplayBudget } from '../../raft/replica/replay-budget';
 import { StartupError } from '../../platform/startup-error';
 
 export interface GroupStorageOptions extends GroupRecoveryOptions {
@@ -26,6 +27,7 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
     /** Size limit of the log. The limit may change while the group runs. */
     readonly retentionBytes?: number | undefined;
   };
+  readonly replayBudget?: ReplayBudget | undefined;
   /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
   readonly rules?: Rules | undefined;
   /** Options of the id store. Tests use smaller runs. Tests on a simulated disk also use no worker thread. */
@@ -102,6 +104,7 @@ export class GroupStorage {
       log,
       machine,
       snapshotBytes: config.snapshotBytes,
+      replayBudget: options.replayBudget,
       retentionBytes: () => config.retentionBytes,
       unread,
       space,

@@ -24,8 +24,8 @@ const MAX_POSTPONE_MS = 100;
 const SNAPSHOT_IDLE_TIMEOUT_MS = 2_000;
 
 interface ApplierEvents {
-  /** Called for each batch in order, right after it was applied. */
-  applied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void;
+  /** Called for each batch in order, right after it was applied. `workMs` includes the wait for its rows on disk. */
+  applied(header: BatchHeader, outcomes: Buffer, batch: Buffer, workMs: number): void;
   failed(error: unknown): void;
 }
 
@@ -47,6 +47,8 @@ export class Applier {
    * batch.
    */
   private prefetched: readonly Buffer[] = [];
+  /** When the work on the next batch began, if that batch is being prepared. */
+  private workStartedAt: number | undefined;
 
   constructor(
     private readonly log: LogStore,
@@ -121,6 +123,7 @@ export class Applier {
     this.appliedTo = index;
     this.commit = Math.max(this.commit, index);
     this.paused = false;
+    this.workStartedAt = undefined;
     this.resolveWaiters();
     this.resume();
   }
@@ -247,6 +250,7 @@ export class Applier {
           `The next batch to apply is ${this.appliedTo + 1}, but the log returned batch ${header.index}.`,
         );
       }
+      this.workStartedAt ??= this.clock.monotonicMs();
       const preparation = this.machine.prepare?.(batch, header);
       if (preparation) {
         // Keep only the committed batches. Uncommitted batches may be overwritten in the log before the preparation is
@@ -256,7 +260,9 @@ export class Applier {
       }
       const outcomes = this.machine.apply(batch, header);
       this.appliedTo = header.index;
-      this.events.applied(header, outcomes, batch);
+      const workMs = this.clock.monotonicMs() - this.workStartedAt;
+      this.workStartedAt = undefined;
+      this.events.applied(header, outcomes, batch, workMs);
       this.resolveWaiters();
       if (this.clock.monotonicMs() >= deadline && this.appliedTo < this.commit) return false;
     }

@@ -131,7 +131,7 @@ export interface ReplicaOptions {
 
 export interface ReplicaListener {
   /** Called for each batch in order, after it was applied. */
-  applied(header: BatchHeader, batch: Buffer): void;
+  applied(header: BatchHeader, batch: Buffer, workMs: number): void;
   /** Called when the known leader changes. An empty string means that there is no leader. */
   leaderChanged(leader: NodeId, term: number): void;
   configurationChanged(configuration: Configuration): void;

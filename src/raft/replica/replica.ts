@@ -68,7 +68,7 @@ export class Replica {
       clock,
       options.scheduler,
       {
-        applied: (header, outcomes, batch) => this.onBatchApplied(header, outcomes, batch),
+        applied: (header, outcomes, batch, workMs) => this.onBatchApplied(header, outcomes, batch, workMs),
         failed: (error) => listener.fatal(error),
       },
       options.snapshotMeta.index,
@@ -345,11 +345,11 @@ export class Replica {
     this.rounds.committed();
   }
 
-  private onBatchApplied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void {
+  private onBatchApplied(header: BatchHeader, outcomes: Buffer, batch: Buffer, workMs: number): void {
     this.core.applied(header.index);
     this.waiters.applied(header, outcomes);
     this.proposer.entryApplied(header.index, header.term);
-    this.options.listener.applied(header, batch);
+    this.options.listener.applied(header, batch, workMs);
   }
 
   private onLeaderChanged(leader: NodeId): void {

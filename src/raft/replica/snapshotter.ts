@@ -7,6 +7,7 @@ import { EMPTY_CONFIGURATION, type Configuration, type SnapshotMeta } from '../c
 import { SnapshotError, type SnapshotFileMeta, type SnapshotStore, type StoredSnapshot } from '../snapshot';
 import { StableStoreError, retryOnFullDisk, type StableStore } from '../stable';
 import type { EventLog } from '../../platform/environment';
+import { ReplayBudget } from './replay-budget';
 import type { StateMachine } from './state-machine';
 import { UNREAD_RETENTION_FACTOR, type UnreadLog } from './unread-log';
 
@@ -18,6 +19,8 @@ interface SnapshotterOptions {
   readonly machine: StateMachine;
   /** A snapshot is taken each time this many bytes of log have been applied. */
   readonly snapshotBytes: number;
+  /** Asks for intermediate snapshots, which keep a restart short. By default, the group has a budget of its own. */
+  readonly replayBudget?: ReplayBudget | undefined;
   /**
    * Returns the size limit of the log. When the log exceeds the limit, the oldest entries are dropped, provided that a
    * snapshot covers them. Undefined means no limit.
@@ -65,7 +68,10 @@ export class Snapshotter {
   private replica: SnapshottedReplica | undefined;
   /** The last applied batch. */
   private end: LogBoundary = INITIAL_BOUNDARY;
+  /** These two disregard intermediate snapshots. */
   private bytesSinceSnapshot = 0;
+  private lastRegularIndex = 0;
+  private readonly replayBudget: ReplayBudget;
   private snapshotInProgress: Promise<number> | undefined;
   private installing: Promise<void> | undefined;
   /**
@@ -78,7 +84,9 @@ export class Snapshotter {
   private logHoldCount = 0;
   private disabledReason: string | undefined;
 
-  constructor(private readonly options: SnapshotterOptions) {}
+  constructor(private readonly options: SnapshotterOptions) {
+    this.replayBudget = options.replayBudget ?? new ReplayBudget();
+  }
 
   attach(replica: SnapshottedReplica): void {
     this.replica = replica;
@@ -87,6 +95,11 @@ export class Snapshotter {
   /** Index of the newest snapshot; 0 if there is none. */
   get newestIndex(): number {
     return this.options.store.newest?.meta.index ?? 0;
+  }
+
+  /** Like `newestIndex`, without the intermediate snapshots, which are too many to archive. */
+  get regularIndex(): number {
+    return Math.min(this.lastRegularIndex, this.newestIndex);
   }
 
   get newest(): StoredSnapshot | undefined {
@@ -115,6 +128,7 @@ export class Snapshotter {
       // snapshot's last entry.
       if (log.termAt(meta.index) !== meta.term) await log.reset(meta);
       this.end = meta;
+      this.lastRegularIndex = meta.index;
       this.olderSnapshotsCheck = this.checkOlderSnapshots(meta.index);
       return meta;
     }
@@ -134,10 +148,11 @@ export class Snapshotter {
    * Called after each applied batch. Takes a snapshot once `snapshotBytes` bytes have been applied since the previous
    * snapshot.
    */
-  applied(header: BatchHeader, bytes: number): void {
+  applied(header: BatchHeader, bytes: number, workMs = 0): void {
     const { index, term, baseOffset, count, hash, time } = header;
     this.end = { index, term, nextOffset: baseOffset + count, hash, time };
     this.bytesSinceSnapshot += bytes;
+    this.replayBudget.add(this.options.group, workMs);
     if (
       this.bytesSinceSnapshot < this.options.snapshotBytes ||
       this.snapshotInProgress ||
@@ -149,20 +164,32 @@ export class Snapshotter {
   }
 
   /**
-   * Must be called every few seconds. Retries a snapshot that failed on a full disk, and trims the log if the disk is
-   * full.
+   * Must be called every second. Takes intermediate snapshots, retries a snapshot that failed on a full disk, and trims
+   * the log if the disk is full.
    */
   runMaintenance(): void {
     if (this.snapshotInProgress || this.stopped || this.disabledReason) return;
     if (this.retry) this.retry.left -= 1;
     if (this.retry ? this.retry.left <= 0 : this.couldFreeSpace()) this.takeInBackground();
+    else if (this.isIntermediateDue()) this.takeInBackground(this.save());
   }
 
   /**
    * Saves the current state and resolves to the snapshot's index once it is durable. Concurrent calls share one
    * snapshot.
    */
-  take(): Promise<number> {
+  async take(): Promise<number> {
+    if (!this.snapshotInProgress) this.bytesSinceSnapshot = 0;
+    return (this.lastRegularIndex = await this.save());
+  }
+
+  private isIntermediateDue(): boolean {
+    const { group, space } = this.options;
+    const bytes = this.newest?.bytes ?? 0;
+    return !this.retry && this.replayBudget.isSnapshotDue(group, bytes) && space?.hasSpaceFor(bytes) !== false;
+  }
+
+  private save(): Promise<number> {
     if (this.disabledReason !== undefined)
       return Promise.reject(new Error(`Snapshots are disabled: ${this.disabledReason}`));
     this.snapshotInProgress ??= this.writeAfterInstall().finally(() => {
@@ -209,6 +236,8 @@ export class Snapshotter {
     await log.reset(stored.meta);
     await retryOnFullDisk(this.options.space, () => this.savePointer(stored.meta, stored.file));
     this.end = stored.meta;
+    this.lastRegularIndex = stored.meta.index;
+    this.replayBudget.clear(this.options.group);
     this.bytesSinceSnapshot = 0;
     this.attachedReplica.stateReplaced(stored.meta.index);
     await store.removeOld();
@@ -236,6 +265,7 @@ export class Snapshotter {
     this.stopped = true;
     await this.snapshotInProgress?.catch(() => undefined);
     await this.olderSnapshotsCheck;
+    this.replayBudget.clear(this.options.group);
   }
 
   /** Checks in the background that the older snapshots are intact, before one of them is needed as a fallback. */
@@ -252,9 +282,9 @@ export class Snapshotter {
     }
   }
 
-  private takeInBackground(): void {
+  private takeInBackground(snapshot = this.take()): void {
     const { events } = this.options;
-    this.take().then(
+    snapshot.then(
       () => {
         this.retry = undefined;
       },
@@ -313,7 +343,7 @@ export class Snapshotter {
   private async writeNow(): Promise<void> {
     const { store, machine, events } = this.options;
     const { end } = this;
-    this.bytesSinceSnapshot = 0;
+    this.replayBudget.clear(this.options.group);
     const meta: SnapshotFileMeta = {
       ...end,
       hash: Buffer.from(end.hash),

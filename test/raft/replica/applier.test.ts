@@ -17,6 +17,7 @@ class World {
   readonly clock = new ManualClock();
   readonly scheduler = new ManualScheduler();
   readonly applied: number[] = [];
+  readonly workMs: number[] = [];
   readonly failures: unknown[] = [];
   /** A hook that runs while the state machine applies a batch. */
   onApply: (header: BatchHeader) => void = () => undefined;
@@ -37,7 +38,8 @@ class World {
       },
     };
     const events = {
-      applied: (header: BatchHeader, outcomes: Buffer, batch: Buffer) => {
+      applied: (header: BatchHeader, outcomes: Buffer, batch: Buffer, workMs: number) => {
+        this.workMs.push(workMs);
         expect(outcomes).toEqual(Buffer.alloc(64, header.index));
         expect(readHeader(batch).index).toBe(header.index);
       },
@@ -394,4 +396,17 @@ describe('Applier, while a snapshot arrives', () => {
     world.applier.yieldToSnapshot();
     expect(timers.size).toBe(0);
   });
+});
+
+test("a batch's work includes its preparation, but not the time before its commit", async () => {
+  const world = new World(2);
+  let now = 0;
+  jest.spyOn(world.clock, 'monotonicMs').mockImplementation(() => now);
+  world.onApply = () => void (now += 2);
+  world.prepare = () => (now === 0 ? Promise.resolve().then(() => void (now += 5)) : undefined);
+  world.applier.committed(1);
+  await turn();
+  now += 1_000;
+  world.applier.committed(2);
+  expect(world.workMs).toEqual([7, 2]);
 });

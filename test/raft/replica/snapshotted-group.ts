@@ -122,11 +122,11 @@ export class SnapshottedGroup {
   }
 
   /** Appends and applies the given number of entries, each with one record. */
-  async write(entries: number): Promise<void> {
+  async write(entries: number, workMs = 0): Promise<void> {
     for (let at = 0; at < entries; at += 1) {
       const batch = this.chain.next({ payload: Buffer.alloc(100) });
       this.log.append(batch);
-      this.apply(batch);
+      this.apply(batch, workMs);
     }
     await this.log.sync();
   }
@@ -150,9 +150,9 @@ export class SnapshottedGroup {
     await this.stable.close();
   }
 
-  private apply(batch: Buffer): void {
+  private apply(batch: Buffer, workMs = 0): void {
     this.machine.state.push(`entry ${readHeader(batch).index}`);
-    this.snapshotter.applied(readHeader(batch), batch.length);
+    this.snapshotter.applied(readHeader(batch), batch.length, workMs);
   }
 
   /** Applies the log entries after the snapshot, as the replica would. */

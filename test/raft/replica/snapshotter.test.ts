@@ -31,6 +31,19 @@ describe('Snapshotter', () => {
   });
 
   describe('takes a snapshot', () => {
+    test('before a replay would take five seconds, and does not offer it to the archive', async () => {
+      const { snapshotter } = await open();
+      await group.write(1, 3_000);
+      await snapshotter.take();
+      for (let second = 0; second < 4; second++) {
+        await group.write(1, 1_000);
+        snapshotter.runMaintenance();
+      }
+      await group.settled();
+      expect([snapshotter.newestIndex, snapshotter.regularIndex]).toEqual([5, 1]);
+      expect([await snapshotter.take(), snapshotter.regularIndex]).toEqual([5, 5]);
+    });
+
     test('of all applied entries, with its position and membership', async () => {
       await open();
       await group.write(5);
