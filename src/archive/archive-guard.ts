@@ -2,14 +2,18 @@ import { describeNameFlag } from '../platform/cluster-identity';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
 import { ArchiveIdentity } from './archive-identity';
+import { type Head } from './archived-heads';
 import { ArchivedLog } from './archived-log';
 import { type KnownArchive, type KnownArchives } from './known-archives';
+import { WriterWatch } from './writer-watch';
 
 /** What the other members remember about the archive at an address. */
 export interface PeerAnswers {
   readonly ids: readonly string[];
   /** Whether a majority of the voters has answered, including this node. */
   readonly isMajority: boolean;
+  /** Whether one of them may write to the archive with this id. */
+  readonly hasWriterOf: (id: string) => boolean;
 }
 
 export interface ArchiveGuardOptions {
@@ -23,16 +27,20 @@ export interface ArchiveGuardOptions {
   readonly knownArchives: KnownArchives;
   readonly askPeers: () => Promise<PeerAnswers>;
   readonly leadsFirstGroup: () => boolean;
+  readonly intervalMs: number;
+  /** A monotonic clock, in milliseconds. */
+  readonly now: () => number;
 }
 
 /**
- * Keeps a node from using anything but its cluster's archive, and keeps a renamed clone from writing to the original's.
+ * Keeps a node from using anything but its cluster's archive, and keeps a clone from writing to the original's.
  * The archive's id is stored on every node rather than in the log, so it also protects a half-upgraded cluster, and a
  * restored cluster does not inherit it. All methods reject with ArchiveError.
  */
 export class ArchiveGuard {
   private readonly identity: ArchiveIdentity;
   private admittedId: string | undefined;
+  private watch: WriterWatch | undefined;
 
   constructor(private readonly options: ArchiveGuardOptions) {
     this.identity = new ArchiveIdentity(options.archive, options.clusterId);
@@ -41,6 +49,16 @@ export class ArchiveGuard {
   /** Whether `check` has found the archive, and has allowed this node to write to it. */
   get isAdmitted(): boolean {
     return this.admittedId !== undefined;
+  }
+
+  /** Undefined until this node is admitted. */
+  get archiveId(): string | undefined {
+    return this.admittedId;
+  }
+
+  /** Whether this node is on another machine than before, and waits to see whether the original still writes. */
+  get isWatching(): boolean {
+    return !this.isAdmitted && this.watch !== undefined;
   }
 
   /** Finds or begins the archive, and later checks that it is still there. Calls must not overlap. */
@@ -65,7 +83,7 @@ export class ArchiveGuard {
     }
   }
 
-  /** Returns the archive's id, or undefined while this node waits for the leader to begin the archive. */
+  /** Returns the archive's id, or undefined while this node is watching, or waits for the leader to begin it. */
   private async admit(): Promise<string | undefined> {
     const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup } = this.options;
     let known = await knownArchives.at(archive.address);
@@ -73,14 +91,32 @@ export class ArchiveGuard {
     if (peers?.ids[0] !== undefined) await knownArchives.save((known = { ...known, id: peers.ids[0] }));
     await this.assertPresent();
     const head = await new ArchivedLog(archive, clusterId, 0).heads.newest();
-    const writer = { clusterName, machine: await this.options.machine() };
+    const writer = { clusterName, machine: await this.options.machine(), intervalMs: this.options.intervalMs };
     this.assertNotClone(known, head?.clusterName, writer.machine);
+    const isOtherMachine = known.id !== undefined && known.writer?.machine !== writer.machine;
+    if (isOtherMachine && !(await this.isSuccessor(known, head))) return undefined;
     let id = known.id ?? (await this.identity.ids())[0];
     // An archive with a head but no id was written by an older release. A new archive is begun by only one node, so
     // that the others notice if they don't share its folder.
     if (head || (leadsFirstGroup() && peers?.isMajority === true)) id ??= await this.identity.create();
-    if (id !== undefined) await knownArchives.save({ ...known, id, writer });
+    if (id !== undefined) await knownArchives.save({ ...known, id, writer, isClone: false });
     return id;
+  }
+
+  /** A node that has moved looks like a clone with the same name, except that no other cluster writes to its archive. */
+  private async isSuccessor(known: KnownArchive, head: Head | undefined): Promise<boolean> {
+    const { archive, knownArchives, askPeers, intervalMs, now } = this.options;
+    const readAt = now();
+    if ((await askPeers()).hasWriterOf(known.id!)) return true;
+    if (!known.isClone) {
+      const use = (this.watch ??= new WriterWatch()).observe(head, known.writer?.intervalMs ?? intervalMs, readAt);
+      if (use !== 'in use') return use === 'unused';
+      await knownArchives.save({ ...known, isClone: true });
+    }
+    throw new ArchiveError(
+      `${archive.url} is used by nodes that this node cannot reach. If this is a clone, give it another --archive-url. ` +
+        `If it replaces the original, stop both, delete ${knownArchives.path} on all of its nodes, and start it again.`,
+    );
   }
 
   private assertNotClone({ writer }: KnownArchive, archivedName: string | undefined, machine: string): void {

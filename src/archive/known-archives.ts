@@ -10,8 +10,10 @@ const KNOWN_ARCHIVE_SCHEMA = z.object({
   id: z.string().regex(ARCHIVE_ID_PATTERN).optional(),
   /** The cluster in this archive from which the data directory was restored. */
   restoredFrom: z.string().optional(),
-  /** The cluster name and the machine with which this node was last allowed to write. */
-  writer: z.object({ clusterName: z.string(), machine: z.string() }).optional(),
+  /** The cluster name, the machine and the interval with which this node was last allowed to write. */
+  writer: z.object({ clusterName: z.string(), machine: z.string(), intervalMs: z.number().optional() }).optional(),
+  /** Whether this node has seen another cluster write. It must not take over when that cluster pauses. */
+  isClone: z.boolean().optional(),
 });
 
 export type KnownArchive = z.output<typeof KNOWN_ARCHIVE_SCHEMA>;
@@ -22,7 +24,7 @@ const MAX_ADDRESSES = 16;
 
 /** The file in a data directory that says which archive the node expects at each address. */
 export class KnownArchives {
-  private readonly path: string;
+  readonly path: string;
 
   constructor(
     private readonly files: FileSystem,

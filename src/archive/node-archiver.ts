@@ -205,14 +205,15 @@ export class NodeArchiver {
     this.checkStartedAt = now();
     try {
       await guard.check();
-      if (!guard.isAdmitted && now() - this.startedAt >= ADMISSION_OVERDUE_MS)
+      if (!guard.isAdmitted && !guard.isWatching && now() - this.startedAt >= ADMISSION_OVERDUE_MS)
         throw new ArchiveError(
           `No leader has begun an archive in ${archive.url}. Give every node the same --archive-url.`,
         );
       // Reads that failed during the outage say nothing about the archive that has come back.
       if (this.check.failure !== undefined) this.readFailure = undefined;
       this.recordSuccess(undefined, this.check);
-      this.check.retryAt = now() + (guard.isAdmitted ? intervalMs : ADMISSION_RETRY_MS);
+      const retryMs = guard.isWatching ? Math.min(intervalMs, MAX_RETRY_DELAY_MS) : ADMISSION_RETRY_MS;
+      this.check.retryAt = now() + (guard.isAdmitted ? intervalMs : retryMs);
     } catch (error) {
       this.recordFailure(undefined, this.check, error);
     } finally {

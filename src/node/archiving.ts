@@ -30,7 +30,11 @@ interface ArchivingOptions {
 }
 
 const QUESTION_SCHEMA = z.object({ address: z.string() });
-const ANSWER_SCHEMA = z.object({ id: z.string().regex(ARCHIVE_ID_PATTERN).optional() });
+const ANSWER_SCHEMA = z.object({
+  id: z.string().regex(ARCHIVE_ID_PATTERN).optional(),
+  writesTo: z.string().optional(),
+});
+const ANY_ARCHIVE = '*';
 const ANSWER_DEADLINE_MS = 2_000;
 
 export function createArchiver(options: ArchivingOptions): NodeArchiver {
@@ -42,7 +46,9 @@ export function createArchiver(options: ArchivingOptions): NodeArchiver {
     // The transport also accepts nodes that have no cluster yet.
     if (peer.clusterId !== clusterId)
       throw new CallError('PERMISSION_DENIED', 'PEER_REFUSED', 'only members may ask for the archive', { sent: true });
-    return encodeJson({ id: (await knownArchives.at(decodeBody(QUESTION_SCHEMA, body).address)).id });
+    const { address } = decodeBody(QUESTION_SCHEMA, body);
+    const { id } = await knownArchives.at(address);
+    return encodeJson({ id, writesTo: guard.archiveId });
   });
   const guard = new ArchiveGuard({
     archive,
@@ -53,6 +59,8 @@ export function createArchiver(options: ArchivingOptions): NodeArchiver {
     machine: () => machineFingerprint(data.path),
     askPeers: () => askPeers(options),
     leadsFirstGroup: () => groups()[0]?.replica.isLeader === true,
+    intervalMs: config.archiveInterval,
+    now: () => systemClock.monotonicMs(),
   });
   return new NodeArchiver({
     archive,
@@ -81,12 +89,16 @@ async function askPeers({ archive, data, transport, groups }: ArchivingOptions):
       );
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      // An older release, or a node without an archive, has answered that it knows no id.
-      return error.reason === 'METHOD_UNKNOWN' ? {} : undefined;
+      // An older release knows no id, and writes without any check. A node without an archive gives the same answer.
+      return error.reason === 'METHOD_UNKNOWN' ? { writesTo: ANY_ARCHIVE } : undefined;
     }
   };
   const answers = (await Promise.all(voters.map(ask))).filter((answer) => answer !== undefined);
-  return { ids: answers.flatMap(({ id }) => id ?? []), isMajority: answers.length > voters.length / 2 };
+  return {
+    ids: answers.flatMap(({ id }) => id ?? []),
+    isMajority: answers.length > voters.length / 2,
+    hasWriterOf: (id) => answers.some(({ writesTo }) => writesTo === id || writesTo === ANY_ARCHIVE),
+  };
 }
 
 /** A copied directory has another inode, and a cloned machine usually has another host name or hardware address. */

@@ -163,6 +163,18 @@ function testExpiry(): void {
 }
 
 function testRenaming(): void {
+  test('a copy with the same cluster name does not take the archive from the running original', async () => {
+    const flags = ['--archive-url', url, '--archive-interval', '1s', '--database-url', 'off'];
+    cpSync(at('new'), at('twin/new'), { recursive: true });
+    await withNode(folder, 'new', flags, async (original) => {
+      await withNode(at('twin'), 'new', flags, async (clone) => {
+        await clone.produce('only a test');
+        await untilFailing(clone, 'is used by nodes that this node cannot reach');
+      });
+      await archiveSnapshot(original, open(url));
+    });
+  });
+
   test('a named copy of a node cannot write to the archive, but the original can be named', async () => {
     const flags = [
       '--archive-url',

@@ -37,8 +37,10 @@ async function start(node: string, options: Partial<ArchiveGuardOptions> = {}): 
     renamedTo: undefined,
     machine: async () => 'original',
     knownArchives: memoryOf(node),
-    askPeers: async () => ({ ids: [], isMajority: true }),
+    askPeers: async () => ({ ids: [], isMajority: true, hasWriterOf: () => true }),
     leadsFirstGroup: () => true,
+    intervalMs: 30_000,
+    now: () => 0,
     ...options,
   });
   await guard.check();
@@ -65,7 +67,7 @@ test('a node refuses another archive of the same cluster, but follows its own to
 
 test('only a leader that has heard from a majority begins an archive', async () => {
   await start('a', { leadsFirstGroup: () => false });
-  await start('a', { askPeers: async () => ({ ids: [], isMajority: false }) });
+  await start('a', { askPeers: async () => ({ ids: [], isMajority: false, hasWriterOf: () => false }) });
   expect(readdirSync(subfolder('mount'))).toEqual([]);
 });
 
@@ -95,6 +97,46 @@ test.each([
     else await expect(restart).rejects.toThrow('If this is a clone');
   },
 );
+
+describe('a node with the same cluster name on another machine', () => {
+  let now: number;
+  let moved: Partial<ArchiveGuardOptions>;
+  const heads = () => new ArchivedLog(archiveAt('mount'), CLUSTER, 0).heads;
+  async function writeHead(): Promise<void> {
+    const head = (await heads().newest())!;
+    await heads().write({ ...head, completeUntil: head.completeUntil + 1 });
+  }
+  async function isAdmittedAfter(guard: ArchiveGuard, ms: number): Promise<boolean> {
+    now += ms;
+    await guard.check();
+    return guard.isAdmitted;
+  }
+  beforeEach(async () => {
+    cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
+    const { clusterName } = (await heads().newest())!;
+    await start('a', { clusterName });
+    const askPeers = async () => ({ ids: [], isMajority: true, hasWriterOf: () => false });
+    [now, moved] = [0, { clusterName, askPeers, machine: async () => 'other', intervalMs: 1_000, now: () => now }];
+  });
+
+  test("takes over after two of the original's intervals without a write, despite one late head", async () => {
+    const guard = await start('a', moved);
+    await writeHead();
+    for (const ms of [1_000, 59_000]) expect(await isAdmittedAfter(guard, ms)).toBe(false);
+    expect(await isAdmittedAfter(guard, 1_000)).toBe(true);
+    expect((await start('a', moved)).isAdmitted).toBe(true);
+  });
+
+  test('is refused once it has seen the original write, until it reaches a member that writes', async () => {
+    const guard = await start('a', moved);
+    await writeHead();
+    expect(await isAdmittedAfter(guard, 30_000)).toBe(false);
+    await writeHead();
+    for (const ms of [30_000, 900_000]) await expect(isAdmittedAfter(guard, ms)).rejects.toThrow('If this is a clone');
+    await expect(start('a', moved)).rejects.toThrow('If this is a clone');
+    expect((await start('a', { clusterName: moved.clusterName, machine: moved.machine })).isAdmitted).toBe(true);
+  });
+});
 
 test('entries in an unmounted archive are unavailable rather than dropped', async () => {
   cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
