@@ -1,5 +1,6 @@
 import { DiskHandover } from '../../src/group/storage/disk-handover';
 import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
+import { LedGroups } from '../../src/node/groups/led-groups';
 import type { CoreStatus, NodeId } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { configurationOf, idOf, leaderStatus } from '../node/membership/members';
@@ -97,5 +98,43 @@ test('a leader whose disk is stalled hands over only if a majority can store vot
   expect(world.handedTo).toEqual([]);
   world.stalledOthers.clear();
   await world.disk.step();
+  expect(world.handedTo).toEqual([idOf(2)]);
+});
+
+test.each([
+  ['has a full disk', 'others'],
+  ['has a hung disk', 'stalledOthers'],
+  ['does not answer', 'deaf'],
+] as const)('a group does not return to its preferred leader while that %s', async (_, unusable) => {
+  const world = new World();
+  const { configuration } = world.status();
+  const placed = { group: 1, members: configuration.servers.map(({ id }) => id) };
+  // Node 1 is preferred for group 2, which leaves group 1 to node 2.
+  const catalog = { revision: 1, group: () => placed, groups: () => [{ ...placed, group: 2 }, placed] };
+  const handOver = async (to: NodeId) => {
+    world.handedTo.push(to);
+    world.isLeader = false;
+  };
+  const groups = new LedGroups({
+    groups: () => [
+      {
+        id: 1,
+        replica: Object.assign(world, { leaderId: idOf(1) }),
+        diskHandover: world.disk,
+        leadership: { handOver },
+      },
+    ],
+    self: idOf(1),
+    catalog: () => catalog,
+    configuration: () => configuration,
+    isSpread: () => false,
+    events: world.events,
+    environment: { clock: { monotonicMs: () => 0 } },
+  } as any);
+  world[unusable].add(idOf(2));
+  await groups.step();
+  expect(world.handedTo).toEqual([]);
+  world[unusable].clear();
+  await groups.step();
   expect(world.handedTo).toEqual([idOf(2)]);
 });

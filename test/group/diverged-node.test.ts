@@ -127,6 +127,9 @@ test.each([
       expect(insides(name).backend.cluster.readiness().ready).toBe(true);
       expect(await insides(name).backend.cluster.metricsText()).toContain('ledger_state_diverged{group="0"} 0');
     }
+    await eventually('health to name it', async () =>
+      (await client.health()).problems.some(({ cause, node }) => cause === 'state_diverged' && node === broken),
+    );
     const expected = (CHECK_INTERVAL_ENTRIES * 3) / 100;
     expect((await client.balance('Bob', { timeoutMs: 60_000 })).posted).toBe(expected.toFixed(2));
 

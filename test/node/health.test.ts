@@ -1,8 +1,11 @@
 import { combineReports, type MemberAnswer } from '../../src/node/health/combine-reports';
+import { checkConsumers } from '../../src/node/health/consumer-checks';
+import { checkReplicas } from '../../src/node/health/replica-checks';
 import { checkArchive, checkCertificates, checkMemory, checkProjection } from '../../src/node/health/resource-checks';
 import { StallClock } from '../../src/node/stall-clock';
 import { STANDBY_REASON } from '../../src/projection/source';
 import { clusterProblems } from '../../src/service/cluster/health';
+import { configurationOf, leaderStatus } from './membership/members';
 
 const DAY = 86_400_000;
 const NODES = ['a', 'b', 'c'];
@@ -10,7 +13,36 @@ const causes = (found: Iterable<{ cause: string }>) => [...found].map(({ cause }
 const memory = (use: object) => checkMemory({ heap: 80, heapLimit: 100, resident: 80, limit: 100, ...use });
 const certificate = (expiresAt: number) => checkCertificates([{ file: 'node.crt', expiresAt }], DAY);
 
+/** Checks a leader of two partitions, whose second one has these changes of its status and of one peer. */
+function replicas(status: object, peer: object = {}) {
+  const healthy = leaderStatus(configurationOf([1, 2, 3]), [2, 3]);
+  const changed = { ...healthy, peers: [{ ...healthy.peers[0], ...peer }], ...status };
+  return checkReplicas(
+    [healthy, changed].map((one, id): any => ({ id, quarantine: {}, replica: { status: () => one } })),
+    2,
+  );
+}
+
+function consumerAt(offset: number, isLeader = true) {
+  const catalog = {
+    webhooks: () => [],
+    group: () => undefined,
+    consumers: () => [{ consumer: 'billing', offsets: [offset] }],
+  };
+  const machine = { nextOffset: 1_000_010, reader: { catalog } };
+  return checkConsumers([{ id: 0, replica: { isLeader }, records: { firstOffset: 0 }, machine } as any]);
+}
+
 test.each([
+  ['a follower that is a little behind', '', replicas({}, { lag: 10_000 })],
+  ['a follower that is far behind', 'replica_behind', replicas({}, { lag: 10_001 })],
+  ['a silent follower of an idle group', '', replicas({}, { lag: 0, recentActive: false })],
+  ['a silent follower that lacks an entry', 'replica_behind', replicas({}, { lag: 1, recentActive: false })],
+  ['a node that applies slowly', 'replica_behind', replicas({ commit: 20_000, applied: 1 })],
+  ['a voter that has left the cluster', 'too_few_replicas', replicas({ configuration: configurationOf([1, 2, 4]) })],
+  ['a consumer at the limit of its lag', '', consumerAt(10)],
+  ['a consumer beyond that limit', 'consumer_behind', consumerAt(9)],
+  ['the same consumer on a follower', '', consumerAt(9, false)],
   ['enough memory', '', memory({})],
   ['a full container', 'memory_low', memory({ resident: 90 })],
   ['a full heap', 'heap_low', memory({ heap: 90 })],

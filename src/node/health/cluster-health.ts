@@ -4,6 +4,7 @@ import type { PeerTransport } from '../../raft/transport/peer-transport';
 import type { HealthProblem } from '../../service/backend';
 import { FIRST_GROUP } from '../data/data-directory';
 import { combineReports, type MemberAnswer, type NodeReport, REPORT_SCHEMA } from './combine-reports';
+import { isFrozen } from './frozen-process';
 import { type CheckedNode, nodeProblems } from './node-problems';
 
 /** A member that takes longer to answer counts as down. */
@@ -32,7 +33,10 @@ export class ClusterHealth {
     const members = cluster.members().filter(({ suffrage }) => suffrage !== 'none');
     const timeoutMs = Math.min(ANSWER_TIMEOUT_MS, deadlineMs / 2);
     const answers = await Promise.all(
-      members.map(async ({ nodeId, name }) => ({ nodeId, name, report: await this.reportOf(nodeId, timeoutMs) })),
+      members.map(async ({ nodeId, name, rpcAddr }): Promise<MemberAnswer> => {
+        const report = await this.reportOf(nodeId, timeoutMs);
+        return { nodeId, name, report, isFrozen: report === 'down' && (await isFrozen(rpcAddr, timeoutMs / 3)) };
+      }),
     );
     const everyNode = members.map(({ nodeId }) => nodeId);
     const placement = new Map<number, readonly string[]>();

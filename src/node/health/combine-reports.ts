@@ -16,6 +16,8 @@ export interface MemberAnswer {
   readonly name: string;
   /** A node is `unchecked` if it runs but has no health checks, because it is starting or has an older version. */
   readonly report: NodeReport | 'down' | 'unchecked';
+  /** Whether a node that is down still has a process. */
+  readonly isFrozen?: boolean;
 }
 
 /** @param placement the ids of the nodes that should hold each group */
@@ -28,11 +30,11 @@ export function combineReports(
   const spareVoters = spareVotersByGroup(answers, placement);
   const groupsWith = (test: (spare: number) => boolean): number[] =>
     [...spareVoters].flatMap(([group, spare]) => (test(spare) ? [group] : []));
-  const problems = answers.flatMap(({ nodeId, name, report }): HealthProblem[] => {
+  const problems = answers.flatMap(({ nodeId, name, report, isFrozen = false }): HealthProblem[] => {
     if (report === 'unchecked') return [uncheckedNode(name)];
     if (report !== 'down') return report.problems.filter(({ node }) => !down.has(node));
     const atRisk = groupsWith((spare) => spare === 0).filter((group) => placement.get(group)?.includes(nodeId));
-    return [downNode(name, groupsText(atRisk, ledgerPartitions))];
+    return [downNode(name, isFrozen, groupsText(atRisk, ledgerPartitions))];
   });
   const stopped = groupsWith((spare) => spare < 0);
   return stopped.length === 0 ? problems : [noLeader(groupsText(stopped, ledgerPartitions), [...down]), ...problems];
@@ -68,8 +70,13 @@ function noLeader(groups: string, down: readonly string[]): HealthProblem {
   return { check: 'quorum', cause: 'no_leader', node: '', message, advice };
 }
 
-function downNode(node: string, groupsAtRisk: string): HealthProblem {
+function downNode(node: string, isFrozen: boolean, groupsAtRisk: string): HealthProblem {
   const risk = groupsAtRisk === '' ? '' : ` If one more node is lost, writes to ${groupsAtRisk} may stop.`;
+  if (isFrozen) {
+    const message = `The node accepts connections but does not answer: its disk hangs, or its process is paused or overloaded.${risk}`;
+    const advice = 'Check its disk and its machine. If it does not recover, kill the node and replace its disk.';
+    return { check: 'replicas', cause: 'node_frozen', node, message, advice };
+  }
   const advice = `Start it or repair its network. If it is gone for good, replace it or run "ledger member remove ${node}".`;
   return { check: 'replicas', cause: 'node_down', node, message: `The node does not answer.${risk}`, advice };
 }

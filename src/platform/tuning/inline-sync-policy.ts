@@ -32,9 +32,8 @@ const MAX_PAUSE_MS = 60_000;
  * with the sync inline, and 57 to 85 µs with the sync in the thread pool.
  *
  * If the disk hangs during an inline sync, the node is unresponsive until the disk recovers: the other nodes elect a
- * new leader, and callers move to that leader. With the sync in the thread pool, the node could send heartbeats and
- * would remain leader, but it could not acknowledge writes either. A disk that often hangs for an election timeout thus
- * blocks a node at most once a minute, and each time only for as long as the disk hangs.
+ * new leader, and callers move to that leader. The health checks report it as `node_frozen`. A disk that often hangs
+ * for an election timeout blocks a node at most once a minute, and each time only for as long as the disk hangs.
  */
 export class InlineSyncPolicy {
   private consecutiveFastSyncs = 0;

@@ -80,6 +80,20 @@ const rows: FailureRow[] = [
     repair: () => rmSync(`${hung.dataDir}.hung`),
   },
   {
+    failure: "a sync hangs on the leader's main thread",
+    async inject() {
+      hung = cluster.node(await cluster.leader());
+      writeFileSync(`${hung.dataDir}.frozen`, '');
+      await payAll();
+    },
+    reported: { cause: 'node_frozen', message: /its disk hangs/, alert: 'LedgerNodeIsDown' },
+    meanwhile: payAll,
+    async repair() {
+      rmSync(`${hung.dataDir}.frozen`);
+      await untilSpreadOverZones();
+    },
+  },
+  {
     failure: 'a copy of a running node is started',
     inject: async () => (copy = await startCopyOf(cluster.node(1))),
     async meanwhile() {
@@ -111,7 +125,7 @@ const rows: FailureRow[] = [
 
 failureTable('four nodes in three zones', {
   async start() {
-    process.env['NODE_OPTIONS'] = `${nodeOptions} --require "${join(__dirname, '../../support/hanging-disk.cjs')}"`;
+    process.env['NODE_OPTIONS'] = `${nodeOptions} --require "${join(__dirname, '../../support/faulty-disk.cjs')}"`;
     const flags = [
       ...FLAGS,
       '--partitions',

@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../../src/bench/free-ports';
 import { type NodeProcess } from '../../../src/bench/node-process';
+import { waitAtMost } from '../../../src/platform/waiting';
 
 const RULES = readFileSync(join(__dirname, '../../../deploy/monitoring/alerts.yaml'), 'utf8');
 const SCRAPE_INTERVAL_MS = 500;
+const SCRAPE_TIMEOUT_MS = 5_000;
 
 export type ScrapedNode = Pick<NodeProcess, 'name' | 'metrics'>;
 
@@ -79,8 +81,8 @@ export class ShippedAlerts {
 async function samplesOf(node: ScrapedNode, job: number): Promise<string> {
   const target = `job="${job}",instance="${node.name}"`;
   // As in Prometheus, a failed scrape sets `up` to 0.
-  const text = await node.metrics().then(
-    (metrics) => `up 1\n${metrics}`,
+  const text = await waitAtMost(node.metrics(), SCRAPE_TIMEOUT_MS).then(
+    (metrics) => (metrics === undefined ? 'up 0' : `up 1\n${metrics}`),
     () => 'up 0',
   );
   const samples = [...text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)];
