@@ -47,6 +47,13 @@ function capped(scene: Scene): object {
   };
 }
 
+/** A payment that the payer's partition accepts, and that the payee's refuses. */
+function refusedPayment(scene: Scene): Call {
+  const payee = { name: scene.name('full'), ledger: scene.ledger, max_balance: '0' };
+  scene.setup.push({ method: 'OpenAccounts', request: { accounts: [payee] } });
+  return transfers({ ...scene.payment(), debit_account: scene.contested.account, credit_account: payee.name });
+}
+
 function holdChange(scene: Scene, kind: number): object {
   const pending_id = scene.target('hold');
   const id = scene.transferId(kind === TransferKind.POST ? 'payment' : undefined);
@@ -112,6 +119,7 @@ export const KINDS: Record<string, Draw> = {
     scene.random.chance(0.5)
       ? transfers({ ...scene.payment(), effective_time: now - DAY })
       : { method: 'Send', request: { ...send(scene, scene.amount()).request, effective_time: now - DAY } },
+  refused: refusedPayment,
   transaction,
   send: (scene) => send(scene, scene.amount()),
   'send-all': (scene) => send(scene, 'all'),
@@ -160,7 +168,7 @@ export const KIND_NAMES = [...Object.keys(KINDS), EXPIRY];
 
 /** Kinds that compete for the same things. Half of all races stay within one such family. */
 export const FAMILIES: readonly (readonly string[])[] = [
-  ['plain', 'conditional', 'capped', 'send-all'],
+  ['plain', 'conditional', 'capped', 'refused', 'send-all'],
   ['plain', 'balancing', 'conditional', 'send', 'send-all', 'transaction'],
   ['plain', 'conditional', 'limit', 'close-account', 'open-account', 'read-account', 'read-balances'],
   ['hold', 'post', 'void', 'adjust', 'label', 'read-transfer'],

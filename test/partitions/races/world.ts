@@ -20,7 +20,7 @@ import { countInFlight, type Driver, newDriver, newLedger, type Timers } from '.
 
 /**
  * - lose: a write or its answer is lost, or the write arrives after its sender has given up.
- * - restart: the drivers crash and a state is restored from a snapshot, or a partition gets another leader.
+ * - restart: the drivers crash and a state may be restored from a snapshot, or a partition gets another leader.
  * - lag: the nodes that serve calls read from followers.
  * - skew: the clocks of the partitions differ.
  */
@@ -228,7 +228,8 @@ export class World {
     node.hasCrashed = true;
     node.driver.stop();
     for (const fail of node.unanswered) fail(lostError());
-    this.partitions[number]!.leader.restart();
+    // A snapshot costs as much as several races.
+    if (this.random.chance(0.25)) this.partitions[number]!.leader.restart();
     this.startDriver([...this.leaders.keys()].filter((other) => this.leaders[other] === node));
   }
 

@@ -8,7 +8,7 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
     name: 'condition-does-not-lock-its-account',
     source: SOURCE,
     breaks: 'Two payments both succeed, although their conditions allow only one of them.',
-    races: ['--kinds', 'capped'],
+    races: ['--kinds', 'capped', '--partitions', '2'],
     edits: [
       {
         file: 'src/ledger/commands/access-set.ts',
@@ -21,7 +21,7 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
     name: 'request-sees-a-payment-in-flight',
     source: SOURCE,
     breaks: 'A send of everything or a condition counts the amount of a payment that is later refused.',
-    races: ['--kinds', 'plain,send-all'],
+    races: ['--kinds', 'refused,send-all'],
     edits: [
       {
         file: 'src/ledger/locks/conflicts.ts',

@@ -1,0 +1,27 @@
+/** Runs the races in a separate process, which is several times faster than jest's sandbox. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { SERIAL_ORDER_MUTATIONS } from '../../simulator/mutations/serial-order';
+import { testSeed } from '../../support/test-seed';
+
+const SCRIPT = join(__dirname, '../../../scripts/bundled-races.cjs');
+
+function races(...argv: readonly string[]): string {
+  const { stdout, stderr } = spawnSync(process.execPath, [SCRIPT, '--bail', ...argv], { encoding: 'utf8' });
+  return stdout + stderr;
+}
+
+test.each([
+  ['calls of every kind match a serial order', '--seeds 400'],
+  ['they still match with lost messages, restarts, lagging replicas and different clocks', '--seeds 150 --faults all'],
+  ['a hold that expires is released on both accounts at once', '--seeds 50 --kinds expiry,post,read-balances'],
+  ['no call starves on a busy account', '--seeds 55 --busy'],
+])('%s', (_, flags) => {
+  const seed = String(testSeed('LEDGER_SEED'));
+  expect(races('--seed', seed, '--show', '1', ...flags.split(' '))).toMatch(/^\d+ races, 0 failed/m);
+});
+
+test.each(SERIAL_ORDER_MUTATIONS)('the races find the planted bug $name', ({ name, races: flags = [] }) => {
+  const text = races('--mutate', name, '--seeds', '3000', ...flags);
+  expect(text).toMatch(/^seed \d+: Violation: (serial|time|period-sum|label-copies)/m);
+});
