@@ -10,10 +10,10 @@ let http: HttpTestServer;
 
 /**
  * Sets up partition 0 with three cross-partition payments: one posted here but not yet in the payee's partition, one
- * undecided, and one incoming.
+ * undecided, and one incoming. Only rules version 4 has all of these states, and an upgraded ledger must still show them.
  */
 beforeEach(async () => {
-  cluster = await InMemoryCluster.start(1);
+  cluster = await InMemoryCluster.start(1, undefined, 4);
   http = await new HttpTestServer(cluster.shared).listen();
   if (!cluster.shared.ledger.ledger('USD')) cluster.shared.createUsd();
   const start = (id: string, to: string): Command => {
@@ -28,6 +28,7 @@ beforeEach(async () => {
   const received = transfer({ id: 'gift', from: 'erin', to: 'alice', amount: '0.07' }) as TransferCommand;
   await submit('', { kind: 'reserve_crossing', ...arriving, transfer: received });
   await submit('', { kind: 'settle_crossing', from: 1, start: 10, oldest: 9, posts: false });
+  cluster.shared.switchRules(5);
 });
 
 afterEach(async () => {

@@ -112,7 +112,6 @@ export class InMemoryServer {
 }
 
 export class InMemoryCluster {
-  readonly shared = new SingleNodePort();
   readonly apis: InMemoryServer[] = [];
   readonly unexpectedErrors: unknown[] = [];
   leader: string | undefined = 'node-1';
@@ -126,8 +125,14 @@ export class InMemoryCluster {
   /** Authenticates and authorizes every call on every server. */
   admission: Admission = withoutAccessControl();
 
-  static async start(count: number, admissionTo?: (shared: SingleNodePort) => Admission): Promise<InMemoryCluster> {
-    const cluster = new InMemoryCluster();
+  constructor(readonly shared = new SingleNodePort()) {}
+
+  static async start(
+    count: number,
+    admissionTo?: (shared: SingleNodePort) => Admission,
+    rulesVersion?: number,
+  ): Promise<InMemoryCluster> {
+    const cluster = new InMemoryCluster(new SingleNodePort(rulesVersion));
     if (admissionTo) cluster.admission = admissionTo(cluster.shared);
     cluster.shared.createUsd({ autoOpen: true, noMinimum: true });
     for (let i = 1; i <= count; i++) {

@@ -59,3 +59,17 @@ test('packed rows get their final results at their own positions', async () => {
   expect([refused, repeats]).toMatchObject([[{ row: 2, result: ResultCode.EXCEEDS_MAX_BALANCE, replayed: false }], []]);
   expect([await postedOf('b'), await postedOf('e')]).toEqual([5n, 5n]);
 });
+
+test('a transfer is listed for operators until it is decided', async () => {
+  const held = partitions.holdBack(3, 'reserve_crossing');
+  const outcome = client.transfer({ id: 'rent', debitAccount: 'a', creditAccount: 'b', amount: '1' });
+  await held.arrived;
+  expect(await client.sagas()).toMatchObject([{ side: 'payer', status: 'trying', id: 'rent', amount: '1.00' }]);
+  held.release();
+  await outcome;
+  expect(await client.sagas()).toEqual([]);
+  expect(await client.sagas({ id: 'rent' })).toMatchObject([
+    { side: 'payer', status: 'posted' },
+    { side: 'payee', status: 'posted' },
+  ]);
+});

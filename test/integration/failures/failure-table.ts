@@ -16,13 +16,19 @@ export interface WatchedCluster extends Pick<ClusterProcess, 'addresses' | 'cred
   readonly nodes: readonly ScrapedNode[];
 }
 
+interface Report {
+  readonly cause: string;
+  readonly message?: RegExp;
+  readonly alert: string;
+}
+
 export interface FailureRow {
   readonly failure: string;
   readonly inject: () => unknown;
   /** What the operator is told. Without it, the cluster must heal. */
-  readonly reported?: { readonly cause: string; readonly message?: RegExp; readonly alert: string };
+  readonly reported?: Report;
   /** Further assertions while the failure lasts. */
-  readonly meanwhile?: () => unknown;
+  readonly meanwhile?: (untilReported: (report: Report) => Promise<void>) => unknown;
   /** Does what the operator would do. */
   readonly repair?: () => unknown;
 }
@@ -69,20 +75,22 @@ async function runRow(
   { checkAnswers }: FailureTable,
   row: FailureRow,
 ): Promise<void> {
-  const isFiring = () => alerts.has('ALERTS', `alertname="${row.reported?.alert}",alertstate="firing"`);
+  const isFiring = (alert = row.reported?.alert) => alerts.has('ALERTS', `alertname="${alert}",alertstate="firing"`);
+  const untilReported = async ({ cause, message = /./, alert }: Report) => {
+    const problem = { cause, message: expect.stringMatching(message), advice: expect.stringMatching(/\w/) };
+    const problems = expect.arrayContaining([expect.objectContaining(problem)]);
+    await eventually(async () => expect(await health(cluster)).toMatchObject({ exitCode: 1, problems }));
+    await eventually(async () => expect([alert, await isFiring(alert)]).toEqual([alert, true]));
+  };
   await eventually(async () => expect([await alerts.has('up'), await isFiring()]).toEqual([true, false]));
   try {
     await row.inject();
     await checkAnswers?.(true);
     if (row.reported) {
-      const { cause, message = /./, alert } = row.reported;
-      const problem = { cause, message: expect.stringMatching(message), advice: expect.stringMatching(/\w/) };
-      const problems = expect.arrayContaining([expect.objectContaining(problem)]);
-      await eventually(async () => expect(await health(cluster)).toMatchObject({ exitCode: 1, problems }));
-      await eventually(async () => expect([alert, await isFiring()]).toEqual([alert, true]));
+      await untilReported(row.reported);
       await checkAnswers?.(true);
     }
-    await row.meanwhile?.();
+    await row.meanwhile?.(untilReported);
   } finally {
     await row.repair?.();
   }

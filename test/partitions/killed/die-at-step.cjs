@@ -21,8 +21,7 @@ function reach(moment, records) {
   if (order === undefined || order.moment !== moment) return;
   const { decodeCommand } = built('ledger/commands/command-codec.js');
   const { path, step } = order;
-  const isThere = records().some((record) => decodeCommand(record)?.kind?.startsWith(`${step}_crossing`));
-  if (!isThere) return;
+  if (!stepsOf(records().map((record) => decodeCommand(record))).includes(step)) return;
   order = undefined;
   try {
     writeSync(openSync(`${path}.taken`, 'wx'), process.argv[process.argv.indexOf('--node-name') + 1]);
@@ -31,6 +30,14 @@ function reach(moment, records) {
     throw error;
   }
   process.kill(process.pid, 'SIGKILL');
+}
+
+/** The records of a delivery have the same kinds as the steps of a plain transfer, but are no such steps. */
+function stepsOf(commands) {
+  const steps = [];
+  for (let i = 0; i < commands.length; i += 1 + (commands[i]?.effects?.length ?? 0))
+    steps.push(commands[i]?.deliveries?.length === 0 ? 'epoch' : commands[i]?.kind?.split('_')[0]);
+  return steps;
 }
 
 /** @param {Buffer} payload */
@@ -74,6 +81,14 @@ if (isMainThread && process.env.DEATH_ORDER) {
     reach('sent', records);
     await send();
     reach('heard', records);
+  });
+  wrap('partitions/coordinator/epoch-writer.js', 'EpochWriter', 'write', async function (write, _to, command, before) {
+    const { encodeCommand } = built('ledger/commands/command-codec.js');
+    const records = () => [...(before ? recordsIn(before) : []), encodeCommand(command)];
+    reach('sent', records);
+    const committed = await write();
+    reach('heard', records);
+    return committed;
   });
   wrap('raft/replica/replica.js', 'Replica', 'submit', async function (write, _kind, chunk) {
     reach('taken', () => recordsIn(chunk));

@@ -9,14 +9,13 @@ import { type Moment, nameOf } from './moments';
 import { compareLogs, PartitionLog } from './partition-log';
 import { ACCOUNTS, PARTITIONS, Payments } from './payments';
 
-const NODES = 3;
 /** Timeout for reaching a step. Under load, each step is reached many times a second. */
 const REACH_TIMEOUT_MS = 20_000;
 const END_MS = 30_000;
 const LOOK_MS = 10;
 
 /**
- * Three real nodes with several partitions under load. Nodes are repeatedly killed at a step of a transfer, and
+ * Real nodes with several partitions under load. Nodes are repeatedly killed at a step of a transfer, and
  * restarted.
  */
 export class KilledNodes {
@@ -28,16 +27,23 @@ export class KilledNodes {
   constructor(
     private readonly seed: number,
     private readonly moments: readonly Moment[],
+    private readonly isSpread: boolean,
     private readonly print: (text: string) => void,
   ) {
     this.random = new SeededRandom(seed);
+  }
+
+  private get partitions(): number {
+    return PARTITIONS + Number(this.isSpread);
   }
 
   /** @returns the violations that were found */
   async toTheEnd(ms: number): Promise<string[]> {
     process.env['NODE_OPTIONS'] = `--require ${join(__dirname, 'die-at-step.cjs')}`;
     process.env['DEATH_ORDER'] = this.order;
-    const cluster = await ClusterProcess.start({ nodes: NODES, flags: ['--partitions', String(PARTITIONS)] });
+    // If the partitions are spread, partition 0 has no accounts.
+    const flags = ['--partitions', String(this.partitions), ...(this.isSpread ? ['--partition-replicas', '3'] : [])];
+    const cluster = await ClusterProcess.start({ nodes: this.isSpread ? 5 : 3, flags });
     try {
       return await this.underLoad(cluster, ms);
     } finally {
@@ -81,6 +87,12 @@ export class KilledNodes {
     const path = `${this.order}-${[...this.kills.values()].reduce((a, b) => a + b, 0)}`;
     writeFileSync(this.order, JSON.stringify({ ...moment, path }));
     for (const { pid } of cluster.nodes) if (pid !== undefined) process.kill(pid, 'SIGUSR2');
+    // An epoch begins only when the coordinator is replaced.
+    if (moment.step === 'epoch') {
+      const coordinator = await cluster.leader();
+      await cluster.kill9(coordinator);
+      await cluster.restart(coordinator);
+    }
     const taken = `${path}.taken`;
     const until = performance.now() + REACH_TIMEOUT_MS;
     const victim = (): number => {
@@ -94,7 +106,8 @@ export class KilledNodes {
     const node = victim();
     this.kills.set(moment, (this.kills.get(moment) ?? 0) + 1);
     // Sometimes kill a second node too, so that the cluster is unavailable until one of them is back.
-    const other = this.random.chance(0.15) ? [(node + 1 + this.random.below(NODES - 1)) % NODES] : [];
+    const { length } = cluster.nodes;
+    const other = this.random.chance(0.15) ? [(node + 1 + this.random.below(length - 1)) % length] : [];
     await Promise.all(other.map((one) => cluster.kill9(one)));
     await pause(this.random.below(1_000));
     const victims = [node, ...other];
@@ -109,7 +122,7 @@ export class KilledNodes {
   private async untilSettled(cluster: ClusterProcess): Promise<void> {
     const client = await LedgerClient.connect({ addresses: cluster.addresses });
     try {
-      const partitions = Array.from({ length: PARTITIONS }, (_, partition) => partition);
+      const partitions = Array.from({ length: this.partitions }, (_, partition) => partition);
       await cluster.node(0).until('the end of all transfers', END_MS, async () => {
         const sagas = await Promise.all(partitions.map((partition) => client.sagas({ partition })));
         const { balances } = await client.balances(ACCOUNTS.flat());
@@ -143,8 +156,9 @@ export class KilledNodes {
   private async readLogs(cluster: ClusterProcess): Promise<string[]> {
     await Promise.all(cluster.nodes.map((_, node) => cluster.stop(node)));
     const logs: PartitionLog[] = [];
-    const { dataDir } = cluster.node(this.random.below(NODES));
-    for (let partition = 0; partition < PARTITIONS; partition++) {
+    for (let partition = 0; partition < this.partitions; partition++) {
+      const holders = cluster.nodes.filter((node) => existsSync(join(node.dataDir, 'groups', String(partition))));
+      const { dataDir } = holders[this.random.below(holders.length)]!;
       logs.push(await PartitionLog.read(dataDir, partition));
     }
     const sum = (of: (log: PartitionLog) => number): number => logs.reduce((total, log) => total + of(log), 0);

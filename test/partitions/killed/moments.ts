@@ -1,21 +1,24 @@
-/**
- * The points at which nodes are killed: every step of a cross-partition transfer, for every participant. See
- * src/partitions/cross-transfer.ts.
- */
+/** The points at which nodes are killed: every step of docs/internals/cross-partition.md, for every participant. */
 
+const ALL = ['sent', 'heard', 'taken', 'done', 'followed'] as const;
+
+/** Each step is named after the first word of its record. `epoch` is the `commit_round` that begins an epoch. */
 const STEPS = {
   start: ['taken', 'done', 'followed'],
-  reserve: ['sent', 'heard', 'taken', 'done', 'followed'],
-  decide: ['sent', 'heard', 'taken', 'done', 'followed'],
-  settle: ['sent', 'heard', 'taken', 'done', 'followed'],
-  resolve: ['sent', 'heard', 'taken', 'done', 'followed'],
-  finish: ['sent', 'heard', 'taken', 'done', 'followed'],
+  reserve: ALL,
+  decide: ALL,
+  resolve: ALL,
+  finish: ALL,
+  epoch: ALL,
+  lock: ALL,
+  commit: ALL,
+  apply: ALL,
 } as const;
 
 /** Which participant is killed, and when. */
 const WHO = {
-  sent: 'coordinator, before it sends the record',
-  heard: 'coordinator, when it has the answer',
+  sent: 'sender, before it sends the record',
+  heard: 'sender, when it has the answer',
   taken: "partition's leader, before it writes",
   done: "partition's leader, before it answers",
   followed: 'a follower that has applied it',

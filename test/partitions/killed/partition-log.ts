@@ -70,15 +70,18 @@ export class PartitionLog {
   private noteStep(command: CrossTransferCommand, offset: number, outcomes: Buffer, row: number): void {
     const { result, replayed } = decodeOutcomeRow(outcomes, row);
     const isDone = result === ResultCode.OK;
-    if (command.kind === 'settle_crossing' && isDone) this.noteEnd(command, command.posts);
-    if (command.kind === 'resolve_crossing' && isDone) this.noteEnd(command, true);
+
+    if (command.kind === 'resolve_crossing' && isDone && !replayed) this.noteEnd(command, true);
     // A step that arrives after the transfer has ended is refused, and changes nothing.
     const isLate = replayed || result === ResultCode.PENDING_TRANSFER_NOT_FOUND;
     if (command.kind === 'reserve_crossing' && command.settles && !isLate) this.noteEnd(command, isDone);
-    // A proposal moves no money, and neither does the decision about it.
-    const isProposal =
-      command.kind === 'start_crossing' && command.multiPayer !== undefined && !command.multiPayer.proposal;
-    if (replayed || isProposal) return;
+    if (replayed) return;
+    // The coordinator numbers the transfers that it has decided.
+    if (command.kind === 'start_crossing' && command.start !== undefined) {
+      if (this.begun.has(command.start)) this.findings.push(`transfer ${command.start} was delivered twice`);
+      this.begun.add(command.start);
+      this.decided.set(command.start, isDone);
+    }
     if (command.kind === 'start_crossing' && result === ResultCode.TRANSFER_UNDER_WAY) this.begun.add(offset);
     if (command.kind === 'decide_crossing' && result !== ResultCode.PENDING_TRANSFER_NOT_FOUND) {
       this.decided.set(command.start, result === ResultCode.OK);
@@ -122,6 +125,7 @@ export function compareLogs(logs: readonly PartitionLog[]): string[] {
       if (posts !== undefined && (others.length === 0 ? !posts : others.length === 1 && others[0] === posts)) continue;
       findings.push(`transfer ${start} of partition ${from}: posted there ${posts}, at the payee ${others.join()}`);
     }
+    if (ledger.rounds.status().hasLocks) findings.push(`partition ${from} still has locks`);
     for (const [to, other] of logs.entries()) {
       const [there, back] = [inTransit(ledger, from, to), inTransit(other.ledger, to, from)];
       const moved = (there?.posted ?? 0n) + (back?.posted ?? 0n);

@@ -201,10 +201,7 @@ export class Payments {
     again: readonly TransferOutcome[],
   ): void {
     this.askedAgain += 1;
-    const isDone = first.every(({ result }) => result === 'ok');
-    const isGroup = first.length > 1;
-    // A permanently refused transaction may fail for a different reason on retry.
-    if (isGroup && !isDone && again.every(({ result }) => result !== 'ok')) return;
+
     const isSame = first.every((outcome, i) => {
       // Other refusals don't use up the id, so the transfer is evaluated again and refused again.
       const isKept = outcome.result === 'ok' || isFinal(outcome.result);

@@ -64,3 +64,31 @@ test('a send with sources and conditions in several partitions is paid once, and
   const { balances } = await cluster.root.must('GetBalances', { accounts: [bonus, cash, foreign] });
   expect(balances.map(({ posted }: { posted: string }) => posted)).toEqual(['0.00', '5.00', '15.00']);
 });
+
+test('requests of two tenants that share rounds are each recorded under their own caller', async () => {
+  const requests = Array.from({ length: 20 }, async (_, i) => {
+    const [subject, caller, from, to] =
+      i % 2 === 0 ? (['a', a, cash, foreign] as const) : (['b', b, foreign, cash] as const);
+    const { transfers } = await caller.must('Send', {
+      id: `shared-${i}`,
+      amount: '0.10',
+      from: [{ account: from }],
+      to: [{ account: to }],
+    });
+    const [{ id }] = transfers;
+    expect((await cluster.root.must('GetTransfer', { id })).transfer).toMatchObject({ subject });
+    expect((await cluster.root.must('ListSagas', { id })).sagas).toMatchObject([
+      { side: 'payer', subject },
+      { side: 'payee', subject },
+    ]);
+  });
+  await Promise.all(requests);
+});
+
+test('only the payee can refund a send, and the refund is recorded under the payee', async () => {
+  const refund = { id: 'refund', transaction: 'shared-0' };
+  expect(await a.call('ReverseTransaction', refund)).toMatchObject({ error: 'PERMISSION_DENIED' });
+  const { result, transfers } = await b.must('ReverseTransaction', refund);
+  expect(result).toMatchObject({ result: 'ok', replayed: false });
+  expect((await cluster.root.must('GetTransfer', { id: transfers[0].id })).transfer).toMatchObject({ subject: 'b' });
+});
