@@ -579,6 +579,7 @@ export class LedgerNode {
       group: (partition) => this.backend.state.runtime(partition),
       port: (partition) => this.backend.state.stepPort(partition),
       source: this.backend.state,
+      prepareWrites: (deadlineMs) => this.backend.ledger.prepareWrites(deadlineMs),
       emptyReader: this.emptyReader,
       scheduler: maintenanceTimers,
       events: this.events,

@@ -57,6 +57,17 @@ export class PartitionedLedger implements Ledger {
     return this.partitions.wholeReader;
   }
 
+  /**
+   * Learns what a node's first write has to know about every partition. Afterwards a write does not depend on partitions
+   * that it does not use. Rejects with a NodeError.
+   */
+  async prepareWrites(deadlineMs: number): Promise<void> {
+    const { partitions } = this;
+    const deadline = partitions.time.now() + deadlineMs;
+    if (partitions.lacksFirstLedger()) await partitions.catchUp(deadlineMs);
+    if (partitions.hasCoordinator) await this.claims.prepare(() => deadline - partitions.time.now());
+  }
+
   partitionOf(account: string): number {
     return this.partitions.combinedReader.partitionOf(account);
   }

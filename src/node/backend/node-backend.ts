@@ -28,7 +28,7 @@ interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
  */
 export class NodeBackend implements Backend {
   readonly state: ServingState;
-  readonly ledger: Ledger;
+  readonly ledger: PartitionedLedger;
   readonly streams: Streams;
   readonly cluster: Cluster;
   private readonly dryRuns: DryRunManager;

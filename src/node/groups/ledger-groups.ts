@@ -21,6 +21,8 @@ interface LedgerGroupsOptions {
   readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
   /** How the coordinator reads the partitions. */
   readonly source: PartitionSource;
+  /** See PartitionedLedger. Without it, the node's first write does this work. */
+  readonly prepareWrites?: (deadlineMs: number) => Promise<void>;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly events: EventLog;
@@ -47,6 +49,7 @@ export class LedgerGroups {
   private readonly coordinator: Coordinator;
   private cancelCopyTimer = (): void => undefined;
   private busy = false;
+  private isPreparing = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
     const { count, group, emptyReader, events, time = systemCrossTransferClock, responseTimeoutMs } = options;
@@ -107,6 +110,7 @@ export class LedgerGroups {
     for (const driver of this.drivers) driver.start();
     this.cancelCopyTimer = this.options.scheduler.every(COPY_INTERVAL_MS, () => {
       this.sampleLocks();
+      void this.prepareWrites();
       void this.copyLedgers();
     });
   }
@@ -115,6 +119,23 @@ export class LedgerGroups {
     this.coordinator.stop();
     this.cancelCopyTimer();
     for (const driver of this.drivers) driver.stop();
+  }
+
+  /** Never rejects. */
+  private async prepareWrites(): Promise<void> {
+    const { prepareWrites, events } = this.options;
+    if (this.isPreparing || !prepareWrites) return;
+    this.isPreparing = true;
+    try {
+      await prepareWrites(TIMEOUT_MS);
+    } catch (error) {
+      events[error instanceof NodeError ? 'debug' : 'error'](
+        { err: error },
+        'not all partitions have answered yet; trying again',
+      );
+    } finally {
+      this.isPreparing = false;
+    }
   }
 
   private sampleLocks(): void {
