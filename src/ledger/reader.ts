@@ -2,6 +2,7 @@
  * Read access to the ledger's state. All calls are synchronous and return the state after the last applied batch, so
  * everything read in one turn of the event loop is consistent. Results are copies.
  */
+import { type AccountFilter, type SearchStep, searchAccounts } from './account-search';
 import { type Books } from './accounting/accounting-table';
 import { formatMinor, type Rounding, decimalText } from './commands/amounts';
 import { formatUuid, normaliseId, type TransferId } from './commands/identifiers';
@@ -255,6 +256,8 @@ export interface LedgerReader {
    * that ledger are included.
    */
   accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[];
+  /** Runs one step of a search for at most `limit` accounts, starting at `handle`. */
+  searchAccounts(handle: number, limit: number, filter: AccountFilter): SearchStep<AccountView>;
   balance(handle: number): BalanceView | undefined;
   /**
    * Finds a stored transfer. A transfer is stored if it succeeded, or if its refusal used up the id.
@@ -402,6 +405,11 @@ export class StateReader implements LedgerReader {
       found.push(this.accountByHandle(next) as AccountView);
     }
     return found;
+  }
+
+  searchAccounts(handle: number, limit: number, filter: AccountFilter): SearchStep<AccountView> {
+    const step = searchAccounts(this.tables, handle, limit, filter);
+    return { ...step, candidates: step.candidates.map((found) => this.accountByHandle(found) as AccountView) };
   }
 
   balance(handle: number): BalanceView | undefined {

@@ -1,3 +1,4 @@
+import { type AccountFilter, type SearchStep } from '../ledger/account-search';
 import { type Books } from '../ledger/accounting/accounting-table';
 import { NodeError } from '../errors/node-error';
 import { formatId, type TransferId } from '../ledger/commands/identifiers';
@@ -160,6 +161,18 @@ export class PartitionedReader implements LedgerReader {
       found.push(...accounts.map((account) => toGlobalAccount(partition, account)));
     }
     return found;
+  }
+
+  searchAccounts(handle: number, limit: number, filter: AccountFilter): SearchStep<AccountView> {
+    const candidates: AccountView[] = [];
+    const first = partitionOfHandle(handle);
+    for (let partition = first; partition < this.count; partition++) {
+      const from = partition === first ? localHandle(handle) : 1;
+      const step = this.at(partition).searchAccounts(from, limit - candidates.length, filter);
+      candidates.push(...step.candidates.map((account) => toGlobalAccount(partition, account)));
+      if (step.next !== undefined) return { ...step, candidates, next: globalHandle(partition, step.next) };
+    }
+    return { candidates, next: undefined, isFull: false };
   }
 
   balance(handle: number): BalanceView | undefined {

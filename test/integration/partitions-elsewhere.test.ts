@@ -162,6 +162,15 @@ test('new ledgers, changed accounts and lists', async () => {
   const first = await fromBoth((from) => from.listAccounts({ pageSize: 2 }));
   await fromBoth((from) => from.listAccounts({ pageToken: first.nextPageToken }));
   expect((await fromBoth((from) => from.listAccounts({ prefix: 'euro' }))).accounts).toHaveLength(1);
+  const search = { labels: { tier: 'gold' }, pageSize: 1 };
+  expect((await client.listAccounts(search)).accounts).toEqual([]);
+  await client.updateAccounts([near, euro].map((account) => ({ account, labels: search.labels })));
+  const page = await fromBoth((from) => from.listAccounts(search));
+  const last = await fromBoth((from) => from.listAccounts({ ...search, pageToken: page.nextPageToken }));
+  expect([page, last]).toMatchObject([
+    { accounts: [{ account: { name: near } }] },
+    { accounts: [{ account: { name: euro } }], nextPageToken: '' },
+  ]);
 });
 
 test('the node learns that another node has closed a payee that it has cached', async () => {

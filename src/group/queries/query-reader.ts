@@ -88,6 +88,7 @@ export class QueryReader implements LedgerReader {
    */
   accountsFrom: LedgerReader['accountsFrom'] = (handle, limit, code) =>
     this.source.answer('accountsFrom', [handle, limit, code ?? null]);
+  searchAccounts: LedgerReader['searchAccounts'] = (...args) => this.source.answer('searchAccounts', args);
   transferById: LedgerReader['transferById'] = (id, parts) =>
     this.source.answer('transferById', [formatId(id), parts], NOT_FOUND);
   transactionById: LedgerReader['transactionById'] = (id, parts) =>

@@ -3,6 +3,7 @@
  * contains a name and arguments. The query's JSON text is also the key under which the answer is stored. All queries of
  * a script are answered from the same state.
  */
+import { type AccountFilter } from '../../ledger/account-search';
 import { type StoredChart } from '../../ledger/accounting/accounting-table';
 import { type AccountRef } from '../../ledger/commands/commands';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
@@ -15,6 +16,8 @@ const QUERIES = {
   accountByHandle: (reader, handle: number) => reader.accountByHandle(handle),
   accountsFrom: (reader, handle: number, limit: number, code: string | null) =>
     reader.accountsFrom(handle, limit, code ?? undefined),
+  searchAccounts: (reader, handle: number, limit: number, filter: AccountFilter) =>
+    reader.searchAccounts(handle, limit, filter),
   balance: (reader, handle: number) => reader.balance(handle),
   transferById: (reader, id: string, parts?: PartsPage | null) => reader.transferById(idOf(id), parts ?? undefined),
   transactionById: (reader, id: string, parts?: PartsPage | OldestPosts | null) =>

@@ -132,6 +132,7 @@ export class AccountRules {
     const labelsAfter = changedLabels(labelsBefore, command.labels ?? {});
     if (labelsAfter === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
     storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, labelsBefore, labelsAfter);
+    if (command.labels) accounts.labelIndex.noteChange(handle);
     if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;

@@ -1,3 +1,4 @@
+import { LabelIndex, NameIndex } from './account-index';
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashBytes } from './hash-index';
 import { NAME_MAX_BYTES } from '../commands/identifiers';
@@ -69,12 +70,16 @@ interface NewAccount {
 export class AccountTable {
   readonly hot = new PagedRows(HOT_WORDS, HOT_PAGE_SHIFT);
   readonly cold = new PagedRows(COLD_WORDS, COLD_PAGE_SHIFT);
+  readonly nameIndex: NameIndex;
+  readonly labelIndex: LabelIndex;
   private readonly names = new HashIndex();
 
   constructor(
     private readonly arena: ByteArena,
     private readonly seed: number,
   ) {
+    this.nameIndex = new NameIndex(arena, (handle) => this.nameRef(handle));
+    this.labelIndex = new LabelIndex(seed);
     // Row 0 is unused, so that the handle of an account is its row number.
     this.hot.skipFirst();
     this.cold.skipFirst();

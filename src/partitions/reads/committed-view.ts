@@ -4,6 +4,7 @@
  * are the accounts that it has opened. After the commit point, both accounts show the transfer, even if one of the two
  * partitions has not applied its step yet.
  */
+import { type AccountFilter, type SearchStep } from '../../ledger/account-search';
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
@@ -76,6 +77,14 @@ export class CommittedView extends PartitionedReader {
       const visible = accounts.filter((account) => this.unlessUndecided(account));
       if (visible.length >= limit || accounts.length < size) return visible.slice(0, limit);
     }
+  }
+
+  override searchAccounts(handle: number, limit: number, filter: AccountFilter): SearchStep<AccountView> {
+    this.mustWait ||= this.partitions().some((partition) =>
+      this.undelivered(partition, (changes) => changes.mayOpenAccounts || changes.updatedAccounts.size > 0),
+    );
+    const step = super.searchAccounts(handle, limit, filter);
+    return { ...step, candidates: step.candidates.filter((account) => this.unlessUndecided(account)) };
   }
 
   /** Hides a provisional account until one of its transfers has passed its commit point. */

@@ -1,4 +1,5 @@
 /** Lists accounts page by page, ordered by handle. */
+import { type SearchStep } from '../../ledger/account-search';
 import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Consistency, type ReadPort } from '../../group/node-port';
@@ -9,6 +10,7 @@ import { isLedgerCode, NAME_MAX_BYTES } from '../../ledger/commands/identifiers'
 import { type Limits } from '../../group/limits';
 import { type AccountState, type Read, readAt, stateOf } from './reads';
 import { type Labels } from '../../ledger/labels/labels';
+import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 import { labelList } from './label-items';
 
 export interface PageRequest {
@@ -72,24 +74,31 @@ export async function readAccountPage(
     account.name.startsWith(prefix) &&
     access.mayRead(account) &&
     labels.every(([key, value]) => account.labels?.[key] === value);
+  const isFiltered = prefix !== '' || labels.length > 0;
+  const readSlice = (reader: LedgerReader, start: number, count: number): AccountSlice => {
+    // Always check the permission, because even an empty page must be authorized.
+    if (access.grants.allowsAll('read') && !isFiltered) return readAccounts(reader, start, count, ledger);
+    // Until all nodes are upgraded, the node that holds a partition may be unable to search it.
+    if (!isFiltered || reader.rulesVersion() < COORDINATOR_VERSION)
+      return scanAccounts(reader, start, count, ledger, isWanted);
+    // Later steps are larger, because the caller may be unable to read most of the matches.
+    const limit = count + (start === from ? 1 : SCAN_STEP);
+    return sliceOf(reader.searchAccounts(start, limit, { ledger, prefix, labels: page.labels ?? {} }), count, isWanted);
+  };
   const extendPage = (reader: LedgerReader, earlier: readonly AccountState[], start: number): PartialPage => {
     if (ledger !== undefined && reader.ledger(ledger) === undefined) {
       throw notFound('LEDGER_NOT_FOUND', `There is no ledger ${JSON.stringify(ledger)}.`);
     }
     // The accounts of earlier turns are read again, so that all balances of the page belong to one state.
     const kept = earlier.flatMap(({ account }) => reader.accountByHandle(account.handle) ?? []).filter(isWanted);
-    // Always check the permission, because even an empty page must be authorized.
-    const { found, ...end } =
-      access.grants.allowsAll('read') && prefix === '' && labels.length === 0
-        ? readAccounts(reader, start, size - kept.length, ledger)
-        : scanAccounts(reader, start, size - kept.length, ledger, isWanted);
+    const { found, ...end } = readSlice(reader, start, size - kept.length);
     return { ...end, accounts: [...kept, ...found].map((account) => stateOf(reader, account)) };
   };
   let read = await readAt(port, consistency, budget, (reader) => extendPage(reader, [], from));
   for (;;) {
-    const { accounts, next, isInterrupted } = read.value;
+    const { accounts, next, isInterrupted, isNextSecret } = read.value;
     const usedMs = performance.now() - startedAt;
-    if (next === undefined || !isInterrupted || usedMs > budget.workMs / 2) {
+    if (next === undefined || !isInterrupted || (usedMs > budget.workMs / 2 && !isNextSecret)) {
       const nextToken = next === undefined ? '' : encodePageToken([next], filtersKey(page));
       return { value: { accounts, nextToken }, position: read.position };
     }
@@ -110,6 +119,8 @@ interface AccountSlice {
   readonly next: number | undefined;
   /** Whether `next` is only the handle at which the scan stopped, instead of a wanted account. */
   readonly isInterrupted?: boolean;
+  /** Whether a page must not end here, because its token would reveal a match that the caller may not read. */
+  readonly isNextSecret?: boolean;
 }
 
 type PartialPage = Omit<AccountSlice, 'found'> & Pick<AccountPage, 'accounts'>;
@@ -117,6 +128,16 @@ type PartialPage = Omit<AccountSlice, 'found'> & Pick<AccountPage, 'accounts'>;
 function readAccounts(reader: LedgerReader, from: number, size: number, ledger: string | undefined): AccountSlice {
   const found = reader.accountsFrom(from, size + 1, ledger);
   return { found: found.slice(0, size), next: found[size]?.handle };
+}
+
+function sliceOf(
+  { candidates, next, isFull }: SearchStep<AccountView>,
+  size: number,
+  isWanted: (account: AccountView) => boolean,
+): AccountSlice {
+  const found = candidates.filter(isWanted);
+  if (found.length > size) return { found: found.slice(0, size), next: found[size]?.handle };
+  return { found, next, isInterrupted: true, isNextSecret: isFull };
 }
 
 /** Scans a bounded number of accounts, so that a filter that rarely matches can't block the node. */

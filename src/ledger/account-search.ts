@@ -1,0 +1,73 @@
+/** Finds accounts by name prefix and by label, with a bounded amount of work per step. */
+import { invariant } from './invariant';
+import { type Labels } from './labels/labels';
+import { labelsOfAccount } from './labels/stored-labels';
+import { BLOCK_SIZE, blockOf, firstWhere } from './tables/account-index';
+import { type Tables } from './tables/tables';
+
+/** A filter must have a prefix or a label. */
+export interface AccountFilter {
+  readonly ledger: string | undefined;
+  readonly prefix: string;
+  readonly labels: Labels;
+}
+
+export interface SearchStep<Account> {
+  /** All matches before `next`, in handle order. Other accounts may be among them, so the caller has to check. */
+  readonly candidates: readonly Account[];
+  /** The handle at which the search continues; undefined at the end. */
+  readonly next: number | undefined;
+  /** Whether the step has ended at its limit of candidates. Only then does `next` reveal anything about the matches. */
+  readonly isFull: boolean;
+}
+
+const BLOCKS_PER_STEP = 64;
+/** Comparing a block's names with a prefix is much faster than sorting them, so each step sorts only a few blocks. */
+const SORTS_PER_STEP = 2;
+const LABEL_WORK_PER_STEP = 4 * BLOCK_SIZE;
+
+/** Returns at most `limit` handles from `from` on. */
+export function searchAccounts(tables: Tables, from: number, limit: number, filter: AccountFilter): SearchStep<number> {
+  invariant(!tables.isDryRun, 'The accounts of a dry run must not be indexed.');
+  const { accounts, ledgers } = tables;
+  const { nameIndex, labelIndex } = accounts;
+  const ledger = filter.ledger === undefined ? undefined : (ledgers.find(filter.ledger)?.number ?? -1);
+  const [prefix, hashes] = [Buffer.from(filter.prefix), labelIndex.hashesOf(filter.labels)];
+  const candidates: number[] = [];
+  let [sorts, labelWork] = [0, 0];
+  for (let block = blockOf(Math.max(1, from)); block * BLOCK_SIZE < accounts.count; block++) {
+    const first = block * BLOCK_SIZE + 1;
+    if (first > Math.max(1, from) && (block % BLOCKS_PER_STEP === 0 || labelWork >= LABEL_WORK_PER_STEP))
+      return { candidates, next: first, isFull: false };
+    const size = Math.min(BLOCK_SIZE, accounts.count - first + 1);
+    if (hashes.length > 0) labelWork += labelIndex.update(block, size, (handle) => labelsOfAccount(tables, handle));
+    if (prefix.length > 0 && size === BLOCK_SIZE && sorts < SORTS_PER_STEP && nameIndex.sort(block)) sorts++;
+    const lists: Positions[] = hashes.map((hash) => labelIndex.find(block, hash));
+    if (prefix.length > 0) lists.push(nameIndex.find(block, size, prefix));
+    for (const position of intersectionOf(lists)) {
+      const handle = first + position;
+      if (
+        handle < from ||
+        accounts.isAbandoned(handle) ||
+        (ledger !== undefined && accounts.ledgerOf(handle) !== ledger)
+      )
+        continue;
+      if (candidates.length === limit) return { candidates, next: handle, isFull: true };
+      candidates.push(handle);
+    }
+  }
+  return { candidates, next: undefined, isFull: false };
+}
+
+type Positions = Uint16Array | Uint32Array;
+
+function* intersectionOf(lists: Positions[]): Iterable<number> {
+  const [shortest, ...others] = lists.sort((a, b) => a.length - b.length);
+  invariant(shortest !== undefined, 'A search for accounts needs a prefix or a label.');
+  let previous = -1;
+  for (const position of shortest) {
+    if (position !== previous && others.every((list) => list[firstWhere(list, (one) => one >= position)] === position))
+      yield position;
+    previous = position;
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Indexes of accounts by name and by label. Lists are ordered by handle, so each block of handles has its own index.
+ * Searches build the indexes, which are not part of the state and cost writes nothing.
+ */
+import { type ByteArena } from './byte-arena';
+import { hashBytes } from './hash-index';
+
+/** Block n has the handles from n * BLOCK_SIZE + 1 on. */
+export const BLOCK_SIZE = 4_096;
+const POSITION_MASK = BLOCK_SIZE - 1;
+
+type LabelValues = Readonly<Record<string, string>>;
+
+export function blockOf(handle: number): number {
+  return Math.floor((handle - 1) / BLOCK_SIZE);
+}
+
+/** Keeps the positions of each full block in the order of their names, in two bytes per account. */
+export class NameIndex {
+  private readonly blocks: (Uint16Array | undefined)[] = [];
+
+  constructor(
+    private readonly arena: ByteArena,
+    private readonly nameRef: (handle: number) => number,
+  ) {}
+
+  /** Indexes a full block. Returns false if that was done before. */
+  sort(block: number): boolean {
+    if (this.blocks[block]) return false;
+    const { arena } = this;
+    const refs = Array.from({ length: BLOCK_SIZE }, (_, position) => this.refAt(block, position));
+    const order = [...refs.keys()].sort((a, b) => {
+      const [ref, other] = [refs[a] as number, refs[b] as number];
+      const length = arena.lengthOf(other);
+      return this.compareStart(ref, arena.pageOf(other), arena.startOf(other), length) || arena.lengthOf(ref) - length;
+    });
+    this.blocks[block] = Uint16Array.from(order);
+    return true;
+  }
+
+  /** Returns the ascending positions of the names with this prefix, among the block's `size` accounts. */
+  find(block: number, size: number, prefix: Uint8Array): Uint16Array {
+    const order = this.blocks[block];
+    if (!order) {
+      const found: number[] = [];
+      for (let position = 0; position < size; position++)
+        if (this.startsWith(block, position, prefix)) found.push(position);
+      return Uint16Array.from(found);
+    }
+    const compare = (position: number): number =>
+      this.compareStart(this.refAt(block, position), prefix, 0, prefix.length);
+    return order
+      .slice(
+        firstWhere(order, (position) => compare(position) >= 0),
+        firstWhere(order, (position) => compare(position) > 0),
+      )
+      .sort();
+  }
+
+  private startsWith(block: number, position: number, prefix: Uint8Array): boolean {
+    return this.compareStart(this.refAt(block, position), prefix, 0, prefix.length) === 0;
+  }
+
+  private refAt(block: number, position: number): number {
+    return this.nameRef(block * BLOCK_SIZE + position + 1);
+  }
+
+  /** Compares the first `length` bytes of a name with the given bytes. */
+  private compareStart(ref: number, bytes: Uint8Array, start: number, length: number): number {
+    const page = this.arena.pageOf(ref);
+    const at = this.arena.startOf(ref);
+    const common = Math.min(length, this.arena.lengthOf(ref));
+    for (let i = 0; i < common; i++) {
+      const difference = (page[at + i] as number) - (bytes[start + i] as number);
+      if (difference !== 0) return difference;
+    }
+    return common - length;
+  }
+}
+
+interface LabelBlock {
+  /** One sorted word per label: the upper bits of its hash, and then the account's position. */
+  readonly entries: Uint32Array;
+  /** The number of accounts that the entries cover. */
+  readonly size: number;
+  /** Has a 1 at the position of each account whose entries are out of date. */
+  changed?: Uint8Array;
+}
+
+const EMPTY_BLOCK: LabelBlock = { entries: new Uint32Array(0), size: 0 };
+
+/** Keeps the hashes of each block's labels, in four bytes per label. */
+export class LabelIndex {
+  private readonly blocks: (LabelBlock | undefined)[] = [];
+
+  constructor(private readonly seed: number) {}
+
+  /** Call this when the labels of an existing account change. It need not be undone in a rollback. */
+  noteChange(handle: number): void {
+    const block = this.blocks[blockOf(handle)];
+    if (block) (block.changed ??= new Uint8Array(BLOCK_SIZE))[(handle - 1) & POSITION_MASK] = 1;
+  }
+
+  /** Indexes the new and the changed accounts of a block. Returns the work done, in accounts and labels. */
+  update(block: number, size: number, labelsOf: (handle: number) => LabelValues): number {
+    const { entries: old, size: oldSize, changed } = this.blocks[block] ?? EMPTY_BLOCK;
+    if (!changed && size === oldSize) return 0;
+    const kept = changed ? old.filter((entry) => changed[entry & POSITION_MASK] === 0) : old;
+    const added: number[] = [];
+    for (let position = 0; position < size; position++) {
+      if (position < oldSize && changed?.[position] !== 1) continue;
+      for (const hash of this.hashesOf(labelsOf(block * BLOCK_SIZE + position + 1))) added.push(hash + position);
+    }
+    const entries = new Uint32Array(kept.length + added.length);
+    entries.set(kept);
+    entries.set(added, kept.length);
+    this.blocks[block] = { entries: entries.sort(), size };
+    // Sorting an entry again is much cheaper than reading and hashing a label.
+    return size - oldSize + added.length + kept.length / 16;
+  }
+
+  hashesOf(labels: LabelValues): number[] {
+    return Object.entries(labels).map(([key, value]) => {
+      const bytes = Buffer.from(`${key}\0${value}`);
+      return (hashBytes(bytes, 0, bytes.length, this.seed) & ~POSITION_MASK) >>> 0;
+    });
+  }
+
+  /** Returns the ascending positions of the accounts that have a label with this hash. A position may be repeated. */
+  find(block: number, hash: number): Uint32Array {
+    const { entries } = this.blocks[block] ?? EMPTY_BLOCK;
+    const matches = entries.subarray(
+      firstWhere(entries, (entry) => entry >= hash),
+      firstWhere(entries, (entry) => entry >= hash + BLOCK_SIZE),
+    );
+    return matches.map((entry) => entry & POSITION_MASK);
+  }
+}
+
+/** A binary search for the first index that passes a test. Returns the length if there is none. */
+export function firstWhere(sorted: ArrayLike<number>, test: (value: number) => boolean): number {
+  let low = 0;
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (test(sorted[middle] as number)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
