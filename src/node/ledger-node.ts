@@ -35,6 +35,7 @@ import { ClusterHealth } from './health/cluster-health';
 import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
+import { OutlineFiles } from './data/outline-files';
 import { NodeMetrics } from './metrics';
 import { metricsSource } from './metrics-source';
 import { NodeBackend } from './backend/node-backend';
@@ -161,6 +162,7 @@ export class LedgerNode {
       dryRuns: parts.dryRuns,
       webhookTargets: config.webhookTargets,
       signingKey: () => this.key?.privateKey,
+      sealOutlines: () => this.data && new OutlineFiles(this.data, this.events),
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
       health: () => this.health,

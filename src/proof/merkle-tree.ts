@@ -170,8 +170,9 @@ export class MerkleTree {
     return { first: block * LEAVES_PER_BLOCK + 1, last: (block + 1) * LEAVES_PER_BLOCK };
   }
 
-  /** Whether `leaves` are the leaves of the complete block with this number. */
+  /** Whether `leaves` are the leaves of the block with this number. */
   isBlock(number: number, leaves: readonly Buffer[]): boolean {
+    if (number === this.blocks) return Buffer.concat(leaves).equals(Buffer.concat(this.unfinishedBlock));
     return leaves.length === LEAVES_PER_BLOCK && rootOf(leaves).equals((this.levels[0] as HashList).at(number));
   }
 

@@ -10,7 +10,7 @@
 import { createHmac } from 'node:crypto';
 import { type Seal } from '../ledger/accounting/accounting-commands';
 import { ACCOUNT_TYPES, type Chart } from '../ledger/accounting/chart';
-import { LEAVES_PER_BLOCK, HASH_BYTES, MerkleTree, sha256 } from './merkle-tree';
+import { LEAVES_PER_BLOCK, MerkleTree, sha256 } from './merkle-tree';
 
 const ZERO_BYTE = Buffer.of(0);
 
@@ -49,26 +49,23 @@ export function compareNames(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** Builds the Merkle tree of a seal. The builder keeps 32 bytes for each account. */
+/** Builds the Merkle tree of a seal. */
 export class SealTree {
-  private readonly tree = new MerkleTree();
-  private readonly blocks: Buffer[] = [];
+  readonly tree = new MerkleTree();
+  /** The last account name in each block of leaves. */
+  readonly lastNames: string[] = [];
   private readonly totals: bigint[] = [0n, ...ACCOUNT_TYPES.map(() => 0n)];
-  private lastName: string | undefined;
 
   constructor(private readonly parameters: SealParameters) {}
 
   /** Adds an account. Accounts must be added in the order of `compareNames`. */
   add(name: string, balance: bigint): void {
-    if (this.lastName !== undefined && compareNames(this.lastName, name) >= 0) {
+    const lastName = this.lastNames.at(-1);
+    if (lastName !== undefined && compareNames(lastName, name) >= 0) {
       throw new Error(`The closing balance of "${name}" is out of order.`);
     }
-    this.lastName = name;
-    const leaf = balanceLeaf(accountSalt(this.parameters, name), name, balance);
-    const indexInBlock = this.tree.size % LEAVES_PER_BLOCK;
-    if (indexInBlock === 0) this.blocks.push(Buffer.alloc(LEAVES_PER_BLOCK * HASH_BYTES));
-    leaf.copy(this.blocks.at(-1) as Buffer, indexInBlock * HASH_BYTES);
-    this.tree.append(leaf);
+    this.lastNames[Math.floor(this.tree.size / LEAVES_PER_BLOCK)] = name;
+    this.tree.append(balanceLeaf(accountSalt(this.parameters, name), name, balance));
     const type = this.parameters.chart?.entryOf(name)?.type;
     const index = type ? ACCOUNT_TYPES.indexOf(type) + 1 : 0;
     this.totals[index] = (this.totals[index] as bigint) + balance;
@@ -76,20 +73,6 @@ export class SealTree {
 
   get seal(): Seal {
     return { root: this.tree.root(), accounts: this.tree.size, totals: this.totals };
-  }
-
-  /** Returns the inclusion proof of a leaf, or undefined if the tree does not contain the leaf. */
-  prove(leaf: Buffer): { readonly index: number; readonly path: readonly Buffer[] } | undefined {
-    for (const [number, block] of this.blocks.entries()) {
-      const at = block.indexOf(leaf);
-      if (at < 0) continue;
-      const index = number * LEAVES_PER_BLOCK + at / HASH_BYTES;
-      const leaves = Array.from({ length: LEAVES_PER_BLOCK }, (_, i) =>
-        block.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES),
-      );
-      return { index, path: this.tree.path(index, leaves) };
-    }
-    return undefined;
   }
 }
 

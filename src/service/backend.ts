@@ -78,6 +78,8 @@ export interface Cluster {
   metricsText(): Promise<string>;
   /** Signs the seal of a closed period with this node's key. */
   signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal;
+  /** Undefined until the node has opened its data directory. */
+  readonly sealOutlines?: OutlineStore | undefined;
 
   /**
    * Transfers leadership, and resolves to the name of the new leader. If `name` is empty, the leader picks its
@@ -94,6 +96,12 @@ export interface Cluster {
   readonly forwardCall?: ((nodeId: string, call: Buffer, deadlineMs: number) => Promise<Buffer>) | undefined;
   /** Undefined if there is no peer transport. */
   readonly reconciliationLocks?: AccountLocks | undefined;
+}
+
+/** Keeps the outlines of seals by their roots; see proof/seal-outline.ts. It may lose any of them. */
+export interface OutlineStore {
+  read(root: Buffer): Promise<Buffer | undefined>;
+  write(root: Buffer, outline: Buffer): Promise<void>;
 }
 
 export interface Backend {

@@ -1,6 +1,13 @@
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { balanceProofJson, parseBalanceProof, signSeal, verifyBalanceProof } from '../../src/proof/balance-proof';
-import { accountSalt, balanceLeaf, compareNames, SealTree } from '../../src/proof/period-seal';
+import { accountSalt, compareNames, SealTree } from '../../src/proof/period-seal';
+import {
+  blockOfAccount,
+  decodeOutline,
+  encodeOutline,
+  type Inclusion,
+  proveInBlock,
+} from '../../src/proof/seal-outline';
 import { rawPublicKey } from '../../src/proof/signed-head';
 
 const period = { salt: Buffer.alloc(32, 5), chart: undefined };
@@ -12,14 +19,26 @@ const keys = {
 };
 const nameOf = (i: number): string => `a${String(i).padStart(3, '0')}`;
 
-function proofOf(size: number, i: number) {
+function sealed(size: number) {
   const tree = new SealTree(period);
-  for (let n = 0; n < size; n++) tree.add(nameOf(n), BigInt(1000 + n));
+  const all = Array.from({ length: size }, (_, n) => ({ name: nameOf(n), balance: BigInt(1000 + n) }));
+  for (const { name, balance } of all) tree.add(name, balance);
+  const outline = decodeOutline(encodeOutline(tree), tree.seal)!;
+  const prove = (account: string, known = all) => {
+    const { number, afterName, lastName } = blockOfAccount(outline, account)!;
+    const balances = known.filter(({ name }) => name > afterName && name <= lastName);
+    return proveInBlock(outline, period, { number, balances }, account);
+  };
+  return { tree, all, prove };
+}
+
+function proofOf(size: number, i: number) {
+  const { tree, prove } = sealed(size);
   const salt = accountSalt(period, nameOf(i));
   const statement = { ...signer, ...tree.seal, ledger: 'EUR', scale: 2, before: 77, totalsHash: Buffer.alloc(32) };
-  const inclusion = tree.prove(balanceLeaf(salt, nameOf(i), BigInt(1000 + i)))!;
+  const { index, path } = prove(nameOf(i)) as Inclusion;
   const balance = ((1000 + i) / 100).toFixed(2);
-  return balanceProofJson({ account: nameOf(i), balance, salt, ...inclusion, seal: signSeal(statement, privateKey) });
+  return balanceProofJson({ account: nameOf(i), balance, salt, index, path, seal: signSeal(statement, privateKey) });
 }
 
 const verify = (json: object) => verifyBalanceProof(parseBalanceProof(JSON.stringify(json)), keys);
@@ -52,4 +71,21 @@ test('names are ordered by their bytes in UTF-8', () => {
   const names = ['a', 'a:', 'ab', 'z', 'é', '\uff5e', '😀', '😁', '😀a'];
   const byBytes = [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   expect(names.toReversed().sort(compareNames)).toEqual(byBytes);
+});
+
+test.each([5, 290])('a wrong or missing balance in the block of account %d gives no proof', (i) => {
+  const { all, prove } = sealed(300);
+  expect(prove(nameOf(i), all.with(i + 1, { name: nameOf(i + 1), balance: 0n }))).toBe('mismatch');
+  expect(prove(nameOf(i), all.toSpliced(i, 1))).toBe('mismatch');
+  expect(prove(`${nameOf(i)}x`)).toBe('absent');
+});
+
+test('an outline that is damaged or belongs to another seal is not used', () => {
+  const { tree } = sealed(130);
+  const bytes = encodeOutline(tree);
+  for (let at = 0; at < bytes.length; at++) {
+    expect(decodeOutline(bytes.subarray(0, at), tree.seal)).toBeUndefined();
+    expect(decodeOutline(Buffer.from(bytes).fill(bytes[at]! ^ 1, at, at + 1), tree.seal)).toBeUndefined();
+  }
+  expect(decodeOutline(bytes, sealed(129).tree.seal)).toBeUndefined();
 });

@@ -29,6 +29,7 @@ export interface NodeClusterOptions {
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
   /** Returns undefined until the node has opened its groups. */
   readonly health?: () => ClusterHealth | undefined;
+  readonly sealOutlines?: () => Cluster['sealOutlines'];
   readonly archiveStatus?: () => NodeStatus['archive'];
 }
 
@@ -55,6 +56,10 @@ export class NodeCluster implements Cluster {
 
   get reconciliationLocks(): Cluster['reconciliationLocks'] {
     return this.state.parts?.reconciliationLocks;
+  }
+
+  get sealOutlines(): Cluster['sealOutlines'] {
+    return this.options.sealOutlines?.();
   }
 
   servers(): readonly ServerView[] {

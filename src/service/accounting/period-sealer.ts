@@ -1,10 +1,22 @@
 /** Builds the Merkle trees of closed periods from the projection. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { type Seal } from '../../ledger/accounting/accounting-commands';
 import { type ClosedPeriod } from '../../ledger/accounting/accounting-table';
 import { type LedgerView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { SlotQueue } from '../../platform/slot-queue';
-import { compareNames, SealTree } from '../../proof/period-seal';
+import { LEAVES_PER_BLOCK } from '../../proof/merkle-tree';
+import { compareNames, isSameSeal, SealTree } from '../../proof/period-seal';
+import {
+  blockOfAccount,
+  type ClosingBalance,
+  decodeOutline,
+  encodeOutline,
+  proveInBlock,
+  type SealBlock,
+  type SealOutline,
+} from '../../proof/seal-outline';
+import { type Backend } from '../backend';
 import { ApiError } from '../errors';
 import { closingOf, isInTransit, type AccountSums, partitionSums } from './partition-sums';
 
@@ -16,12 +28,12 @@ const MAX_WAITING_BUILDS = 16;
 const POLL_INTERVAL_MS = 20;
 
 /**
- * Builds the Merkle tree of a closed period, one tree at a time. It caches the last tree, because most requests are for
- * the most recently closed period.
+ * Builds the Merkle tree of a closed period, one tree at a time. It stores the outline of each tree, so that later
+ * proofs need only a few balances.
  */
 export class PeriodSealer {
-  private lastBuild: { readonly key: string; readonly tree: SealTree } | undefined;
-  private readonly unfinishedBuilds = new Map<string, Promise<SealTree>>();
+  private lastBuild: { readonly key: string; readonly tree: SealOutline } | undefined;
+  private readonly unfinishedBuilds = new Map<string, Promise<SealOutline>>();
   private readonly slots = new SlotQueue({
     maxRunning: 1,
     maxRunningPerCaller: 1,
@@ -30,16 +42,44 @@ export class PeriodSealer {
     abandoned: busyError,
   });
 
-  constructor(private readonly ledger: Ledger) {}
+  private readonly ledger: Ledger;
+
+  constructor(private readonly node: Backend) {
+    this.ledger = node.ledger;
+  }
+
+  /** Proves an account's closing balance against the period's seal in the log. */
+  async prove(
+    view: LedgerView,
+    period: ClosedPeriod & { readonly seal: Seal },
+    name: string,
+    caller: string,
+  ): Promise<ReturnType<typeof proveInBlock>> {
+    const outline = (await this.storedOutline(view, period)) ?? (await this.treeOf(view, period, caller));
+    if (!isSameSeal(outline.seal, period.seal)) return 'mismatch';
+    const block = blockOfAccount(outline, name);
+    if (!block) return 'absent';
+    const balances: ClosingBalance[] = [];
+    for await (const page of this.closingBalances(view, period, { ...block, caller })) balances.push(...page);
+    return proveInBlock(outline, period, { number: block.number, balances }, name);
+  }
+
+  /** Resolves to undefined if the outline is in memory or has to be built. */
+  private async storedOutline(view: LedgerView, period: ClosedPeriod): Promise<SealOutline | undefined> {
+    const [key, { seal }] = [keyOf(view, period), period];
+    if (!seal || this.lastBuild?.key === key) return undefined;
+    const bytes = await this.node.cluster.sealOutlines?.read(seal.root);
+    return bytes && decodeOutline(bytes, seal);
+  }
 
   /**
    * Returns the tree of a period. Building continues even if the caller times out, so that a retry finds the tree
    * ready. Callers that need different trees take turns.
    */
-  treeOf(view: LedgerView, period: ClosedPeriod, caller: string): Promise<SealTree> {
-    const key = `${view.code} ${period.before}`;
+  treeOf(view: LedgerView, period: ClosedPeriod, caller: string): Promise<SealOutline> {
+    const key = keyOf(view, period);
     if (this.lastBuild?.key === key) return Promise.resolve(this.lastBuild.tree);
-    const buildAndCache = async (): Promise<SealTree> => {
+    const buildAndCache = async (): Promise<SealOutline> => {
       this.lastBuild = { key, tree: await this.build(view, period) };
       return this.lastBuild.tree;
     };
@@ -53,23 +93,42 @@ export class PeriodSealer {
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     await this.untilSettled(view, period);
     const tree = new SealTree(period);
-    for (let afterName: string | undefined = ''; afterName !== undefined;) {
-      const query = {
-        ledger: view.code,
-        by: 'effective',
-        to: period.before,
-        afterName,
-        limit: ACCOUNTS_PER_QUERY,
-      } as const;
-      const page = mergedPage(await partitionSums(this.ledger, query, view.scale, STEP_TIMEOUT_MS));
-      for (const [i, sums] of page.accounts.entries()) {
-        const hasPostings = sums.debits + sums.credits > 0n;
-        if (hasPostings && !isInTransit(this.ledger, sums.name)) tree.add(sums.name, closingOf(sums));
+    for await (const page of this.closingBalances(view, period)) {
+      for (const [i, { name, balance }] of page.entries()) {
+        tree.add(name, balance);
         if (i % ACCOUNTS_PER_TURN === 0) await nextTurn();
       }
-      afterName = page.end;
     }
+    await this.node.cluster.sealOutlines?.write(tree.seal.root, encodeOutline(tree));
     return tree;
+  }
+
+  /** Yields the balances of the whole seal or of one block, page by page, in the order of the leaves. */
+  private async *closingBalances(
+    { code, scale }: LedgerView,
+    { before }: ClosedPeriod,
+    block?: SealBlock & { readonly caller: string },
+  ): AsyncGenerator<ClosingBalance[]> {
+    const compareWithEnd = (name: string): number => (block ? compareNames(name, block.lastName) : -1);
+    const isSealed = ({ name, debits, credits }: AccountSums): boolean =>
+      debits + credits > 0n && !isInTransit(this.ledger, name) && compareWithEnd(name) <= 0;
+    let limit = block ? LEAVES_PER_BLOCK : ACCOUNTS_PER_QUERY;
+    let afterName: string | undefined = block?.afterName ?? '';
+    while (afterName !== undefined && compareWithEnd(afterName) < 0) {
+      const query = {
+        ledger: code,
+        by: 'effective',
+        to: before,
+        afterName,
+        limit,
+        ...(block && { caller: block.caller }),
+      } as const;
+      const page = mergedPage(await partitionSums(this.ledger, query, scale, STEP_TIMEOUT_MS), limit);
+      yield page.accounts.filter(isSealed).map((sums) => ({ name: sums.name, balance: closingOf(sums) }));
+      afterName = page.end;
+      // Many accounts without a posting before the close may lie between those of a block.
+      limit = Math.min(2 * limit, ACCOUNTS_PER_QUERY);
+    }
   }
 
   /**
@@ -99,6 +158,10 @@ export class PeriodSealer {
   }
 }
 
+function keyOf({ code }: LedgerView, { before }: ClosedPeriod): string {
+  return `${code} ${before}`;
+}
+
 function busyError(): ApiError {
   return new ApiError(
     'SEAL_IN_PROGRESS',
@@ -110,8 +173,11 @@ function busyError(): ApiError {
  * Merges one page from each partition. The pages may end at different account names, so the merge stops at the last
  * name that all pages cover. `end` is that name, or undefined if no more pages follow.
  */
-function mergedPage(pages: readonly AccountSums[][]): { accounts: AccountSums[]; end: string | undefined } {
-  const lastNamesOfFullPages = pages.flatMap((page) => page[ACCOUNTS_PER_QUERY - 1]?.name ?? []);
+function mergedPage(
+  pages: readonly AccountSums[][],
+  limit: number,
+): { accounts: AccountSums[]; end: string | undefined } {
+  const lastNamesOfFullPages = pages.flatMap((page) => page[limit - 1]?.name ?? []);
   const [end] = lastNamesOfFullPages.sort(compareNames);
   const accounts = pages.flat().filter(({ name }) => end === undefined || compareNames(name, end) <= 0);
   return { accounts: accounts.sort((a, b) => compareNames(a.name, b.name)), end };

@@ -9,7 +9,7 @@ import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerView } from '../../ledger/reader';
 import { type BalanceProof, type SignedSeal } from '../../proof/balance-proof';
-import { accountSalt, balanceLeaf, isSameSeal, totalsHash, totalsSalt } from '../../proof/period-seal';
+import { accountSalt, totalsHash, totalsSalt } from '../../proof/period-seal';
 import { ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
@@ -19,7 +19,6 @@ import { readableAccount } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
 import { writeAccounting } from './accounting-writes';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
-import { closingOf, partitionSums } from './partition-sums';
 import { PeriodSealer } from './period-sealer';
 import { authorizeNames } from './readable-names';
 
@@ -42,7 +41,7 @@ export interface PeriodView {
 const sealers = new WeakMap<Backend, PeriodSealer>();
 
 function sealerOf(node: Backend): PeriodSealer {
-  const sealer = sealers.get(node) ?? new PeriodSealer(node.ledger);
+  const sealer = sealers.get(node) ?? new PeriodSealer(node);
   sealers.set(node, sealer);
   return sealer;
 }
@@ -131,22 +130,20 @@ export async function proveBalance(
       'The period is closed, but not sealed. Repeat the close on a node with a projection.',
     );
   }
-  const tree = await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), budget.workMs, 'read');
-  if (!isSameSeal(tree.seal, period.seal)) {
+  const proving = sealerOf(node).prove(view, { ...period, seal: period.seal }, account.name, quotaOwner);
+  const inclusion = await withTimeout(proving, budget.workMs, 'read');
+  if (inclusion === 'mismatch') {
     throw new ApiError(
       'SEAL_MISMATCH',
       "The closing balances in this node's projection differ from the seal in the log.",
     );
   }
-  const query = { ledger: view.code, by: 'effective', to: period.before, name: account.name, limit: 1 } as const;
-  const [sums] = (await partitionSums(node.ledger, { ...query, caller: quotaOwner }, view.scale, budget.workMs)).flat();
-  const balance = sums ? closingOf(sums) : 0n;
-  const salt = accountSalt(period, account.name);
-  const inclusion = tree.prove(balanceLeaf(salt, account.name, balance));
-  if (!inclusion)
+  if (inclusion === 'absent')
     throw new ApiError('BALANCE_NOT_SEALED', 'The account had no posting before this close, so it is not in the seal.');
   const seal = signedSeal(node, view, period, period.seal);
-  return { account: account.name, balance: formatMinor(balance, view.scale), salt, ...inclusion, seal };
+  const { balance, ...position } = inclusion;
+  const salt = accountSalt(period, account.name);
+  return { account: account.name, balance: formatMinor(balance, view.scale), salt, ...position, seal };
 }
 
 function closedPeriod(node: Backend, code: string, before: number | undefined): ClosedPeriod {
