@@ -3,7 +3,7 @@
  * closing balances of only one block. The stored form is:
  *
  * ```
- * SHA-256 of the rest, the hashes of `MerkleTree.capture`, the names as a JSON array
+ * SHA-256 of the seal's root and the rest, the hashes of `MerkleTree.capture`, the names as a JSON array
  * ```
  */
 import { type Seal } from '../ledger/accounting/accounting-commands';
@@ -31,18 +31,21 @@ export interface Inclusion {
   readonly path: readonly Buffer[];
 }
 
-export function encodeOutline({ tree, lastNames }: SealOutline): Buffer {
+export function encodeOutline({ tree, lastNames, seal }: SealOutline): Buffer {
   const body = Buffer.concat([...tree.capture().hashes, Buffer.from(JSON.stringify(lastNames))]);
-  return Buffer.concat([sha256(body), body]);
+  return Buffer.concat([checksumOf(seal, body), body]);
+}
+
+function checksumOf({ root }: Seal, body: Buffer): Buffer {
+  return sha256(Buffer.concat([root, body]));
 }
 
 /** Returns undefined if the bytes are damaged or belong to another seal. */
 export function decodeOutline(bytes: Buffer, seal: Seal): SealOutline | undefined {
   const body = bytes.subarray(HASH_BYTES);
   const namesAt = MerkleTree.capturedHashCount(seal.accounts) * HASH_BYTES;
-  if (body.length <= namesAt || !sha256(body).equals(bytes.subarray(0, HASH_BYTES))) return undefined;
+  if (!checksumOf(seal, body).equals(bytes.subarray(0, HASH_BYTES))) return undefined;
   const tree = MerkleTree.restore(seal.accounts, body.subarray(0, namesAt));
-  if (!tree.root().equals(seal.root)) return undefined;
   return { tree, seal, lastNames: JSON.parse(body.toString('utf8', namesAt)) as string[] };
 }
 

@@ -99,7 +99,9 @@ export class PeriodSealer {
         if (i % ACCOUNTS_PER_TURN === 0) await nextTurn();
       }
     }
-    await this.node.cluster.sealOutlines?.write(tree.seal.root, encodeOutline(tree));
+    // A stored outline takes its totals from the log, so it must not hide that they differ.
+    if (isSameSeal(tree.seal, period.seal ?? tree.seal))
+      await this.node.cluster.sealOutlines?.write(tree.seal.root, encodeOutline(tree));
     return tree;
   }
 
