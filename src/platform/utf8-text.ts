@@ -4,8 +4,10 @@
  * Ledger codes, shares, label keys, busy accounts and many amounts recur, and comparing their bytes with a recent string
  * is cheaper than the call into C++ that creates a new one. The array's length is a power of two.
  */
-const recentTexts = new Array<string>(1024).fill('');
-const MAX_RECENT_TEXT_BYTES = 24;
+const recentTexts = new Array<string>(512).fill('');
+const MAX_RECENT_TEXT_BYTES = 23;
+/** The length and the bytes of each recent string. */
+const recentBytes = new Uint8Array(recentTexts.length * (1 + MAX_RECENT_TEXT_BYTES));
 /** Up to this length, building a string in a loop is faster than that call. */
 const SHORT_TEXT_BYTES = 6;
 
@@ -14,16 +16,16 @@ export function textOf(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;
   if (length <= 0) return '';
   if (length > MAX_RECENT_TEXT_BYTES) return newText(bytes, start, end);
-  let slot = 0;
-  for (let at = start; at < end; at++) slot = (slot * 31 + (bytes[at] as number)) & (recentTexts.length - 1);
-  const recentText = recentTexts[slot] as string;
-  let isSame = recentText.length === length;
-  for (let i = 0; isSame && i < length; i++) isSame = recentText.charCodeAt(i) === bytes[start + i];
-  if (isSame) return recentText;
-  const text = newText(bytes, start, end);
-  // The comparison above is only correct for strings with one character per byte.
-  if (text.length === length) recentTexts[slot] = text;
-  return text;
+  // A few bytes are enough to choose the slot, because all of them are compared afterwards.
+  const sample = (bytes[start]! << 24) | (bytes[start + (length >>> 1)]! << 16) | (bytes[end - 1]! << 8) | length;
+  const slot = (Math.imul(sample, 0x9e3779b1) >>> 23) & (recentTexts.length - 1);
+  const at = slot * (1 + MAX_RECENT_TEXT_BYTES) + 1;
+  let same = 0;
+  while (same < length && recentBytes[at + same] === bytes[start + same]) same++;
+  if (same === length && recentBytes[at - 1] === length) return recentTexts[slot]!;
+  recentBytes[at - 1] = length;
+  for (let i = same; i < length; i++) recentBytes[at + i] = bytes[start + i]!;
+  return (recentTexts[slot] = newText(bytes, start, end));
 }
 
 function newText(bytes: Uint8Array, start: number, end: number): string {

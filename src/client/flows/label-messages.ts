@@ -3,8 +3,9 @@ import type * as wire from '../../proto/ledger-v1';
 import { type Condition, type LabelChange, type Labels } from '../types';
 
 export function labelsToWire(labels: LabelChange | undefined): wire.Label[] {
-  if (!labels) return [];
-  return Object.entries(labels).flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
+  const pairs: wire.Label[] = [];
+  for (const [key, value] of Object.entries(labels ?? {})) if (value !== null) pairs.push({ key, value });
+  return pairs;
 }
 
 export function labelChangeToWire(change: LabelChange = {}): { labels: wire.Label[]; delete_labels: string[] } {

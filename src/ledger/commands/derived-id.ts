@@ -27,7 +27,7 @@ export function idDeriver(transaction: TransferId): (part: number | string) => T
  * Writes the 16 bytes of a derived id; see `idDeriver`.
  * @param timeMs the result of `timeOfIdMs(transaction)`
  */
-export function writeDerivedId(
+function writeDerivedId(
   transaction: TransferId,
   timeMs: number | undefined,
   part: number | string,

@@ -138,9 +138,8 @@ export function isLegRow(rows: Buffer, at = 0): boolean {
   return (rows.readUInt16LE(at + 2) & OutcomeFlag.LEG) !== 0;
 }
 
-export function readLegMark(rows: Buffer, at = 0): LegMark {
-  const size = rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) & LEGS_MASK;
-  return { selector: rows.readUInt16LE(at + SELECTOR_AT), size, amount: u128FromBytes(rows, at + 32) };
+export function readLegMark(rows: Buffer, at = 0, amount = u128FromBytes(rows, at + 32)): LegMark {
+  return { selector: u16(rows, at + SELECTOR_AT), size: u16(rows, at + LEGS_AND_CONDITION_AT) & LEGS_MASK, amount };
 }
 
 /**
@@ -163,39 +162,51 @@ export function isOutcomeRowSet(rows: Buffer, at = 0): boolean {
 }
 
 export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
-  const flags = rows.readUInt16LE(at + 2);
+  if (!(at >= 0 && at + OUTCOME_ROW_BYTES <= rows.length))
+    throw new RangeError(`There is no outcome row at byte ${at}.`);
+  const flags = u16(rows, at + 2);
   const effect = effectOf(flags);
-  const amount = (flags & OutcomeFlag.AMOUNT_IS_REQUESTED) === 0 ? u128FromBytes(rows, at + 32) : 0n;
+  const stored = u128FromBytes(rows, at + 32);
+  const amount = (flags & OutcomeFlag.AMOUNT_IS_REQUESTED) === 0 ? stored : 0n;
   return {
-    result: rows.readUInt8(at),
+    result: rows[at] as number,
     replayed: (flags & OutcomeFlag.REPLAYED) !== 0,
     refusedBefore: (flags & OutcomeFlag.REFUSED_BEFORE) !== 0,
     openedDebit: (flags & OutcomeFlag.OPENED_DEBIT) !== 0,
     openedCredit: (flags & OutcomeFlag.OPENED_CREDIT) !== 0,
-    ledgerNumber: rows.readUInt32LE(at + 4),
+    ledgerNumber: u32(rows, at + 4),
     debitHandle: readHandle(rows, at + 8),
     creditHandle: readHandle(rows, at + 16),
-    offset: joinSigned(rows.readUInt32LE(at + 24), rows.readInt32LE(at + 28)),
+    offset: joinSigned(u32(rows, at + 24), u32(rows, at + 28)),
     amount,
     amountMoved: effect === 'held' || effect === 'released' ? 0n : amount,
     timestamp: readUnsigned(rows, at + 48),
-    scale: rows.readUInt8(at + 56),
+    scale: rows[at + 56] as number,
     effect,
-    hold: rows.readUInt8(at + 1) * HOLD_HIGH_BYTE_FACTOR + rows.readUIntLE(at + 57, 3),
+    hold: (rows[at + 1] as number) * HOLD_HIGH_BYTE_FACTOR + (u32(rows, at + 56) >>> 8),
     keepsHold: (flags & OutcomeFlag.KEEPS_HOLD) !== 0 || undefined,
     inheritsLabels: (flags & OutcomeFlag.INHERITS_LABELS) !== 0 || undefined,
     isHiddenStep: (flags & OutcomeFlag.HIDDEN_STEP) !== 0 || undefined,
-    condition: rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) >>> CONDITION_SHIFT || undefined,
-    leg: (flags & OutcomeFlag.LEG) === 0 ? undefined : readLegMark(rows, at),
+    condition: u16(rows, at + LEGS_AND_CONDITION_AT) >>> CONDITION_SHIFT || undefined,
+    leg: (flags & OutcomeFlag.LEG) === 0 ? undefined : readLegMark(rows, at, stored),
   };
 }
 
 function readHandle(rows: Buffer, at: number): number {
-  return joinWords(rows.readUInt32LE(at), rows.readUInt16LE(at + 4));
+  return joinWords(u32(rows, at), u16(rows, at + 4));
 }
 
 function readUnsigned(rows: Buffer, at: number): number {
-  return joinWords(rows.readUInt32LE(at), rows.readUInt32LE(at + 4));
+  return joinWords(u32(rows, at), u32(rows, at + 4));
+}
+
+/** The methods of Buffer validate their arguments, which makes them too large to be inlined this often. */
+function u16(rows: Buffer, at: number): number {
+  return (rows[at] as number) | ((rows[at + 1] as number) << 8);
+}
+
+function u32(rows: Buffer, at: number): number {
+  return (u16(rows, at) | (u16(rows, at + 2) << 16)) >>> 0;
 }
 
 function effectOf(flags: number): HoldEffect {

@@ -15,6 +15,9 @@ const SLOT_BYTES = 1 + TEXT_ID_MAX_BYTES;
 const recentIds = new Uint8Array(SLOTS * SLOT_BYTES);
 const recentKeys = new Uint32Array(SLOTS * 4);
 
+const newInput = (length: number): Buffer => Buffer.concat([DOMAIN], DOMAIN.length + length);
+const inputsByLength = Array.from({ length: TEXT_ID_MAX_BYTES + 1 }, (_, length) => newInput(length));
+
 /** Writes the key of the id in `source[start, start + length)` to the four words of `target`. */
 export function writeTextIdKey(source: Uint8Array, start: number, length: number, target: Uint32Array): void {
   if (length === 0 || length > TEXT_ID_MAX_BYTES) return computeKey(source, start, length, target);
@@ -31,8 +34,7 @@ export function writeTextIdKey(source: Uint8Array, start: number, length: number
 }
 
 function computeKey(source: Uint8Array, start: number, length: number, target: Uint32Array): void {
-  const input = Buffer.allocUnsafe(DOMAIN.length + length);
-  input.set(DOMAIN);
+  const input = inputsByLength[length] ?? newInput(length);
   for (let i = 0; i < length; i++) input[DOMAIN.length + i] = source[start + i] as number;
   // A string with one character per byte is much cheaper to create than a Buffer.
   const digest = hash('sha256', input, 'binary');

@@ -153,7 +153,7 @@ export class WireWriter {
   }
 
   uint(field: number, value: number | bigint): void {
-    if (value === 0 || value === 0n) return;
+    if (typeof value === 'number' ? value === 0 : value === 0n) return;
     this.tag(field, WireType.VARINT);
     this.varint(value);
   }
@@ -215,8 +215,16 @@ export class WireWriter {
 
   /** Starts a bytes field. The caller must then write exactly `length` bytes. */
   beginBytes(field: number, length: number): void {
-    this.tag(field, WireType.BYTES);
-    this.varint(length);
+    const tag = field * 8 + WireType.BYTES;
+    const { buffer, used } = this;
+    if ((tag | length) < ONE_BYTE_LENGTH_LIMIT && used + 2 <= buffer.length) {
+      buffer[used] = tag;
+      buffer[used + 1] = length;
+      this.used = used + 2;
+    } else {
+      this.longVarint(tag);
+      this.longVarint(length);
+    }
   }
 
   raw(value: Uint8Array): void {
@@ -234,12 +242,13 @@ export class WireWriter {
 
   /** Writes a string as UTF-8, without a tag or a length. Returns the number of bytes. */
   rawText(value: string): number {
-    this.ensureCapacity(value.length);
+    const { length } = value;
+    this.ensureCapacity(length);
     const { buffer, used } = this;
     let bits = 0;
-    for (let i = 0; i < value.length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
-    if (bits >= 0x80) this.ensureCapacity(MAX_BYTES_PER_CODE_UNIT * value.length);
-    this.used += bits < 0x80 ? value.length : this.buffer.write(value, used);
+    for (let i = 0; i < length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
+    if (bits >= 0x80) this.ensureCapacity(MAX_BYTES_PER_CODE_UNIT * length);
+    this.used += bits < 0x80 ? length : this.buffer.write(value, used);
     return this.used - used;
   }
 
@@ -251,7 +260,12 @@ export class WireWriter {
   /** Writes a little-endian u32. */
   word(value: number): void {
     this.ensureCapacity(WORD_BYTES);
-    for (let shift = 0; shift < 32; shift += 8) this.buffer[this.used++] = value >>> shift;
+    const { buffer, used } = this;
+    buffer[used] = value;
+    buffer[used + 1] = value >>> 8;
+    buffer[used + 2] = value >>> 16;
+    buffer[used + 3] = value >>> 24;
+    this.used = used + WORD_BYTES;
   }
 
   private tag(field: number, type: number): void {
@@ -279,7 +293,10 @@ export class WireWriter {
   }
 
   private ensureCapacity(extraBytes: number): void {
-    if (this.used + extraBytes <= this.buffer.length) return;
+    if (this.used + extraBytes > this.buffer.length) this.grow(extraBytes);
+  }
+
+  private grow(extraBytes: number): void {
     const grownBuffer = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.used + extraBytes));
     this.buffer.copy(grownBuffer, 0, 0, this.used);
     this.buffer = grownBuffer;

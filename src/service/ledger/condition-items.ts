@@ -50,6 +50,7 @@ function conditionError(message: string): ItemError {
  * conditions, the outcome is returned unchanged.
  */
 export function withFailedCondition(outcome: OutcomeRow, conditions: readonly Condition[] = []): ExplainedOutcome {
+  if (outcome.condition === undefined) return outcome;
   const failedCondition = conditions.find(({ number }) => number === outcome.condition);
   if (failedCondition === undefined) return outcome;
   const { account, test, value } = failedCondition;

@@ -122,9 +122,13 @@ function linkTransaction(
  */
 export function decidingMember(group: TransactionSpan, outcomes: readonly (OutcomeRow | ItemError)[]): number {
   const { first, count } = group;
-  const failedMemberIndex = outcomes.slice(first, first + count).findIndex((outcome) => {
-    if (outcome instanceof ItemError) return outcome.info.name !== 'linked_transfer_failed';
-    return outcome.result !== ResultCode.OK && outcome.result !== ResultCode.LINKED_TRANSFER_FAILED;
-  });
-  return failedMemberIndex < 0 ? first + count - 1 : first + failedMemberIndex;
+  for (let i = first; i < first + count && i < outcomes.length; i++) {
+    const outcome = outcomes[i] as OutcomeRow | ItemError;
+    const hasOwnError =
+      outcome instanceof ItemError
+        ? outcome.info.name !== 'linked_transfer_failed'
+        : outcome.result !== ResultCode.OK && outcome.result !== ResultCode.LINKED_TRANSFER_FAILED;
+    if (hasOwnError) return i;
+  }
+  return first + count - 1;
 }
