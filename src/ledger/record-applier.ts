@@ -20,6 +20,7 @@ import { recordDigest } from './metadata/idempotency-key-table';
 import { applyMetadata, isMetadataCommand } from './metadata/metadata-rules';
 import { ApplyContext } from './rules/apply-context';
 import { PackedRules } from './rules/packed-rules';
+import { splitRecordsAt } from './splits/split-rules';
 import {
   COORDINATOR_VERSION,
   MONEY_FLOWS_VERSION,
@@ -178,13 +179,12 @@ export class RecordApplier {
   private applySplit(bytes: Buffer, at: number, remaining: number, usesGate: boolean): number {
     const { context, rules } = this;
     if (!meetsRequirements('split', this.tables.rulesVersion, context.offset)) return 0;
-    const commands = requestAt(bytes, at, remaining);
-    if (isLegacySplit(commands[0]) && (usesGate || !rules.isCurrent))
-      return rules.legacy.splits.applyAcross(commands, context, (body, count) =>
-        this.applyMessages(body, count, usesGate),
-      );
-    const postponed = usesGate ? this.postponeUnlessAdmitted(commands) : 0;
-    return postponed || rules.money.splits.apply(commands, context);
+    const records = splitRecordsAt(bytes, at, remaining);
+    if (records === undefined) return 0;
+    if (isLegacySplit(records[0]) && (usesGate || !rules.isCurrent))
+      rules.legacy.splits.applyAcross(records, context, (body, count) => this.applyMessages(body, count, usesGate));
+    else if (!usesGate || this.postponeUnlessAdmitted(records) === 0) rules.money.splits.apply(records, context);
+    return records.length;
   }
 
   private applyOther(bytes: Buffer, usesGate: boolean): boolean {
@@ -243,7 +243,7 @@ export class RecordApplier {
 /** The requests of one record that can conflict with others, apart from transfers. */
 const GATED_COMMANDS: ReadonlySet<Command['kind']> = new Set(['open_account', 'update_account', 'label_transfer']);
 
-/** Decodes the records of a transaction or a split. It stops at a malformed record, which the rules refuse anyway. */
+/** Decodes the records of a transaction. It stops at a malformed record, which the rules refuse anyway. */
 function requestAt(body: Buffer, at: number, remaining: number): readonly Command[] {
   const commands: Command[] = [];
   for (let next = at, size = 1; commands.length < Math.min(size, remaining);) {

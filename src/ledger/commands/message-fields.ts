@@ -10,10 +10,10 @@ const EMPTY: Buffer = Buffer.alloc(0);
 /** `read` never calls itself, so all instances can share one reader. */
 const reader = new WireReader();
 /**
- * Each field takes three entries. The first is the field's number. The other two are the start and length of a bytes
- * field, or the two words of a numeric value.
+ * Each field takes four entries. The first is the field's number. The next two are the start and length of a bytes
+ * field, or the two words of a numeric value. The last is the field's end.
  */
-const ENTRIES_PER_FIELD = 3;
+const ENTRIES_PER_FIELD = 4;
 const BYTES_LETTER = 'b'.charCodeAt(0);
 const NUMBER_LETTER = 'n'.charCodeAt(0);
 
@@ -30,32 +30,56 @@ export class MessageFields {
   private presentFields = 0;
   /** Whether any number in the message is 2^53 or more. */
   private hasUnsafeNumber = false;
+  /**
+   * Whether `WireWriter` would write the same bytes: the fields are in ascending order, only lists are repeated, no
+   * value is the default, and no varint is padded. Nested messages are not examined.
+   */
+  isCanonical = true;
 
   /**
    * Reads the fields of a message.
    * @param types one letter per field, starting with field 1: `b` for bytes, `n` for a number
+   * @param lists the repeated fields; only `isCanonical` depends on this
    * @returns false if there is an unknown field or a field has the wrong type
    */
-  read(bytes: Uint8Array, start: number, end: number, types: string): boolean {
+  read(bytes: Uint8Array, start: number, end: number, types: string, lists?: readonly number[]): boolean {
     if (bytes !== this.source)
       this.source = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.used = this.presentFields = 0;
     this.hasUnsafeNumber = false;
     reader.reset(bytes, start, end);
-    while (reader.next()) {
+    let isCanonical = true;
+    for (let previous = 0; reader.next(); previous = reader.field) {
       const { field, type } = reader;
+      // For a bytes field, these words contain the length.
+      if ((reader.low | reader.high) === 0 || field < previous || (field === previous && !lists?.includes(field)))
+        isCanonical = false;
       const expectedType = types.charCodeAt(field - 1);
       if (expectedType === BYTES_LETTER && type === WireType.BYTES) this.add(field, reader.start, reader.length);
       else if (expectedType === NUMBER_LETTER && type === WireType.VARINT) this.add(field, reader.low, reader.high);
       else return false;
       if (type === WireType.VARINT && reader.high >= SAFE_INTEGER_HIGH_WORD_LIMIT) this.hasUnsafeNumber = true;
     }
+    this.isCanonical = isCanonical && !reader.hasPadding;
     return !reader.malformed;
   }
 
   /** Returns a copy of the field's value. */
   bytes(field: number): Buffer {
     return this.copyAt(this.find(field));
+  }
+
+  /** Returns the position of the field's value. */
+  range(field: number): { start: number; length: number } {
+    const at = this.find(field);
+    return { start: this.startOrLowWord(at), length: this.lengthOrHighWord(at) };
+  }
+
+  /** Returns the end of the last field whose number is at most `field`, or 0 if there is none. */
+  endOfFieldsUpTo(field: number): number {
+    let at = this.used - ENTRIES_PER_FIELD;
+    while (at >= 0 && (this.entries[at] as number) > field) at -= ENTRIES_PER_FIELD;
+    return at < 0 ? 0 : (this.entries[at + 3] as number);
   }
 
   /** All values of a repeated field. */
@@ -135,6 +159,7 @@ export class MessageFields {
     entries[used] = field;
     entries[used + 1] = startOrLowWord;
     entries[used + 2] = lengthOrHighWord;
+    entries[used + 3] = reader.at;
     this.used = used + ENTRIES_PER_FIELD;
   }
 

@@ -1,6 +1,6 @@
 import { AmountForm, IdKind, type IdFields, type TransferFields } from './transfer-fields';
 import { type WireReader, WireType } from './wire';
-import { decodeLabels } from '../labels/labels';
+import { areValidLabels } from '../labels/labels';
 import { decodeConditions } from './conditions';
 import { TRANSFER_ATTRIBUTES } from './transfer-attributes';
 import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT } from './words';
@@ -114,7 +114,7 @@ function readNestedField(fields: TransferFields, { bytes, field, length, start, 
   const value = bytes.subarray(start, start + length);
   if (field === Field.LABELS) {
     fields.labels = value;
-    return decodeLabels(value) !== undefined;
+    return areValidLabels(value);
   }
   fields.conditions = value;
   return field === Field.CONDITIONS && decodeConditions(value) !== undefined;

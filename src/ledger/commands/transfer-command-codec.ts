@@ -47,7 +47,7 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   if (command.kind === 'refer' && command.action === 'reverse')
     id(out, Field.REVERSES, Field.REVERSES_TEXT_ID, command.to);
   else {
-    out.uint(Field.FLAGS, flagsOf(command));
+    out.uint(Field.FLAGS, command.kind === 'refer' ? flagsOfAction(command.action, command.keepRest) : command.flags);
     out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
     if (command.kind === 'refer') id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
   }
@@ -62,10 +62,8 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
 }
 
-export function flagsOf(command: TransferCommand | ReferringCommand): number {
-  if (command.kind === 'transfer') return command.flags;
-  if (command.action === 'reverse') return 0;
-  return HOLD_ACTION_FLAGS[command.action] | (command.keepRest === true ? TransferFlag.KEEP_REST : 0);
+export function flagsOfAction(action: ReferringCommand['action'], keepRest = false): number {
+  return action === 'reverse' ? 0 : HOLD_ACTION_FLAGS[action] | (keepRest ? TransferFlag.KEEP_REST : 0);
 }
 
 /** Writes an amount in minor units. Nearly all amounts fit into one 32-bit word and need no temporary buffer. */

@@ -1,3 +1,4 @@
+import { type ByteRange } from './canonical-reader';
 import { isStorableRange, textOf } from './message-fields';
 import { writeTextIdKey } from './text-id-key';
 import { formatUuid, parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
@@ -85,9 +86,25 @@ export class IdFields {
     return this.kind !== IdKind.NONE;
   }
 
-  setUuid(bytes: Buffer): void {
+  /** Sets the id to the UUID whose 16 bytes begin at `start`. */
+  setUuid(bytes: Uint8Array, start = 0): void {
     this.kind = IdKind.UUID;
-    for (let i = 0; i < 4; i++) this.words[i] = bytes.readInt32LE(4 * i);
+    this.textStart = this.textLength = 0;
+    for (let i = 0, at = start; i < 4; i++, at += 4)
+      this.words[i] = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+  }
+
+  /** Sets the id to one that was read from `range` of the source. The words of a text id are left to `computeKey`. */
+  set(id: TransferId, range: ByteRange): void {
+    if (id.kind === 'uuid') return this.setUuid(id.bytes);
+    this.kind = IdKind.TEXT;
+    this.textStart = range.start;
+    this.textLength = range.length;
+  }
+
+  /** Computes the words of a text id. */
+  computeKey(source: Uint8Array): void {
+    if (this.kind === IdKind.TEXT) writeTextIdKey(source, this.textStart, this.textLength, this.words);
   }
 
   /** The nil and the max UUID are not valid ids. */
@@ -224,7 +241,7 @@ export class TransferFields {
     // UUIDs are always stored as bytes. If a UUID were also accepted as text, the same UUID would count as two
     // different ids.
     if (length >= 32 && parseUuid(this.text(start, length)) !== undefined) return false;
-    writeTextIdKey(this.source, start, length, id.words);
+    id.computeKey(this.source);
     return true;
   }
 
@@ -251,6 +268,6 @@ export function idFieldsOf(value: TransferId): IdSource {
   const source = Buffer.from(value.text, 'utf8');
   id.kind = IdKind.TEXT;
   id.textLength = source.length;
-  writeTextIdKey(source, 0, source.length, id.words);
+  id.computeKey(source);
   return { id, source };
 }

@@ -15,6 +15,8 @@ export const WireType = { VARINT: 0, FIXED64: 1, BYTES: 2, FIXED32: 5 } as const
  */
 export class WireReader {
   malformed = false;
+  /** Whether a varint so far was longer than necessary. */
+  hasPadding = false;
   field = 0;
   type = 0;
   low = 0;
@@ -22,14 +24,15 @@ export class WireReader {
   start = 0;
   length = 0;
   bytes: Uint8Array = NO_BYTES;
-  private at = 0;
+  /** The end of the current field. */
+  at = 0;
   private end = 0;
 
   reset(bytes: Uint8Array, start: number, end: number): void {
     this.bytes = bytes;
     this.at = start;
     this.end = end;
-    this.malformed = false;
+    this.malformed = this.hasPadding = false;
   }
 
   next(): boolean {
@@ -94,6 +97,7 @@ export class WireReader {
       else if (bits > 1) return false;
       else high |= bits << 31;
       if (byte < 0x80) {
+        if (byte === 0) this.hasPadding = true;
         this.low = low >>> 0;
         this.high = high >>> 0;
         return true;
@@ -240,8 +244,8 @@ export class WireWriter {
     this.used = used + length;
   }
 
-  /** Writes a string as UTF-8, without a tag or a length. Returns the number of bytes. */
-  rawText(value: string): number {
+  /** Writes a string as UTF-8, without a tag or a length. */
+  private rawText(value: string): void {
     const { length } = value;
     this.ensureCapacity(length);
     const { buffer, used } = this;
@@ -249,7 +253,6 @@ export class WireWriter {
     for (let i = 0; i < length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
     if (bits >= 0x80) this.ensureCapacity(MAX_BYTES_PER_CODE_UNIT * length);
     this.used += bits < 0x80 ? length : this.buffer.write(value, used);
-    return this.used - used;
   }
 
   byte(value: number): void {

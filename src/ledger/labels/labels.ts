@@ -1,4 +1,5 @@
 /** Labels are key-value pairs of strings on transfers and accounts. Their wire format is `ledger.v1.Labels`. */
+import { ByteRange, CanonicalReader } from '../commands/canonical-reader';
 import { copyOf, isStorableRange, isUtf8Range, textOf } from '../commands/message-fields';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
 
@@ -27,6 +28,7 @@ const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /** Sharing these is safe, because the functions that use them are synchronous and keep no reference to them. */
 const scratch = { list: new WireReader(), pair: new WireReader(), writer: new WireWriter() };
+const canonical = { reader: new CanonicalReader(), range: new ByteRange() };
 
 /**
  * A transfer's labels. `own` has the labels that the request set, and `inherited` has the labels taken from the
@@ -157,6 +159,37 @@ function readPair(bytes: Uint8Array, start: number, end: number, labels: Record<
   if (reader.malformed || !(hasNul ? isValidPair(key, value) : isValidKey(key))) return false;
   labels[key] = value;
   return true;
+}
+
+/** Returns the own labels as `encodeLabels` would write them, or undefined if `decodeLabels` refuses the bytes. */
+export function canonicalOwnLabels(bytes: Uint8Array, start: number, end: number): Buffer | undefined {
+  if (isCanonical(bytes, start, end)) return copyOf(bytes, start, end);
+  const labels = decodeLabels(bytes, start, end);
+  return labels && encodeLabels(labels.own);
+}
+
+/** Whether `decodeLabels` accepts the bytes. */
+export function areValidLabels(bytes: Uint8Array): boolean {
+  return isCanonical(bytes, 0, bytes.length) || decodeLabels(bytes) !== undefined;
+}
+
+/** Whether the bytes are what `encodeLabels` writes for valid own labels. This decodes only the keys. */
+function isCanonical(bytes: Uint8Array, start: number, end: number): boolean {
+  const { reader, range } = canonical;
+  let size = 0;
+  for (let at = start, count = 1, previousKey = ''; at < end; at = reader.at, count++) {
+    reader.reset(bytes, at, end);
+    if (count > MAX_LABELS || !reader.range(OWN_FIELD, range)) return false;
+    reader.reset(bytes, range.start, reader.at);
+    if (!reader.range(1, range) || !isStorableRange(bytes, range.start, reader.at)) return false;
+    const key = textOf(bytes, range.start, reader.at);
+    size += range.length;
+    if (reader.range(2, range) && !isStorableRange(bytes, range.start, reader.at)) return false;
+    size += range.length;
+    if (!reader.isAtEnd || key <= previousKey || !isValidKey(key)) return false;
+    previousKey = key;
+  }
+  return size <= LABELS_MAX_BYTES && end - start <= ENCODED_LABELS_MAX_BYTES;
 }
 
 /** Decodes the own and the inherited labels into one object. The bytes must be valid. */

@@ -1,13 +1,12 @@
 import { encodeCommands } from '../commands/command-codec';
-import { type Command } from '../commands/commands';
 import { type Condition, conditionsOfMember } from '../commands/conditions';
 import { formatId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { type SplitRequest } from '../commands/split-command';
+import { type SplitFields, type SplitRecord } from '../commands/split-fields';
 import { type IdSource, idFieldsOf } from '../commands/transfer-fields';
 import { ApplyContext } from '../rules/apply-context';
 import { sendLegs } from '../splits/send-legs';
-import { type Leg, legCommand, type SplitCommand } from '../splits/split';
+import { type Leg, legCommand } from '../splits/split';
 import { type SplitNote, decodeSplitNote } from '../splits/split-note';
 import { type Split, SplitRules } from '../splits/split-rules';
 import { findClaim } from '../tables/claim-rows';
@@ -22,18 +21,17 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
   private applyRecords: ApplyRecords | undefined;
 
   /** Like `apply`, for a split that was prepared for several partitions. Its legs are applied as step records. */
-  applyAcross(commands: readonly Command[], context: ApplyContext, applyRecords: ApplyRecords): number {
+  applyAcross(records: readonly SplitRecord[], context: ApplyContext, applyRecords: ApplyRecords): void {
     this.applyRecords = applyRecords;
-    const count = this.apply(commands, context);
+    this.apply(records, context);
     this.applyRecords = undefined;
-    return count;
   }
 
   protected override isIdUsed(key: IdSource): boolean {
     return super.isIdUsed(key) || this.tables.notes.find(NoteKind.TRANSACTION_MEMBER, key.id.words) !== undefined;
   }
 
-  protected override legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
+  protected override legsOf(request: SplitFields, time: number): readonly Leg[] | ResultCode {
     return request.resultWithoutLegs ?? super.legsOf(request, time);
   }
 
@@ -55,14 +53,14 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
     const size = legs.length;
     const transactionDigest = this.transactionDigestOf(split);
     const commands = legs.map((leg, index) => {
-      const position = { id: (records[index] as SplitCommand).id, index, size };
+      const position = { id: (records[index] as SplitRecord).id, index, size };
       const command = legCommand(request, leg, position, conditionsOfMember(request.conditions, index, size));
       return command.kind === 'start_crossing' ? { transactionDigest, ...command } : command;
     });
     this.applyRecords(encodeCommands(commands), size);
   }
 
-  protected override failedConditionOf(request: SplitRequest, computed: ResultCode): Condition | undefined {
+  protected override failedConditionOf(request: SplitFields, computed: ResultCode): Condition | undefined {
     const { conditions, resultWithoutLegs } = request;
     if (resultWithoutLegs === undefined) return super.failedConditionOf(request, computed);
     return resultWithoutLegs === ResultCode.CONDITION_FAILED ? conditions[0] : undefined;
@@ -76,7 +74,7 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
     const { crossTransfers, notes, transactions, transfers } = this.tables;
     const bytes = notes.find(NoteKind.SPLIT, key.id.words);
     if (bytes === undefined) return undefined;
-    const isKnown = ({ id }: SplitCommand): boolean => {
+    const isKnown = ({ id }: SplitRecord): boolean => {
       const { words } = idFieldsOf(id).id;
       const undecidedTransfers = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
       return (
@@ -101,7 +99,7 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
    * Whether the split has to wait for cross-partition transfers in flight. Those transfers may change the amount that a
    * send can pay or the amount that is left on hold, or may open one of the accounts.
    */
-  private mustWait(request: SplitRequest, legs: readonly Leg[] | ResultCode): boolean {
+  private mustWait(request: SplitFields, legs: readonly Leg[] | ResultCode): boolean {
     const { order, mayWait } = request;
     const { tables } = this;
     const { provisional, waiting } = this.rules;

@@ -68,8 +68,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
       this.content.add(fields);
     }
     const first = this.member(0);
-    // This call computes the words of a text id, which are needed to look up the transaction.
-    first.isIdValid(first.group);
+    first.group.computeKey(first.source);
     this.decide(size, context, load);
   }
 

@@ -1,6 +1,7 @@
 /** Computes the legs of a send from the current balances (docs/rules-of-money.md, "Send"). */
 import { MAX_MINOR, minorFromText } from '../commands/amounts';
 import { ResultCode } from '../commands/result-codes';
+import { type SendFields } from '../commands/split-fields';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { divide, smaller, sumOf, weightsOf } from './shares';
@@ -17,10 +18,12 @@ const NO_SOURCES: Send['sources'] = [];
 export function sendLegs(
   tables: Tables,
   request: SplitRequest,
-  send: Send,
+  send: SendFields,
   extraOf?: (handle: number) => bigint,
 ): readonly Leg[] | ResultCode {
-  const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
+  for (const party of send.sources)
+    party.handle = tables.accounts.findName(party.source, party.name.start, party.name.length);
+  const handles = send.sources.map(({ handle }) => handle);
   const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : NO_SOURCES;
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;

@@ -2,11 +2,19 @@
 import { hash } from 'node:crypto';
 import { normaliseAmount } from '../commands/amounts';
 import { decodeConditions, encodeConditions } from '../commands/conditions';
-import { formatId, normaliseId } from '../commands/identifiers';
-import { copyOf, MessageFields } from '../commands/message-fields';
+import { formatId, normaliseId, UUID_TEXT_LENGTH } from '../commands/identifiers';
+import { isUtf8Range, MessageFields } from '../commands/message-fields';
 import { isResultCode, ResultCode } from '../commands/result-codes';
+import {
+  type FollowUpFields,
+  PartyFields,
+  type SendFields,
+  SplitFields,
+  SplitRecord,
+  type TargetFields,
+} from '../commands/split-fields';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
-import { decodeLabels, hasLabels, writeLabelsField } from '../labels/labels';
+import { canonicalOwnLabels, writeLabelsField } from '../labels/labels';
 import {
   type Destination,
   type FollowUp,
@@ -49,6 +57,7 @@ const Field = {
   RESULT_WITHOUT_LEGS: 107,
 } as const;
 const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
+const LIST_FIELDS = [Field.SOURCES, Field.DESTINATIONS, Field.TARGETS];
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -62,6 +71,8 @@ const scratch = {
   writer: new WireWriter(),
   request: new MessageFields(),
   item: new MessageFields(),
+  /** Whether the sources and destinations of the current request are encoded as `writeSplit` would encode them. */
+  hasCanonicalItems: true,
 };
 
 export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {
@@ -82,6 +93,10 @@ export function requestDigest(request: SplitRequest): Buffer {
 
 /** Returns `requestDigest` as a string with one character per byte, which is much cheaper to create than a Buffer. */
 export function requestDigestText(request: SplitRequest): string {
+  if (request instanceof SplitFields && request.compared) {
+    const { compared, source } = request;
+    return hash('sha256', new Uint8Array(source.buffer, source.byteOffset + compared.start, compared.length), 'binary');
+  }
   const { writer } = scratch;
   writer.clear();
   writeComparedFields(writer, request);
@@ -141,12 +156,20 @@ function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void 
 
 /** Returns undefined if the record is malformed. */
 export function decodeSplit(bytes: Uint8Array, start: number, end: number): SplitCommand | undefined {
+  const record = readSplitRecord(bytes, start, end);
+  if (record === undefined) return undefined;
+  const { id, index, size, request } = record;
+  return { kind: 'split', id, index, size, request: request?.copy() };
+}
+
+/** Like `decodeSplit`, but the result refers to `bytes`. */
+export function readSplitRecord(bytes: Uint8Array, start: number, end: number): SplitRecord | undefined {
   const { reader } = scratch;
   reader.reset(bytes, start, end);
   let index = 0;
   let size = 0;
   let idStart = -1;
-  let request: SplitRequest | undefined;
+  let request: SplitFields | undefined;
   while (reader.next()) {
     const { field, type, start: at, length } = reader;
     if (type !== (field === 2 || field === 3 ? WireType.VARINT : WireType.BYTES)) return undefined;
@@ -157,49 +180,54 @@ export function decodeSplit(bytes: Uint8Array, start: number, end: number): Spli
   }
   if (reader.malformed || idStart < 0 || index >= size) return undefined;
   const isValid = request === undefined ? index > 0 : index === 0 && size === maxLegsOf(request.order);
-  if (!isValid) return undefined;
-  const id = { kind: 'uuid', bytes: copyOf(bytes, idStart, idStart + UUID_BYTES) } as const;
-  return { kind: 'split', id, index, size, request };
+  return isValid ? new SplitRecord(bytes, idStart, index, size, request) : undefined;
 }
 
-function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
+function readRequest(bytes: Uint8Array, start: number, end: number): SplitFields | undefined {
   const message = scratch.request;
   const isReadable =
-    message.read(bytes, start, end, FIELD_TYPES) &&
+    message.read(bytes, start, end, FIELD_TYPES, LIST_FIELDS) &&
     message.isText(Field.ID, Field.TRANSACTION, Field.LEDGER) &&
     message.areSafeIntegers(Field.EFFECTIVE_TIME, Field.TIMEOUT_MS) &&
     message.number(Field.CODE) < 2 ** 32;
   if (!isReadable) return undefined;
-  const id = normaliseId(message.text(Field.ID));
+  scratch.hasCanonicalItems = true;
+  const idText = message.text(Field.ID);
+  const id = normaliseId(idText);
   const action = ACTIONS[message.number(Field.ACTION)];
   const order = action && (action === 'send' ? readSend(message) : readFollowUp(message, action));
   const amount = optionalText(message, Field.AMOUNT);
-  const labels = message.decode(Field.LABELS, decodeLabels)?.own;
+  const labels = message.decode(Field.LABELS, canonicalOwnLabels);
   const conditions = message.decode(Field.CONDITIONS, decodeConditions);
   if (!id || !order || !labels || !conditions || amount === '0' || !isAmount(amount)) return undefined;
   const partitions = readPartitions(message.bytes(Field.PARTITIONS), order);
   if (partitions === 'malformed') return undefined;
   const result = message.number(Field.RESULT_WITHOUT_LEGS) - 1;
   if (result >= 0 && (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY)) return undefined;
-  return {
-    id,
-    order,
-    amount,
-    conditions,
-    partitions,
-    resultWithoutLegs: result < 0 ? undefined : result,
-    mayWait: message.number(Field.MAY_WAIT) !== 0 || undefined,
-    listsRefusal: message.number(Field.LISTS_REFUSAL) !== 0 || undefined,
-    ledger: message.text(Field.LEDGER),
-    code: message.number(Field.CODE),
-    userData: message.long(Field.USER_DATA),
-    metadata: message.bytes(Field.METADATA),
-    effectiveTime: message.number(Field.EFFECTIVE_TIME) || undefined,
-    labels: hasLabels(labels) ? labels : undefined,
+  const ranges = {
+    id: message.range(Field.ID),
+    ledger: message.range(Field.LEDGER),
+    metadata: message.range(Field.METADATA),
   };
+  const request = new SplitFields(bytes, ranges, id, order, labels, conditions);
+  request.amount = amount;
+  request.partitions = partitions;
+  request.resultWithoutLegs = result < 0 ? undefined : result;
+  request.mayWait = message.number(Field.MAY_WAIT) !== 0 || undefined;
+  request.listsRefusal = message.number(Field.LISTS_REFUSAL) !== 0 || undefined;
+  request.ledger = message.text(Field.LEDGER);
+  request.code = message.number(Field.CODE);
+  request.userData = message.long(Field.USER_DATA);
+  request.effectiveTime = message.number(Field.EFFECTIVE_TIME) || undefined;
+  const isCanonicalId = id.kind === 'text' || (idText.length === UUID_TEXT_LENGTH && idText === idText.toLowerCase());
+  const isCanonical = isCanonicalId && message.isCanonical && scratch.hasCanonicalItems;
+  // The compared fields of other actions are few, and cheap to encode again.
+  if (isCanonical && action === 'send' && message.number(Field.PENDING) <= 1)
+    request.compared = { start, length: message.endOfFieldsUpTo(Field.TIMEOUT_MS) - start };
+  return request;
 }
 
-function readSend(message: MessageFields): Send | undefined {
+function readSend(message: MessageFields): SendFields | undefined {
   const sources = readList(message, Field.SOURCES, MAX_SOURCES, 'bb', readSource);
   const destinations = readList(message, Field.DESTINATIONS, MAX_DESTINATIONS, 'bbb', readDestination);
   if (sources === undefined || destinations === undefined) return undefined;
@@ -207,7 +235,7 @@ function readSend(message: MessageFields): Send | undefined {
   return { action: 'send', sources, destinations, isPending, timeoutMs };
 }
 
-function readFollowUp(message: MessageFields, action: FollowUp['action']): FollowUp | undefined {
+function readFollowUp(message: MessageFields, action: FollowUp['action']): FollowUpFields | undefined {
   const transaction = normaliseId(message.text(Field.TRANSACTION));
   const targets = readList(message, Field.TARGETS, MAX_TARGETS, 'bbbn', readTarget);
   return transaction && targets && { action, transaction, targets, keepRest: message.number(Field.KEEP_REST) !== 0 };
@@ -219,31 +247,44 @@ function readList<T>(
   field: number,
   limit: number,
   types: string,
-  read: (message: MessageFields) => T | undefined,
+  read: (message: MessageFields, bytes: Buffer) => T | undefined,
 ): T[] | undefined {
   const message = scratch.item;
   const list = parent.decodeAll(field, (bytes, start, end) =>
-    message.read(bytes, start, end, types) ? read(message) : undefined,
+    message.read(bytes, start, end, types) ? read(message, bytes) : undefined,
   );
   return list.length > 0 && list.length <= limit && list.every((item) => item !== undefined) ? list : undefined;
 }
 
-function readSource(message: MessageFields): Source | undefined {
-  const source = { account: message.text(1), max: optionalText(message, 2) };
-  return source.account !== '' && message.isText(1) && isAmount(source.max) ? source : undefined;
+function readParty(message: MessageFields, bytes: Buffer): PartyFields | undefined {
+  const name = message.range(1);
+  scratch.hasCanonicalItems &&= message.isCanonical;
+  return name.length > 0 && isUtf8Range(bytes, name.start, name.start + name.length)
+    ? new PartyFields(bytes, name)
+    : undefined;
 }
 
-function readDestination(message: MessageFields): Destination | undefined {
-  const [account, amount, share] = [message.text(1), optionalText(message, 2), optionalText(message, 3)];
-  const isValid =
-    account !== '' && message.isText(1) && isAmount(amount) && (amount === undefined) !== (share === undefined);
-  return isValid ? { account, amount, share } : undefined;
+function readSource(message: MessageFields, bytes: Buffer): PartyFields | undefined {
+  const source = readParty(message, bytes);
+  if (source === undefined) return undefined;
+  source.max = optionalText(message, 2);
+  return isAmount(source.max) ? source : undefined;
 }
 
-function readTarget(message: MessageFields): Target | undefined {
+function readDestination(message: MessageFields, bytes: Buffer): PartyFields | undefined {
+  const destination = readParty(message, bytes);
+  if (destination === undefined) return undefined;
+  const amount = (destination.amount = optionalText(message, 2));
+  const share = (destination.share = optionalText(message, 3));
+  scratch.hasCanonicalItems &&= message.isText(3);
+  return isAmount(amount) && (amount === undefined) !== (share === undefined) ? destination : undefined;
+}
+
+function readTarget(message: MessageFields): TargetFields | undefined {
   const [id, debit, credit] = [normaliseId(message.text(1)), message.text(2), message.text(3)];
   const isValid = debit !== '' && credit !== '' && message.isText(1, 2, 3) && message.areSafeIntegers(4);
-  return id && isValid ? { id, debit, credit, leg: message.number(4) } : undefined;
+  const ranges = { id: message.range(1), debit: message.range(2), credit: message.range(3) };
+  return id && isValid ? { id, debit, credit, leg: message.number(4), ranges } : undefined;
 }
 
 function readPartitions(bytes: Buffer, order: Send | FollowUp): SplitRequest['partitions'] | 'malformed' {

@@ -1,10 +1,9 @@
-import { type Command } from '../commands/commands';
-import { type Condition, conditionsOfMember } from '../commands/conditions';
+import { CommandRange, LogRecordField } from '../commands/command-codec';
+import { type Condition } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
-import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
-import { TransferLoader } from '../commands/transfer-loader';
-import { encodeLabels } from '../labels/labels';
+import { type SplitFields, type SplitRecord } from '../commands/split-fields';
+import { IdFields, type IdSource } from '../commands/transfer-fields';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransactionRules } from '../rules/transaction-rules';
 import { type TransferRules } from '../rules/transfer-rules';
@@ -12,18 +11,20 @@ import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
+import { loadLeg } from './leg-fields';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import { conditionsWithoutLegs, type Leg, legTransfer, type SplitCommand, type SplitRequest } from './split';
-import { requestDigestText } from './split-codec';
+import { conditionsWithoutLegs, type Leg, type SplitRequest } from './split';
+import { readSplitRecord, requestDigestText } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
 
-const NO_BYTES = Buffer.alloc(0);
+const LENGTH_BYTES = 4;
+const range = new CommandRange();
 
 /** A split whose records are all present. */
 export interface Split {
-  readonly request: SplitRequest;
-  readonly records: readonly SplitCommand[];
+  readonly request: SplitFields;
+  readonly records: readonly SplitRecord[];
   readonly key: IdSource;
   readonly digest: string;
   readonly labels: Buffer;
@@ -31,7 +32,7 @@ export interface Split {
 
 /** Expands splits into ordinary transactions (see split.ts). The usual rules then decide those transactions. */
 export class SplitRules<Transfers extends TransferRules = TransferRules> {
-  private readonly loader = new TransferLoader();
+  private readonly id = new IdFields();
 
   constructor(
     protected readonly tables: Tables,
@@ -39,15 +40,13 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     private readonly transactionRules: TransactionRules,
   ) {}
 
-  /**
-   * Applies a split, given its records.
-   * @returns the number of records in the split. Returns 0 if the records do not form a split, in which case nothing is
-   * changed or written.
-   */
-  apply(commands: readonly Command[], context: ApplyContext): number {
-    const split = splitOf(commands);
-    if (split === undefined) return 0;
-    const { records, key } = split;
+  /** Applies a split, given the result of `splitRecordsAt`, and writes one outcome for each record. */
+  apply(records: readonly SplitRecord[], context: ApplyContext): void {
+    const request = records[0]?.request as SplitFields;
+    const key = { id: this.id, source: request.source };
+    key.id.set(request.id, request.ranges.id);
+    key.id.computeKey(key.source);
+    const split = { request, records, key, digest: requestDigestText(request), labels: request.encodedLabels };
     const end = context.offset + records.length;
     const ageResult = this.rules.checkAge(key.source, key.id, context.time);
     const note = ageResult === ResultCode.OK ? this.findEarlierSplit(split) : undefined;
@@ -59,7 +58,6 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
       context.write(ResultCode.RECORD_UNUSED, 0, 0, 0, undefined);
       context.nextRecord();
     }
-    return records.length;
   }
 
   /** Returns the note of an earlier split that has used up this id. */
@@ -107,7 +105,7 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     return isIdUsedUp;
   }
 
-  protected legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
+  protected legsOf(request: SplitFields, time: number): readonly Leg[] | ResultCode {
     const { order, amount } = request;
     if (order.action === 'send') return sendLegs(this.tables, request, order);
     const remainders = remaindersOf(this.tables, this.rules, order, time);
@@ -124,14 +122,10 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
   }
 
   /** Hands the legs to the rules for transactions, which write one outcome for each. */
-  protected decideLegs({ labels, records, request }: Split, legs: readonly Leg[], context: ApplyContext): void {
-    const size = legs.length;
-    this.loader.begin(request.labels, labels);
-    this.transactionRules.applyComputed(size, context, (index, fields) => {
-      const position = { id: (records[index] as SplitCommand).id, index, size };
-      const conditions = conditionsOfMember(request.conditions, index, size);
-      this.loader.load(legTransfer(request, legs[index] as Leg, position, conditions), fields);
-    });
+  protected decideLegs({ records, request }: Split, legs: readonly Leg[], context: ApplyContext): void {
+    this.transactionRules.applyComputed(legs.length, context, (index, fields) =>
+      loadLeg(request, legs, records[index] as SplitRecord, fields),
+    );
   }
 
   /**
@@ -168,13 +162,21 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
   }
 }
 
-/** Returns undefined unless the records are exactly those of one split. */
-function splitOf(records: readonly Command[]): Split | undefined {
-  const isInPlace = (record: Command, index: number): record is SplitCommand =>
-    record.kind === 'split' && record.index === index && record.size === records.length;
-  if (!records.every(isInPlace)) return undefined;
-  const request = records[0]?.request;
-  if (request === undefined) return undefined;
-  const labels = request.labels === undefined ? NO_BYTES : encodeLabels(request.labels);
-  return { request, records, key: idFieldsOf(request.id), digest: requestDigestText(request), labels };
+/**
+ * Reads the split that begins with the record whose length prefix is at `at`. Returns undefined if it is malformed.
+ * @param remaining number of records left in the chunk, including this one
+ */
+export function splitRecordsAt(body: Buffer, at: number, remaining: number): readonly SplitRecord[] | undefined {
+  const records: SplitRecord[] = [];
+  for (let next = at, size = 1; records.length < size;) {
+    const start = next + LENGTH_BYTES;
+    next = start + body.readUInt32LE(next);
+    range.find(body, start, next);
+    const record = range.field === LogRecordField.SPLIT ? readSplitRecord(body, range.start, range.end) : undefined;
+    if (record?.index !== records.length || record.size > remaining) return undefined;
+    if (record.index > 0 && record.size !== size) return undefined;
+    records.push(record);
+    ({ size } = record);
+  }
+  return records;
 }

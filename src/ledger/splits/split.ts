@@ -123,8 +123,7 @@ export function legTransfer(
     };
   }
   const target = order.targets[selector >>> 1];
-  const action = selector % 2 === 1 ? 'void' : order.action;
-  const voidsAll = action === 'void' && (order.action === 'post' || requested === undefined);
+  const { action, hasAmount, keepRest } = targetChangeOf(order, requested, selector);
   return {
     kind: 'refer',
     action,
@@ -132,8 +131,8 @@ export function legTransfer(
     to: target?.id ?? id,
     debit: { name: target?.debit ?? '' },
     credit: { name: target?.credit ?? '' },
-    amount: voidsAll ? undefined : { minor },
-    keepRest: !voidsAll && (action === 'void' || order.keepRest),
+    amount: hasAmount ? { minor } : undefined,
+    keepRest,
     ledger,
     code,
     userData,
@@ -143,4 +142,19 @@ export function legTransfer(
     conditions,
     group,
   };
+}
+
+/** What a leg does to its target. */
+interface TargetChange {
+  readonly action: FollowUp['action'];
+  /** False if the leg voids the whole hold. */
+  readonly hasAmount: boolean;
+  readonly keepRest: boolean;
+}
+
+/** @param requested the amount of the whole request */
+export function targetChangeOf(order: FollowUp, requested: string | undefined, selector: number): TargetChange {
+  const action = selector % 2 === 1 ? 'void' : order.action;
+  const voidsAll = action === 'void' && (order.action === 'post' || requested === undefined);
+  return { action, hasAmount: !voidsAll, keepRest: !voidsAll && (action === 'void' || order.keepRest) };
 }

@@ -1,7 +1,7 @@
 import { type GroupPort, type SubmitRequest } from '../../group/node-port';
 import { CommandRange, decodeEncodedStep, LogRecordField } from '../../ledger/commands/command-codec';
 import { APPLY_ROUND_CODEC, LOCK_ROWS_CODEC } from '../../ledger/commands/round-codec';
-import { decodeSplit } from '../../ledger/splits/split-codec';
+import { readSplitRecord } from '../../ledger/splits/split-codec';
 import { decodeTransfer } from '../../ledger/commands/transfer-codec';
 import { TransferFields } from '../../ledger/commands/transfer-fields';
 import { WireReader, WireType } from '../../ledger/commands/wire';
@@ -115,7 +115,7 @@ function findStartRecords(chunk: Buffer): StartRecords {
       if (range.field !== LogRecordField.START_CROSSING && range.field !== LogRecordField.SPLIT) continue;
       count++;
       if (range.field === LogRecordField.SPLIT) {
-        const isDrivenHere = decodeSplit(body, range.start, range.end)?.request?.partitions !== undefined;
+        const isDrivenHere = readSplitRecord(body, range.start, range.end)?.request?.partitions !== undefined;
         linked.push({ at: first + i, isDrivenHere, size: 0 });
         continue;
       }

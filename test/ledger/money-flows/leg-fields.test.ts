@@ -3,8 +3,14 @@ import fc from 'fast-check';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { commandOfFields, encodeTransfer } from '../../../src/ledger/commands/transfer-command-codec';
 import { idFieldsOf, TransferFields } from '../../../src/ledger/commands/transfer-fields';
-import { TransferLoader } from '../../../src/ledger/commands/transfer-loader';
-import { encodeLabels } from '../../../src/ledger/labels/labels';
+import { encodeCommands } from '../../../src/ledger/commands/command-codec';
+import { conditionsOfMember } from '../../../src/ledger/commands/conditions';
+import { WireWriter } from '../../../src/ledger/commands/wire';
+import { canonicalOwnLabels, decodeLabels, encodeLabels, type Labels } from '../../../src/ledger/labels/labels';
+import { loadLeg } from '../../../src/ledger/splits/leg-fields';
+import { readSplitRecord, requestDigest } from '../../../src/ledger/splits/split-codec';
+import { splitRecordsAt } from '../../../src/ledger/splits/split-rules';
+import { recordsOf } from './flow-drawer';
 import { legTransfer, type SplitRequest } from '../../../src/ledger/splits/split';
 import { check } from '../random-runs';
 
@@ -42,20 +48,58 @@ const requests: fc.Arbitrary<SplitRequest> = fc.record({
 });
 
 test('the rules get every field of a leg that readers of the log see', () => {
-  // All runs share these, so that a field that is left over from an earlier leg would be noticed.
-  const members = [new TransferFields(), new TransferFields()];
-  const property = fc.property(requests, fc.bigInt(1n, 10n ** 38n - 1n), (request, amount) => {
-    const loader = new TransferLoader();
-    loader.begin(request.labels, encodeLabels(request.labels));
-    const legs = members.map((_, index) =>
-      legTransfer(request, { selector: index, amount }, { id: normaliseId(UUID)!, index, size: 2 }, request.conditions),
-    );
-    legs.forEach((leg, i) => loader.load(leg, members[i]!));
-    expect(members.map((fields) => encodeTransfer(commandOfFields(fields)!).toString('hex'))).toEqual(
-      legs.map((leg) => encodeTransfer(leg).toString('hex')),
-    );
+  // All runs share this, so that a field that is left over from an earlier leg would be noticed.
+  const fields = new TransferFields();
+  const legs = two(fc.record({ selector: fc.constantFrom(0, 1, 2, 3, 256), amount: fc.bigInt(1n, 10n ** 38n - 1n) }));
+  const property = fc.property(requests, legs, fc.nat(1), (request, legs, index) => {
+    const records = splitRecordsAt(encodeCommands(recordsOf(request)), 0, 3)!;
+    if (request.order.action === 'send') legs[index]!.selector &= ~2;
+    loadLeg(records[0]!.request!, legs, records[index]!, fields);
+    const position = { id: records[index]!.id, index, size: 2 };
+    const leg = legTransfer(request, legs[index]!, position, conditionsOfMember(request.conditions, index, 2));
+    expect(encodeTransfer(commandOfFields(fields)!).toString('hex')).toBe(encodeTransfer(leg).toString('hex'));
+    expect(requestDigest(records[0]!.request!)).toEqual(requestDigest(request));
   });
   check(FILE, 300, property);
+});
+
+test.each<[string, string]>([
+  ['is canonical', '0a0169 42030a0161 4a060a0162120131'],
+  ['has a padded length', '0a810069 42030a0161 4a060a0162120131'],
+  ['has a padded tag', '8a000169 42030a0161 4a060a0162120131'],
+  ['has a default value', '0a0169 2000 42030a0161 4a060a0162120131'],
+  ['has a default value in a source', '0a0169 42050a01611200 4a060a0162120131'],
+  ['has a share that is not UTF-8', '0a0169 42030a0161 4a060a01621a01ff'],
+  ['repeats a field', '0a0169 0a0169 42030a0161 4a060a0162120131'],
+  ['has its fields in another order', '0a0169 4a060a0162120131 42030a0161'],
+  ['has 2 for true', '0a0169 42030a0161 4a060a0162120131 5002'],
+  ['has a field of a post', '0a0169 42030a0161 4a060a0162120131 6801'],
+  ['has an upper-case UUID', `0a24${Buffer.from(UUID.toUpperCase()).toString('hex')} 42030a0161 4a060a0162120131`],
+])('the digest does not depend on the encoding: a send that %s', (_, hex) => {
+  const out = new WireWriter();
+  out.bytes(1, Buffer.alloc(16, 1));
+  out.uint(3, 1);
+  out.bytes(4, Buffer.from(hex.replaceAll(' ', ''), 'hex'));
+  const request = readSplitRecord(out.finish(), 0, out.length)!.request!;
+  expect(requestDigest(request)).toEqual(requestDigest(request.copy()));
+});
+
+test('labels are stored in one encoding or refused, even if a byte is changed', () => {
+  const sets: Labels[] = [
+    { a: '', b: 'é', c: '1' },
+    { __proto_x: '1' },
+    { ['k'.repeat(65)]: '' },
+    { a: 'x'.repeat(2048) },
+  ];
+  sets.push(Object.fromEntries(Array.from({ length: 33 }, (_, i) => [i, ''])));
+  const inputs = sets.flatMap((labels) =>
+    Array.from({ length: 22 * 256 }, (_, i) => Object.assign(encodeLabels(labels), { [i >>> 8]: i % 256 })),
+  );
+  const isWrong = (bytes: Buffer): boolean => {
+    const labels = decodeLabels(bytes);
+    return canonicalOwnLabels(bytes, 0, bytes.length)?.toString() !== (labels && encodeLabels(labels.own).toString());
+  };
+  expect(inputs.filter(isWrong)).toEqual([]);
 });
 
 test('the key of a text id is its hash, whichever ids came before it', () => {

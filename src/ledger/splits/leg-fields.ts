@@ -1,0 +1,80 @@
+/**
+ * Hands a leg to the transfer rules. The fields refer to the bytes of the split's request, so nothing is encoded. They
+ * describe the same transfer as `legTransfer`, which builds it for callers and for readers of the log.
+ */
+import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
+import { ByteRange } from '../commands/canonical-reader';
+import { conditionsOfMember, encodeConditions } from '../commands/conditions';
+import { type FollowUpFields, type SendFields, type SplitFields, type SplitRecord } from '../commands/split-fields';
+import { flagsOfAction } from '../commands/transfer-command-codec';
+import { type AccountFields, AmountForm, type TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { fromBigInt128, highWord, lowWord } from '../commands/words';
+import { type Leg, targetChangeOf } from './split';
+
+const NO_NAME = new ByteRange();
+
+/** Overwrites `fields` with the leg that occupies `record`. */
+export function loadLeg(request: SplitFields, legs: readonly Leg[], record: SplitRecord, fields: TransferFields): void {
+  const { conditions, effectiveTime, order, ranges, userData } = request;
+  const leg = legs[record.index] as Leg;
+  fields.clear(request.source);
+  fields.id.setUuid(record.source, record.idStart);
+  fields.group.set(request.id, ranges.id);
+  fields.groupIndex = record.index;
+  fields.groupSize = legs.length;
+  fields.ledgerStart = ranges.ledger.start;
+  fields.ledgerLength = ranges.ledger.length;
+  fields.metadataStart = ranges.metadata.start;
+  fields.metadataLength = ranges.metadata.length;
+  fields.code = request.code;
+  if (userData !== 0n) {
+    fields.userDataLow = Number(userData & 0xffff_ffffn);
+    fields.userDataHigh = Number(userData >> 32n);
+  }
+  if (effectiveTime !== undefined) fields.attributes.set(ATTRIBUTE_INDEX.effectiveTime, effectiveTime);
+  fields.labels = request.encodedLabels;
+  const checked = conditions.length === 0 ? conditions : conditionsOfMember(conditions, record.index, legs.length);
+  if (checked.length > 0) fields.conditions = encodeConditions(checked);
+  if (order.action === 'send') loadPayment(order, leg, fields);
+  else loadChange(order, request.amount, leg, record, fields);
+}
+
+function loadPayment(send: SendFields, { selector, amount }: Leg, fields: TransferFields): void {
+  const source = send.sources[selector >>> 8];
+  setName(fields.debit, source?.name);
+  fields.debit.handleOfName = source?.handle ?? 0;
+  setName(fields.credit, send.destinations[selector % 256]?.name);
+  setAmount(fields, amount);
+  fields.flags = send.isPending ? TransferFlag.PENDING : 0;
+  fields.timeoutLow = lowWord(send.timeoutMs);
+  fields.timeoutHigh = highWord(send.timeoutMs);
+}
+
+function loadChange(
+  order: FollowUpFields,
+  requested: string | undefined,
+  { selector, amount }: Leg,
+  record: SplitRecord,
+  fields: TransferFields,
+): void {
+  const { action, hasAmount, keepRest } = targetChangeOf(order, requested, selector);
+  const reference = action === 'reverse' ? fields.reverses : fields.pending;
+  // A retry may name fewer targets than the first attempt. Its legs then differ from the stored ones.
+  const target = order.targets[selector >>> 1];
+  if (target === undefined) reference.setUuid(record.source, record.idStart);
+  else reference.set(target.id, target.ranges.id);
+  setName(fields.debit, target?.ranges.debit);
+  setName(fields.credit, target?.ranges.credit);
+  if (hasAmount) setAmount(fields, amount);
+  fields.flags = flagsOfAction(action, keepRest);
+}
+
+function setName(account: AccountFields, { start, length } = NO_NAME): void {
+  account.nameStart = start;
+  account.nameLength = length;
+}
+
+function setAmount(fields: TransferFields, amount: bigint): void {
+  fields.amountForm = AmountForm.MINOR;
+  fromBigInt128(fields.amount, 0, amount);
+}
