@@ -1,5 +1,6 @@
 import { decodeLedgerRecord, type LedgerClient, type RecordView } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
+import { testSize } from '../support/test-size';
 import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
@@ -84,10 +85,11 @@ describe('produce', () => {
 describe('produceStream', () => {
   test('yields an offset for each value, in order', async () => {
     const offsets: number[] = [];
-    const values = Array.from({ length: 20_000 }, (_, i) => `v${i}`);
+    // More than the 8,190 values that the client keeps in flight.
+    const values = Array.from({ length: testSize(9_000, 20_000) }, (_, i) => `v${i}`);
     for await (const offset of client.produceStream(values)) offsets.push(offset);
     expect(offsets).toEqual(values.map((_, i) => i));
-    expect((await client.consume(19_999)).value.toString()).toBe('v19999');
+    expect((await client.consume(values.length - 1)).value.toString()).toBe(values.at(-1));
   }, 600_000);
 
   test('ends at the first failure and reports its progress', async () => {

@@ -65,14 +65,14 @@ describe('a cluster of three that is stopped and started', () => {
     await cluster.kill9(1);
     await cluster.kill9(2);
     const survivor = await LedgerClient.connect({ addresses: [cluster.addresses[0] as string], timeoutMs: 60_000 });
-    const refusal = await survivor.createLedgers([{ code: 'EUR', scale: 2 }], { timeoutMs: 10_000 }).then(
-      () => undefined,
-      (error: unknown) => error,
-    );
+    const [refusal, read] = await Promise.all([
+      survivor.createLedgers([{ code: 'EUR', scale: 2 }], { timeoutMs: 10_000 }).catch((error: unknown) => error),
+      survivor.balance('Alice', { timeoutMs: 10_000 }).catch((error: unknown) => error),
+    ]);
     expect(refusal).toBeInstanceOf(LedgerError);
     expect(refusal).toMatchObject({ code: 'UNAVAILABLE' });
     expect((await survivor.balance('Alice', { consistency: 'stale' })).posted).toBe(before);
-    await expect(survivor.balance('Alice', { timeoutMs: 10_000 })).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+    expect(read).toMatchObject({ code: 'UNAVAILABLE' });
     await survivor.close();
     await cluster.restart(1);
     await cluster.restart(2);

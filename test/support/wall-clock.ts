@@ -8,7 +8,7 @@ export class WallClock {
   private readonly file = join(this.folder, 'ahead');
   readonly environment: Readonly<Record<string, string>> = {
     CLOCK_FILE: this.file,
-    NODE_OPTIONS: `--require ${resolve(__dirname, 'movable-clock.cjs')}`,
+    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require ${resolve(__dirname, 'movable-clock.cjs')}`,
   };
 
   constructor() {
