@@ -58,7 +58,7 @@ async function roundsGoOnThroughEveryNode() {
       debitAccount: payer!,
       creditAccount: payee!,
       amount: '1',
-      conditions: [{ account: payee!, postedGte: '0' }],
+      if: [{ account: payee!, postedGte: '0' }],
     };
     expect(await pinned.transfer(payment).finally(() => pinned.close())).toMatchObject({ result: 'ok' });
   }
