@@ -3,7 +3,7 @@
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 const { disableUsedStorages } = require('./async-storages.cjs');
-const { shareCompiledModules } = require('./shared-scripts.cjs');
+const { shareCompiledModules } = require('./compile-once.cjs');
 const { delayOptimization, delayWasmOptimization } = require('./short-lived-programs.cjs');
 
 delayOptimization();
