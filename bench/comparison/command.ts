@@ -115,13 +115,17 @@ function commandsOf(comparisons: readonly Comparison[], flags: ComparisonFlags):
   const commands: ComparisonOptions['commands'] = {};
   for (const peer of PEER_NAMES.filter((name) => comparisons.some((comparison) => comparison.peer === name))) {
     const name = (peer === flags.peer ? peerCommand : undefined) ?? PEERS[peer].program?.name;
-    if (name === undefined) continue;
-    const folders = name.includes('/') ? ['.'] : (process.env['PATH'] ?? '').split(delimiter);
-    const path = folders.map((folder) => resolve(folder, name)).find((candidate) => existsSync(candidate));
-    if (path === undefined) throw usage(`${name} was not found. Add its folder to PATH; see docs/benchmarks.md.`);
-    commands[peer] = path;
+    if (name !== undefined) commands[peer] = findProgram(name);
   }
   return commands;
+}
+
+/** Returns the path of a program on PATH. Throws a usage error if there is none. */
+export function findProgram(name: string): string {
+  const folders = name.includes('/') ? ['.'] : (process.env['PATH'] ?? '').split(delimiter);
+  const path = folders.map((folder) => resolve(folder, name)).find((candidate) => existsSync(candidate));
+  if (path === undefined) throw usage(`${name} was not found. Add its folder to PATH; see docs/benchmarks.md.`);
+  return path;
 }
 
 function versionOf(peer: PeerName, command: string): string {

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { Client } from 'pg';
 import { freePorts } from '../../src/bench/free-ports';
-import { type Rate } from '../load/load';
+import { type Load, type Rate } from '../load/load';
 import { type Peer, type PeerCluster, type PeerOptions } from './peer';
 import { PeerProcess, type User } from './peer-process';
 
@@ -27,11 +27,48 @@ export const postgres: Peer = {
   start,
 };
 
-async function start({ accounts, folder, command, signal }: PeerOptions): Promise<PeerCluster> {
+export interface PostgresServer {
+  readonly url: string;
+  /** Returns a load that runs a pgbench script. */
+  load(script: string, clients: number): Load;
+  close(): Promise<void>;
+}
+
+async function start(options: PeerOptions): Promise<PeerCluster> {
+  const { accounts } = options;
+  const server = await startPostgres(options, [
+    readFileSync(join(__dirname, 'postgres-schema.sql'), 'utf8'),
+    `insert into accounts (id) select generate_series(1, ${accounts})`,
+    'vacuum analyze accounts',
+  ]);
+  return {
+    async prepare({ operation, inFlight }) {
+      const script = operation === 'transaction' ? SCRIPTS.transaction : SCRIPTS.balance;
+      return server.load(script.replaceAll(':accounts', String(accounts)), inFlight);
+    },
+    close: () => server.close(),
+  };
+}
+
+/** Starts a server on a free loopback port, and runs the statements in its empty database. */
+export async function startPostgres(
+  { folder, command, signal }: Pick<PeerOptions, 'folder' | 'command' | 'signal'>,
+  statements: readonly string[],
+): Promise<PostgresServer> {
   const programs = dirname(realpathSync(command));
   const user = unprivilegedUserFor(folder);
   const data = join(folder, 'data');
-  const initdb = ['--pgdata', data, '--username', 'postgres', '--auth', 'trust', '--no-locale', '--no-sync'];
+  const initdb = [
+    '--pgdata',
+    data,
+    '--username',
+    'postgres',
+    '--auth',
+    'trust',
+    '--no-locale',
+    '--encoding=UTF8',
+    '--no-sync',
+  ];
   await run(join(programs, 'initdb'), initdb, { ...user, cwd: folder, signal });
   const [port] = await freePorts(1);
   const url = `postgres://postgres@127.0.0.1:${port}/postgres?sslmode=disable`;
@@ -39,17 +76,18 @@ async function start({ accounts, folder, command, signal }: PeerOptions): Promis
   // After SIGQUIT, the server ends its child processes and frees its shared memory.
   const server = PeerProcess.start(command, flags, join(folder, 'postgres.log'), { user, killSignal: 'SIGQUIT' });
   try {
-    await createSchema(await server.until('a connection', () => connect(url)), accounts);
+    await createSchema(await server.until('a connection', () => connect(url)), statements);
   } catch (error) {
     await server.kill();
     throw error;
   }
   return {
-    async prepare({ operation, inFlight }) {
-      const script = join(folder, `${operation}.sql`);
-      writeFileSync(script, operation === 'transaction' ? SCRIPTS.transaction : SCRIPTS.balance);
-      const load = ['--no-vacuum', '--protocol=prepared', `--client=${inFlight}`, `--define=accounts=${accounts}`];
+    url,
+    load(text, clients) {
+      const script = join(folder, 'script.sql');
+      const load = ['--no-vacuum', '--protocol=prepared', `--client=${clients}`];
       return async (seconds) => {
+        writeFileSync(script, text);
         // pgbench runs for whole seconds only.
         const args = [...load, `--file=${script}`, `--time=${Math.ceil(seconds)}`, url];
         return parsePgbenchOutput((await run(join(programs, 'pgbench'), args, { signal })).stdout);
@@ -74,11 +112,9 @@ async function connect(url: string): Promise<Client> {
   return client;
 }
 
-async function createSchema(client: Client, accounts: number): Promise<void> {
+async function createSchema(client: Client, statements: readonly string[]): Promise<void> {
   try {
-    await client.query(readFileSync(join(__dirname, 'postgres-schema.sql'), 'utf8'));
-    await client.query('insert into accounts (id) select generate_series(1, $1::integer)', [accounts]);
-    await client.query('vacuum analyze accounts');
+    for (const statement of statements) await client.query(statement);
   } finally {
     await client.end();
   }

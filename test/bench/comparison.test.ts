@@ -33,7 +33,14 @@ test('a comparison announces its duration, shows each row early, and prints a ta
   );
 });
 
+test('the growth of a history of orders is printed as a table', () => {
+  const { status, stdout, stderr } = bench('orders', '--growth', '200,400', '--buyers', '100', '--in-flight', '4');
+  expect([status, stderr]).toEqual([0, expect.any(String)]);
+  expect(stdout).toMatch(/^\| one node \| \d+ orders \| \d+ orders \| ratio \|.*largest snapshot.*bytes per order/s);
+});
+
 test.each([
+  [['orders', '--growth', '400,200'], 'is not a list of ascending numbers'],
   [['--peer', 'redis'], '--peer: "redis" is not one of nats'],
   [['--peer', 'postgres', '--lines', 'consume'], '"consume" is not compared with postgres'],
   [['--peer', 'nats', '--peer-command', 'no-such-server'], 'no-such-server was not found'],
