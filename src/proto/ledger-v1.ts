@@ -2288,6 +2288,16 @@ export interface SplitDestinationOut {
   share?: string;
 }
 
+export interface SplitOpenHold {
+  id: string;
+  amount: string;
+}
+
+export interface SplitOpenHoldOut {
+  id?: string;
+  amount?: string;
+}
+
 export interface SplitRequest<N = string> {
   id: string;
   action: number;
@@ -2307,6 +2317,7 @@ export interface SplitRequest<N = string> {
   labels: Labels | null;
   conditions: Conditions | null;
   partitions: number[];
+  open_holds: SplitOpenHold[];
   may_wait: boolean;
   lists_refusal: boolean;
   result_without_legs: number;
@@ -2331,6 +2342,7 @@ export interface SplitRequestOut {
   labels?: LabelsOut | null;
   conditions?: ConditionsOut | null;
   partitions?: number[];
+  open_holds?: SplitOpenHoldOut[];
   may_wait?: boolean;
   lists_refusal?: boolean;
   result_without_legs?: number;
@@ -2988,6 +3000,7 @@ export interface Messages {
   'ledger.v1.SignedSeal': MessageTypeDefinition<SignedSealOut, SignedSeal>;
   'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
   'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
+  'ledger.v1.SplitOpenHold': MessageTypeDefinition<SplitOpenHoldOut, SplitOpenHold>;
   'ledger.v1.SplitRequest': MessageTypeDefinition<SplitRequestOut, SplitRequest>;
   'ledger.v1.SplitSource': MessageTypeDefinition<SplitSourceOut, SplitSource>;
   'ledger.v1.SplitTarget': MessageTypeDefinition<SplitTargetOut, SplitTarget>;

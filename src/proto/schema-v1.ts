@@ -1649,11 +1649,18 @@ export const SCHEMA: object = {
                 labels: {"type":"Labels","id":16},
                 conditions: {"type":"Conditions","id":17},
                 partitions: {"rule":"repeated","type":"fixed32","id":18},
+                open_holds: {"rule":"repeated","type":"SplitOpenHold","id":19},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},
                 result_without_legs: {"type":"uint32","id":107},
               },
               reserved: [[106,106]],
+            },
+            SplitOpenHold: {
+              fields: {
+                id: {"type":"string","id":1},
+                amount: {"type":"string","id":2},
+              },
             },
             SplitSource: {
               fields: {

@@ -4011,6 +4011,9 @@ type SplitRequest struct {
 	// This field, may_wait and result_without_legs belong to rules version 4.
 	// If the transfers cross partitions: the payers' partition, followed by that of each destination or target.
 	Partitions []uint32 `protobuf:"fixed32,18,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	// For a reversal under rules version 5: the holds that could still be posted when `targets` was listed. If one has
+	// changed, the record has no effect. Its outcome is then PENDING_TRANSFER_ALREADY_POSTED with `replayed`.
+	OpenHolds []*SplitOpenHold `protobuf:"bytes,19,rep,name=open_holds,json=openHolds,proto3" json:"open_holds,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
 	MayWait bool `protobuf:"varint,100,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	// If true, a send that is refused as a whole is counted and listed like a refused transfer, and its outcome has accounts.
@@ -4178,6 +4181,13 @@ func (x *SplitRequest) GetPartitions() []uint32 {
 	return nil
 }
 
+func (x *SplitRequest) GetOpenHolds() []*SplitOpenHold {
+	if x != nil {
+		return x.OpenHolds
+	}
+	return nil
+}
+
 func (x *SplitRequest) GetMayWait() bool {
 	if x != nil {
 		return x.MayWait
@@ -4199,6 +4209,59 @@ func (x *SplitRequest) GetResultWithoutLegs() uint32 {
 	return 0
 }
 
+type SplitOpenHold struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The minor units on hold, in decimal digits.
+	Amount        string `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SplitOpenHold) Reset() {
+	*x = SplitOpenHold{}
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SplitOpenHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SplitOpenHold) ProtoMessage() {}
+
+func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SplitOpenHold.ProtoReflect.Descriptor instead.
+func (*SplitOpenHold) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *SplitOpenHold) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SplitOpenHold) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
 type SplitSource struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -4209,7 +4272,7 @@ type SplitSource struct {
 
 func (x *SplitSource) Reset() {
 	*x = SplitSource{}
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4221,7 +4284,7 @@ func (x *SplitSource) String() string {
 func (*SplitSource) ProtoMessage() {}
 
 func (x *SplitSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4234,7 +4297,7 @@ func (x *SplitSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSource.ProtoReflect.Descriptor instead.
 func (*SplitSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SplitSource) GetAccount() string {
@@ -4263,7 +4326,7 @@ type SplitDestination struct {
 
 func (x *SplitDestination) Reset() {
 	*x = SplitDestination{}
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4275,7 +4338,7 @@ func (x *SplitDestination) String() string {
 func (*SplitDestination) ProtoMessage() {}
 
 func (x *SplitDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4288,7 +4351,7 @@ func (x *SplitDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitDestination.ProtoReflect.Descriptor instead.
 func (*SplitDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SplitDestination) GetAccount() string {
@@ -4326,7 +4389,7 @@ type SplitTarget struct {
 
 func (x *SplitTarget) Reset() {
 	*x = SplitTarget{}
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4338,7 +4401,7 @@ func (x *SplitTarget) String() string {
 func (*SplitTarget) ProtoMessage() {}
 
 func (x *SplitTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4351,7 +4414,7 @@ func (x *SplitTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitTarget.ProtoReflect.Descriptor instead.
 func (*SplitTarget) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SplitTarget) GetId() string {
@@ -4425,7 +4488,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4437,7 +4500,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4450,7 +4513,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Outcome) GetResult() ResultCode {
@@ -4593,7 +4656,7 @@ type SetChart struct {
 
 func (x *SetChart) Reset() {
 	*x = SetChart{}
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4605,7 +4668,7 @@ func (x *SetChart) String() string {
 func (*SetChart) ProtoMessage() {}
 
 func (x *SetChart) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4618,7 +4681,7 @@ func (x *SetChart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChart.ProtoReflect.Descriptor instead.
 func (*SetChart) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetChart) GetLedger() string {
@@ -4663,7 +4726,7 @@ type ChartEntry struct {
 
 func (x *ChartEntry) Reset() {
 	*x = ChartEntry{}
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4675,7 +4738,7 @@ func (x *ChartEntry) String() string {
 func (*ChartEntry) ProtoMessage() {}
 
 func (x *ChartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4688,7 +4751,7 @@ func (x *ChartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntry.ProtoReflect.Descriptor instead.
 func (*ChartEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChartEntry) GetPattern() string {
@@ -4740,7 +4803,7 @@ type ClosePeriod struct {
 
 func (x *ClosePeriod) Reset() {
 	*x = ClosePeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4752,7 +4815,7 @@ func (x *ClosePeriod) String() string {
 func (*ClosePeriod) ProtoMessage() {}
 
 func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4828,7 @@ func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriod.ProtoReflect.Descriptor instead.
 func (*ClosePeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ClosePeriod) GetLedger() string {
@@ -4804,7 +4867,7 @@ type SealPeriod struct {
 
 func (x *SealPeriod) Reset() {
 	*x = SealPeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4816,7 +4879,7 @@ func (x *SealPeriod) String() string {
 func (*SealPeriod) ProtoMessage() {}
 
 func (x *SealPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4829,7 +4892,7 @@ func (x *SealPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPeriod.ProtoReflect.Descriptor instead.
 func (*SealPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SealPeriod) GetLedger() string {
@@ -4882,7 +4945,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4894,7 +4957,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4907,7 +4970,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -4949,7 +5012,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5024,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4974,7 +5037,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -5004,7 +5067,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5016,7 +5079,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5029,7 +5092,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -5076,7 +5139,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5088,7 +5151,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5101,7 +5164,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -5160,7 +5223,7 @@ type RoundEffect struct {
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5172,7 +5235,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5185,7 +5248,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -5277,7 +5340,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5289,7 +5352,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5302,7 +5365,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MovedId) GetId() string {
@@ -5630,7 +5693,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xef\x05\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xa8\x06\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x16\n" +
@@ -5655,10 +5718,15 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"conditions\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x12 \x03(\aR\n" +
-	"partitions\x12\x19\n" +
+	"partitions\x127\n" +
+	"\n" +
+	"open_holds\x18\x13 \x03(\v2\x18.ledger.v1.SplitOpenHoldR\topenHolds\x12\x19\n" +
 	"\bmay_wait\x18d \x01(\bR\amayWait\x12#\n" +
 	"\rlists_refusal\x18i \x01(\bR\flistsRefusal\x12.\n" +
-	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsJ\x04\bj\x10k\"9\n" +
+	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsJ\x04\bj\x10k\"7\n" +
+	"\rSplitOpenHold\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"9\n" +
 	"\vSplitSource\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03max\x18\x02 \x01(\tR\x03max\"Z\n" +
@@ -5849,7 +5917,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),             // 0: ledger.v1.ResultCode
 	(AccountType)(0),            // 1: ledger.v1.AccountType
@@ -5893,20 +5961,21 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*LoggedCondition)(nil),     // 39: ledger.v1.LoggedCondition
 	(*Split)(nil),               // 40: ledger.v1.Split
 	(*SplitRequest)(nil),        // 41: ledger.v1.SplitRequest
-	(*SplitSource)(nil),         // 42: ledger.v1.SplitSource
-	(*SplitDestination)(nil),    // 43: ledger.v1.SplitDestination
-	(*SplitTarget)(nil),         // 44: ledger.v1.SplitTarget
-	(*Outcome)(nil),             // 45: ledger.v1.Outcome
-	(*SetChart)(nil),            // 46: ledger.v1.SetChart
-	(*ChartEntry)(nil),          // 47: ledger.v1.ChartEntry
-	(*ClosePeriod)(nil),         // 48: ledger.v1.ClosePeriod
-	(*SealPeriod)(nil),          // 49: ledger.v1.SealPeriod
-	(*LockRows)(nil),            // 50: ledger.v1.LockRows
-	(*CommitRound)(nil),         // 51: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),       // 52: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),          // 53: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),         // 54: ledger.v1.RoundEffect
-	(*MovedId)(nil),             // 55: ledger.v1.MovedId
+	(*SplitOpenHold)(nil),       // 42: ledger.v1.SplitOpenHold
+	(*SplitSource)(nil),         // 43: ledger.v1.SplitSource
+	(*SplitDestination)(nil),    // 44: ledger.v1.SplitDestination
+	(*SplitTarget)(nil),         // 45: ledger.v1.SplitTarget
+	(*Outcome)(nil),             // 46: ledger.v1.Outcome
+	(*SetChart)(nil),            // 47: ledger.v1.SetChart
+	(*ChartEntry)(nil),          // 48: ledger.v1.ChartEntry
+	(*ClosePeriod)(nil),         // 49: ledger.v1.ClosePeriod
+	(*SealPeriod)(nil),          // 50: ledger.v1.SealPeriod
+	(*LockRows)(nil),            // 51: ledger.v1.LockRows
+	(*CommitRound)(nil),         // 52: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),       // 53: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),          // 54: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),         // 55: ledger.v1.RoundEffect
+	(*MovedId)(nil),             // 56: ledger.v1.MovedId
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
@@ -5933,19 +6002,19 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	30, // 21: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
 	32, // 22: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
 	31, // 23: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
-	46, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
-	48, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
-	49, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
+	47, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
+	49, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
+	50, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
 	26, // 27: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
 	25, // 28: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
 	40, // 29: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
 	37, // 30: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	50, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	51, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	53, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	51, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	52, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	54, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
 	8,  // 34: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
 	9,  // 35: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	45, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	46, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
 	3,  // 37: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
 	35, // 38: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
 	36, // 39: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
@@ -5966,23 +6035,24 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	36, // 54: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
 	39, // 55: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
 	41, // 56: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	42, // 57: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	43, // 58: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	44, // 59: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	43, // 57: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	44, // 58: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	45, // 59: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
 	35, // 60: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
 	38, // 61: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	0,  // 62: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	47, // 63: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	1,  // 64: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	52, // 65: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	54, // 66: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	55, // 67: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 68: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	69, // [69:69] is the sub-list for method output_type
-	69, // [69:69] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	42, // 62: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	0,  // 63: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	48, // 64: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	1,  // 65: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	53, // 66: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	55, // 67: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	56, // 68: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 69: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -6035,7 +6105,7 @@ func file_ledger_v1_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -79,6 +79,7 @@ export class AccessSet {
     } else {
       for (const { id: target, debit, credit } of order.targets)
         this.addReference(order.action, target, { name: debit }, { name: credit });
+      for (const hold of order.openHolds ?? []) this.addReference('post', hold.id);
     }
     this.addConditions(request.conditions);
   }

@@ -93,7 +93,10 @@ export class IdCollector {
     const command = range.decode(body);
     if (command?.kind !== 'split' && command?.kind !== 'label_transfer' && command?.kind !== 'claim_id') return;
     const order = command.kind === 'split' ? command.request?.order : undefined;
-    const ids: TransferId[] = order === undefined || order.action === 'send' ? [] : order.targets.map(({ id }) => id);
+    const ids: TransferId[] =
+      order === undefined || order.action === 'send'
+        ? []
+        : [...order.targets, ...(order.openHolds ?? [])].map(({ id }) => id);
     if (command.kind === 'split' && command.request) ids.push(command.request.id);
     this.ensureCapacity(ids.length + remaining * MAX_IDS_PER_RECORD);
     for (const id of [command.id, ...ids])

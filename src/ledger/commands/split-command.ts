@@ -46,6 +46,12 @@ export interface Target {
   readonly credit: string;
 }
 
+export interface OpenHold {
+  readonly id: TransferId;
+  /** Minor units. */
+  readonly amount: bigint;
+}
+
 export interface FollowUp {
   readonly action: 'post' | 'void' | 'reverse';
   readonly transaction: TransferId;
@@ -55,6 +61,8 @@ export interface FollowUp {
    */
   readonly targets: readonly Target[];
   readonly keepRest: boolean;
+  /** For a reversal: the holds whose further posts would be missing from `targets`. They must not have changed. */
+  readonly openHolds?: readonly OpenHold[];
 }
 
 export interface SplitRequest {

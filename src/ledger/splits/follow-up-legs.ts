@@ -2,6 +2,7 @@
 import { ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
 import { TransferRules } from '../rules/transfer-rules';
+import { HoldStatus } from '../tables/hold-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { toMinorUnits } from './send-legs';
@@ -15,6 +16,15 @@ export interface Remainder {
   readonly left: bigint;
   /** The result for the whole request if no target has anything left. */
   readonly refusal: ResultCode;
+}
+
+/** Whether a hold has changed since a node listed the posts to reverse. */
+export function mayLackTargets({ holds, transfers }: Tables, { openHolds = [] }: FollowUp): boolean {
+  return openHolds.some(({ id, amount }) => {
+    const row = transfers.findId(id);
+    const hold = row < 0 || (transfers.transferFlags(row) & TransferFlag.PENDING) === 0 ? 0 : transfers.hold(row);
+    return hold !== 0 && (holds.status(hold) !== HoldStatus.PENDING || holds.amount(hold) !== amount);
+  });
 }
 
 /**

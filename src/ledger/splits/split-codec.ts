@@ -5,6 +5,7 @@ import { decodeConditions, encodeConditions } from '../commands/conditions';
 import { formatId, normaliseId, UUID_TEXT_LENGTH } from '../commands/identifiers';
 import { isUtf8Range, MessageFields } from '../commands/message-fields';
 import { isResultCode, ResultCode } from '../commands/result-codes';
+import { type OpenHold } from '../commands/split-command';
 import {
   type FollowUpFields,
   PartyFields,
@@ -52,12 +53,13 @@ const Field = {
   LABELS: 16,
   CONDITIONS: 17,
   PARTITIONS: 18,
+  OPEN_HOLDS: 19,
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
   RESULT_WITHOUT_LEGS: 107,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
-const LIST_FIELDS = [Field.SOURCES, Field.DESTINATIONS, Field.TARGETS];
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
+const LIST_FIELDS = [Field.SOURCES, Field.DESTINATIONS, Field.TARGETS, Field.OPEN_HOLDS];
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -131,6 +133,8 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
   if (conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
   if (partitions !== undefined)
     out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
+  if (order.action === 'reverse')
+    for (const hold of order.openHolds ?? []) out.nested(Field.OPEN_HOLDS, writeOpenHold, hold);
   out.bool(Field.MAY_WAIT, request.mayWait === true);
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
   if (request.resultWithoutLegs !== undefined) out.uint(Field.RESULT_WITHOUT_LEGS, request.resultWithoutLegs + 1);
@@ -145,6 +149,11 @@ function writeDestination(out: WireWriter, { account, amount = '', share = '' }:
   out.string(1, account);
   out.string(2, amount);
   out.string(3, share);
+}
+
+function writeOpenHold(out: WireWriter, { id, amount }: OpenHold): void {
+  out.string(1, formatId(id));
+  out.string(2, String(amount));
 }
 
 function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void {
@@ -238,22 +247,26 @@ function readSend(message: MessageFields): SendFields | undefined {
 function readFollowUp(message: MessageFields, action: FollowUp['action']): FollowUpFields | undefined {
   const transaction = normaliseId(message.text(Field.TRANSACTION));
   const targets = readList(message, Field.TARGETS, MAX_TARGETS, 'bbbn', readTarget);
-  return transaction && targets && { action, transaction, targets, keepRest: message.number(Field.KEEP_REST) !== 0 };
+  const openHolds = readList(message, Field.OPEN_HOLDS, MAX_TARGETS, 'bb', readOpenHold, 0);
+  if (!transaction || !targets || !openHolds) return undefined;
+  const order = { action, transaction, targets, keepRest: message.number(Field.KEEP_REST) !== 0 };
+  return openHolds.length > 0 ? { ...order, openHolds } : order;
 }
 
-/** Decodes a repeated field. Returns undefined unless it has 1 to `limit` items and all of them are valid. */
+/** Decodes a repeated field. Returns undefined unless it has `minimum` to `limit` items and all of them are valid. */
 function readList<T>(
   parent: MessageFields,
   field: number,
   limit: number,
   types: string,
   read: (message: MessageFields, bytes: Buffer) => T | undefined,
+  minimum = 1,
 ): T[] | undefined {
   const message = scratch.item;
   const list = parent.decodeAll(field, (bytes, start, end) =>
     message.read(bytes, start, end, types) ? read(message, bytes) : undefined,
   );
-  return list.length > 0 && list.length <= limit && list.every((item) => item !== undefined) ? list : undefined;
+  return list.length >= minimum && list.length <= limit && list.every((item) => item !== undefined) ? list : undefined;
 }
 
 function readParty(message: MessageFields, bytes: Buffer): PartyFields | undefined {
@@ -285,6 +298,11 @@ function readTarget(message: MessageFields): TargetFields | undefined {
   const isValid = debit !== '' && credit !== '' && message.isText(1, 2, 3) && message.areSafeIntegers(4);
   const ranges = { id: message.range(1), debit: message.range(2), credit: message.range(3) };
   return id && isValid ? { id, debit, credit, leg: message.number(4), ranges } : undefined;
+}
+
+function readOpenHold(message: MessageFields): OpenHold | undefined {
+  const [id, amount] = [normaliseId(message.text(1)), message.text(2)];
+  return id && message.isText(1) && /^\d{1,38}$/.test(amount) ? { id, amount: BigInt(amount) } : undefined;
 }
 
 function readPartitions(bytes: Buffer, order: Send | FollowUp): SplitRequest['partitions'] | 'malformed' {

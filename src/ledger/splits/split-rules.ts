@@ -10,7 +10,7 @@ import { type TransferRules } from '../rules/transfer-rules';
 import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
-import { followUpLegs, remaindersOf } from './follow-up-legs';
+import { followUpLegs, mayLackTargets, remaindersOf } from './follow-up-legs';
 import { loadLeg } from './leg-fields';
 import { writeOutcomeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
@@ -51,7 +51,11 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     const ageResult = this.rules.checkAge(key.source, key.id, context.time);
     const note = ageResult === ResultCode.OK ? this.findEarlierSplit(split) : undefined;
     if (ageResult !== ResultCode.OK) this.writeResult(split, ageResult, context);
-    else if (note !== undefined) this.retry(split, note, context);
+    else if (request.order.action === 'reverse' && mayLackTargets(this.tables, request.order)) {
+      // The node lists the targets again. The outcome is marked like a retry, so that readers of the log skip it.
+      context.writeResult(ResultCode.PENDING_TRANSFER_ALREADY_POSTED, OutcomeFlag.REPLAYED);
+      context.nextRecord();
+    } else if (note !== undefined) this.retry(split, note, context);
     else if (this.isIdUsed(key)) this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     else this.execute(split, this.legsOf(split.request, context.time), context);
     while (context.offset < end) {

@@ -1,6 +1,7 @@
 /** Posts, voids or reverses a whole transaction (docs/money-flows.md). */
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type OpenHold } from '../../ledger/commands/split-command';
 import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
 import { type FollowUp, MAX_TARGETS, type Target } from '../../ledger/splits/split';
 import { type FollowUpRequest } from '../../proto/ledger-v1';
@@ -8,9 +9,10 @@ import { type Access } from '../../security/access';
 import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
+import { infoOf } from '../ledger/item-error';
 import { mayReadTransfer } from '../ledger/readable';
 import { retained } from '../limits/call-memory';
-import { runSplitUnderAnyRules } from './legacy/cross-partition-split';
+import { hasCoordinator, runSplitUnderAnyRules } from './legacy/cross-partition-split';
 import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
@@ -25,11 +27,28 @@ interface TargetTransfer {
   readonly transfer: TransferView;
 }
 
+/** A reversal starts again at most this often because a hold has changed. It then reverses the posts that it has seen. */
+const MAX_RESTARTS = 8;
+
 export async function followUp(
   services: FlowServices,
   action: Action,
   request: FollowUpRequest,
   context: CallContext,
+): Promise<FlowResult> {
+  for (let restarts = 0; ; restarts++) {
+    const checksHolds = action === 'reverse' && restarts < MAX_RESTARTS && hasCoordinator(services.ledger);
+    const result = await attempt(services, action, request, context, checksHolds);
+    if (!checksHolds || infoOf(result.outcome).name !== 'pending_transfer_already_posted') return result;
+  }
+}
+
+async function attempt(
+  services: FlowServices,
+  action: Action,
+  request: FollowUpRequest,
+  context: CallContext,
+  checksHolds: boolean,
 ): Promise<FlowResult> {
   const { ledger } = services;
   const sharedFields = sharedFieldsOf(request, ledger.reader);
@@ -43,18 +62,18 @@ export async function followUp(
   const { access, budget } = context;
   const isKnown = (reader: LedgerReader): boolean => reader.transactionById(transaction, NO_PARTS) !== undefined;
   const mayBeStale = action !== 'reverse' && (await ledger.lookUp(budget.workMs, isKnown));
-  const read = async (look: (reader: LedgerReader) => TargetTransfer[]): Promise<TargetTransfer[]> =>
+  const read = async <T>(look: (reader: LedgerReader) => T): Promise<T> =>
     mayBeStale
       ? ledger.lookUp(budget.workMs, look)
       : (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, look)).value;
-  const candidates = await read((reader) =>
+  const { candidates, openHolds } = await read((reader) =>
     retained(budget.memory, () => {
       ledger.prefetch(() => touchAccountsOf(reader, transaction));
       const usable = usableTransaction(reader, access, action, transaction);
       const needsPosts = action === 'reverse' && usable.members.some(({ transfer }) => transfer.hold);
       const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : usable;
       if (listed === undefined) throw transactionNotFound();
-      return targetsOf(reader, action, listed);
+      return { candidates: targetsOf(reader, action, listed), openHolds: checksHolds ? openHoldsOf(listed) : [] };
     }),
   );
   const found =
@@ -74,6 +93,7 @@ export async function followUp(
     transaction,
     keepRest: request.keep_rest,
     targets: found.map((one) => targetOf(action, one)),
+    openHolds,
   };
   const split = { ...sharedFields, order, amount, ledger: '' };
   const reversesAcross = action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer);
@@ -111,6 +131,16 @@ function usableTransaction(reader: LedgerReader, access: Access, action: Action,
     EVERYTHING,
     'The permissions do not cover the accounts of every transfer in the transaction.',
   );
+}
+
+function openHoldsOf({ members }: TransactionView): OpenHold[] {
+  const open = members.flatMap(({ transfer }) => {
+    const { hold } = transfer;
+    return hold?.status === 'pending' && hold.transferId === transfer.id
+      ? [{ id: idOf(transfer), amount: hold.amount }]
+      : [];
+  });
+  return open.slice(0, MAX_TARGETS);
 }
 
 function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): TargetTransfer[] {
@@ -162,10 +192,15 @@ function inOrderOfPosting(targets: TargetTransfer[]): TargetTransfer[] {
   );
 }
 
-function targetOf(action: Action, { leg, transfer }: TargetTransfer): Target {
-  const { debitAccount, creditAccount } = transfer;
+function idOf(transfer: TransferView): TransferId {
   const id = normaliseId(transfer.id);
   if (id === undefined) throw new Error(`The stored transfer at offset ${transfer.offset} has an invalid id.`);
+  return id;
+}
+
+function targetOf(action: Action, { leg, transfer }: TargetTransfer): Target {
+  const { debitAccount, creditAccount } = transfer;
+  const id = idOf(transfer);
   return action === 'reverse'
     ? { id, leg, debit: creditAccount, credit: debitAccount }
     : { id, leg, debit: debitAccount, credit: creditAccount };

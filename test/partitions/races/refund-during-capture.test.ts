@@ -1,0 +1,33 @@
+import { newPartitions } from './race';
+import { FIRST_TIME } from './race-plan';
+import { World } from './world';
+
+test.each([1, 4])('a full refund includes a capture that overtakes it, with %i partitions', async (partitions) => {
+  const world = new World(newPartitions({ partitions }), FIRST_TIME);
+  const accounts = [...'abc'].map((name) => ({ name, ledger: 'L', no_min_balance: true }));
+  const to = [...'bc'].map((account) => ({ account, share: '50%' }));
+  const capture = (id: string) => ({
+    method: 'PostTransaction',
+    request: { id, transaction: 'order', amount: '30', keep_rest: true },
+  });
+  await world.run(
+    world.answers([
+      { method: 'CreateLedgers', request: { ledgers: [{ code: 'L', scale: 0 }] } },
+      { method: 'OpenAccounts', request: { accounts } },
+      { method: 'Send', request: { id: 'order', amount: '100', from: [{ account: 'a' }], to, pending: true } },
+      capture('first'),
+    ]),
+  );
+  // The refund has listed the first capture's posts when it submits its records.
+  jest.spyOn(world.ledger, 'submit').mockImplementationOnce(async (...write) => {
+    await world.attempts(capture('second'), 1);
+    return world.ledger.submit(...write);
+  });
+  const refund = { method: 'ReverseTransaction', request: { id: 'refund', transaction: 'order' } };
+  const [first, again, { balance }] = await world.run(
+    world.answers([refund, refund, { method: 'GetAccount', request: { name: 'a' } }]),
+  );
+  expect(first.result).toMatchObject({ result: 'ok', replayed: false });
+  expect(again.result).toMatchObject({ result: 'ok', replayed: true });
+  expect(balance).toMatchObject({ posted: '0', credits_posted: '60', debits_pending: '40' });
+});
