@@ -61,6 +61,10 @@ export function normaliseAmount(text: string): { text: string } | { error: Amoun
   return { text: (integerPart === '' ? '0' : integerPart) + (fraction === '' ? '' : `.${fraction}`) };
 }
 
+export function powerOfTen(exponent: number): bigint {
+  return POWERS_OF_TEN[exponent] ?? 10n ** BigInt(exponent);
+}
+
 /** Chooses the error for a text that is too long to be an amount, by looking only at its beginning. */
 function errorOfLongText(text: string): AmountError {
   return /^\d+(?:\.\d*)?$/.test(text.slice(0, MAX_TEXT_LENGTH + 1)) ? 'amount_too_large' : 'amount_invalid';
@@ -86,7 +90,7 @@ export function minorFromText(
     pointIndex < 0
       ? normalisedDecimal.text
       : normalisedDecimal.text.slice(0, pointIndex) + normalisedDecimal.text.slice(pointIndex + 1);
-  const minor = BigInt(digits) * (POWERS_OF_TEN[scale - decimalPlaces] as bigint);
+  const minor = BigInt(digits) * powerOfTen(scale - decimalPlaces);
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
 

@@ -1,4 +1,5 @@
 /** Conditions on the version or the balance of an account. Their wire format is `ledger.v1.Conditions`. */
+import { powerOfTen } from './amounts';
 import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
 
@@ -43,8 +44,10 @@ export function isConditionValue(text: string): boolean {
  * positive number if `minor` is larger.
  */
 export function compareWithDecimal(minor: bigint, scale: number, decimal: string): bigint {
-  const [integerPart = '', fraction = ''] = decimal.split('.');
-  return minor * 10n ** BigInt(fraction.length) - BigInt(integerPart + fraction) * 10n ** BigInt(scale);
+  const point = decimal.indexOf('.');
+  if (point < 0) return minor - BigInt(decimal) * powerOfTen(scale);
+  const digits = BigInt(decimal.slice(0, point) + decimal.slice(point + 1));
+  return minor * powerOfTen(decimal.length - point - 1) - digits * powerOfTen(scale);
 }
 
 /**

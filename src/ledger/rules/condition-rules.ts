@@ -95,14 +95,8 @@ export class ConditionRules {
     if ((!isPayer && !isPayee) || plan.ledger === undefined) return existingAccount;
     const payerChange = this.changeOfPayer(fields, plan);
     const change = isPayer ? payerChange : { posted: -payerChange.posted, debitsPending: 0n };
-    return {
-      ...(existingAccount ?? {
-        handle: 0,
-        scale: plan.ledger.scale,
-        limits: this.tables.accounting.openingPolicy(plan.ledger, name).limits,
-      }),
-      change,
-    };
+    const limits = existingAccount?.limits ?? this.tables.accounting.openingPolicy(plan.ledger, name).limits;
+    return { handle: existingAccount?.handle ?? 0, scale: existingAccount?.scale ?? plan.ledger.scale, limits, change };
   }
 
   private changeOfPayer({ flags }: TransferFields, plan: TransferPlan): Change {

@@ -112,7 +112,7 @@ function orderOf(request: SendRequest, ledger: LedgerView | undefined): CheckedO
     request.amount === ALL_AVAILABLE_AMOUNT ? undefined : positiveDecimalOf(request.amount, 'amount', ledger);
   const sources = sourcesOf(request, ledger);
   const destinations = request.to.map((destination, i) =>
-    destinationOf(destination, `to[${i}]`, request.to.length === 1, ledger),
+    destinationOf(destination, i, request.to.length === 1, ledger),
   );
   const repeatedAccountIndex = destinations.findIndex(({ account }) =>
     sources.some((source) => source.account === account),
@@ -148,24 +148,24 @@ function sourcesOf({ from }: SendRequest, ledger: LedgerView | undefined): Sourc
  */
 function destinationOf(
   { account: name, amount, share }: SendDestination,
-  field: string,
+  index: number,
   isOnly: boolean,
   ledger: LedgerView | undefined,
 ): Destination {
   const account = normaliseName(name);
-  if (account === undefined) throw fieldError('credit_account_invalid', `${field}.account`);
+  if (account === undefined) throw fieldError('credit_account_invalid', `to[${index}].account`);
   if (amount !== undefined && share === undefined) {
-    return { account, amount: decimalOf(amount, `${field}.amount`, ledger), share };
+    return { account, amount: decimalOf(amount, `to[${index}].amount`, ledger), share };
   }
   if (amount !== undefined || (share === undefined && !isOnly)) {
-    throw fieldError('send_invalid', field, 'A destination needs either an amount or a share.');
+    throw fieldError('send_invalid', `to[${index}]`, 'A destination needs either an amount or a share.');
   }
   if (share === undefined || share === REMAINING) return { account, amount, share: REMAINING };
   const fraction = parseShare(share);
   if (fraction === undefined) {
     throw fieldError(
       'send_invalid',
-      `${field}.share`,
+      `to[${index}].share`,
       'A share is a percentage such as 2.9%, a ratio such as 1/3, or "remaining".',
     );
   }

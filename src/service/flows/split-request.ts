@@ -35,7 +35,7 @@ export function sharedFieldsOf(
   return {
     id,
     code: request.code,
-    userData: BigInt(request.user_data),
+    userData: request.user_data === '0' ? 0n : BigInt(request.user_data),
     metadata: request.metadata,
     effectiveTime: effectiveTime === 0 ? undefined : effectiveTime,
     labels: unwrapOrThrow(labelsOf(request.labels)),

@@ -138,10 +138,10 @@ export async function refuseItem(
 
 /** Returns the writes and account lookups that must be authorized for these items. */
 export function writesOfItems(items: Items): Writes {
-  const commands = items.filter((item): item is Command => !(item instanceof ItemError));
-  const isAllValid = commands.length === items.length;
-  const lookedUp = isAllValid ? [] : items.flatMap((item) => (item instanceof ItemError ? item.lookedUp : []));
-  return { commands, lookedUp };
+  const isCommand = (item: Command | ItemError): item is Command => !(item instanceof ItemError);
+  if (items.every(isCommand)) return { commands: items, lookedUp: [] };
+  const lookedUp = items.flatMap((item) => (item instanceof ItemError ? item.lookedUp : []));
+  return { commands: items.filter(isCommand), lookedUp };
 }
 
 /** Returns the state in which authorization looks up the accounts of a write. */
